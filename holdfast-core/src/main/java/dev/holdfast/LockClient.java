@@ -221,6 +221,16 @@ public interface LockClient extends AutoCloseable {
   ClientStatus status();
 
   /**
+   * Settings of the store that can break mutual exclusion, such as a Redis eviction policy, as last
+   * observed. Never blocks.
+   *
+   * @return one message per finding, without secrets; empty if none is known
+   */
+  default List<String> storeWarnings() {
+    return List.of();
+  }
+
+  /**
    * Tells a listener of what happens from now on, as {@link LockClientBuilder#listener} does from
    * the beginning: for whoever is given a client. It stays as long as the client lives.
    *

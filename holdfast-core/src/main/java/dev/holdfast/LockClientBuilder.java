@@ -33,6 +33,7 @@ public final class LockClientBuilder {
   private boolean lazyConnect;
   private @Nullable Executor callbackExecutor;
   private @Nullable TlsManagers tls;
+  private @Nullable CredentialsSupplier credentials;
   private @Nullable TimeSource time;
   private @Nullable Scheduler scheduler;
 
@@ -215,6 +216,19 @@ public final class LockClientBuilder {
   }
 
   /**
+   * Authenticates with credentials that may change while the client runs. The supplier is consulted
+   * for every new connection or login, and overrides the password in the address. The in-process
+   * store ignores it.
+   *
+   * @param supplier returns the current credentials
+   * @return this builder
+   */
+  public LockClientBuilder credentials(CredentialsSupplier supplier) {
+    credentials = Objects.requireNonNull(supplier, "supplier");
+    return this;
+  }
+
+  /**
    * Connects.
    *
    * @return the client
@@ -235,6 +249,7 @@ public final class LockClientBuilder {
             Optional.ofNullable(callbackExecutor),
             listeners,
             Optional.ofNullable(tls),
+            Optional.ofNullable(credentials),
             Optional.ofNullable(time),
             Optional.ofNullable(scheduler));
     return ClientFactory.connect(uri, storeOptions, options);

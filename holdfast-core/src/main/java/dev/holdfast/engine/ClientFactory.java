@@ -7,6 +7,7 @@ import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.spi.CredentialsSource;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.LockStoreProvider;
@@ -69,6 +70,14 @@ public final class ClientFactory {
       List<Runnable> owned) {
     TimeSource time = options.time().orElseGet(SystemTime::new);
     Scheduler scheduler = options.scheduler().orElseGet(() -> timer(options, owned));
+    CallbackPool pool = new CallbackPool(options.clientName());
+    owned.add(pool::close);
+    Optional<CredentialsSource> credentials =
+        options
+            .credentials()
+            .map(
+                supplier ->
+                    new CredentialsFetcher(supplier, pool, scheduler, address.withoutSecrets()));
     LockStore store =
         provider.create(
             address,
@@ -78,9 +87,8 @@ public final class ClientFactory {
                 ProcessHandle.current().pid(),
                 time,
                 scheduler,
-                options.tls()));
-    CallbackPool pool = new CallbackPool(options.clientName());
-    owned.add(pool::close);
+                options.tls(),
+                credentials));
     Executor executor = options.callbackExecutor().orElse(pool);
     Callbacks callbacks = new Callbacks(executor, pool, time, options.listeners());
     return new EngineContext(store, time, scheduler, callbacks);

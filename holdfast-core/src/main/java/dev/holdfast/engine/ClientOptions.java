@@ -1,5 +1,6 @@
 package dev.holdfast.engine;
 
+import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockListener;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
@@ -20,6 +21,7 @@ public record ClientOptions(
     Optional<Executor> callbackExecutor,
     List<LockListener> listeners,
     Optional<TlsManagers> tls,
+    Optional<CredentialsSupplier> credentials,
     Optional<TimeSource> time,
     Optional<Scheduler> scheduler) {
 

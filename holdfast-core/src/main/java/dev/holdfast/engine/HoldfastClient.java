@@ -179,6 +179,11 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   }
 
   @Override
+  public List<String> storeWarnings() {
+    return context.store().warnings();
+  }
+
+  @Override
   public void addListener(LockListener listener) {
     context.callbacks().add(Objects.requireNonNull(listener, "listener"));
   }

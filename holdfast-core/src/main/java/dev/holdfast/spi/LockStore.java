@@ -4,6 +4,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
 import dev.holdfast.StoreUnavailableException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
@@ -123,6 +124,16 @@ public interface LockStore {
    */
   default boolean isMoving(HoldfastException failure) {
     return false;
+  }
+
+  /**
+   * Settings of the store that can break mutual exclusion, such as a Redis eviction policy, as last
+   * observed. Never blocks.
+   *
+   * @return one message per finding, without secrets; empty if none is known
+   */
+  default List<String> warnings() {
+    return List.of();
   }
 
   /**

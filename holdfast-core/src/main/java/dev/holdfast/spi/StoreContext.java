@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param time the clocks
  * @param scheduler the timer
  * @param tls certificates that win over those that the address names; empty for none
+ * @param credentials overrides the credentials in the address; empty for none
  */
 public record StoreContext(
     String clientName,
@@ -18,7 +19,28 @@ public record StoreContext(
     long pid,
     TimeSource time,
     Scheduler scheduler,
-    Optional<TlsManagers> tls) {
+    Optional<TlsManagers> tls,
+    Optional<CredentialsSource> credentials) {
+
+  /**
+   * A context without a credentials source.
+   *
+   * @param clientName the client's name, for people
+   * @param host the machine's name, for people
+   * @param pid the process id, for people
+   * @param time the clocks
+   * @param scheduler the timer
+   * @param tls certificates that override those in the address; empty for none
+   */
+  public StoreContext(
+      String clientName,
+      String host,
+      long pid,
+      TimeSource time,
+      Scheduler scheduler,
+      Optional<TlsManagers> tls) {
+    this(clientName, host, pid, time, scheduler, tls, Optional.empty());
+  }
 
   /**
    * A context without certificates.

@@ -52,6 +52,7 @@ final class ChangedAnswers {
             List.of(),
             Optional.empty(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     EngineContext context = new EngineContext(changed(store, change), time, timer, callbacks);
     return new HoldfastClient(new ClientParts(context, options, ttl, List.of(timer::close)));

@@ -1,0 +1,89 @@
+package dev.holdfast.engine;
+
+import dev.holdfast.Credentials;
+import dev.holdfast.CredentialsSupplier;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.CredentialsSource;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Scheduler;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the application's credentials supplier on a callback thread, because it may block and stores
+ * fetch from network threads. Concurrent fetches share one call.
+ */
+final class CredentialsFetcher implements CredentialsSource {
+
+  static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final CredentialsSupplier supplier;
+  private final Executor executor;
+  private final Scheduler scheduler;
+  private final String store;
+  private final AtomicReference<@Nullable CompletableFuture<Credentials>> latest =
+      new AtomicReference<>();
+
+  CredentialsFetcher(
+      CredentialsSupplier supplier, Executor executor, Scheduler scheduler, String store) {
+    this.supplier = supplier;
+    this.executor = executor;
+    this.scheduler = scheduler;
+    this.store = store;
+  }
+
+  @Override
+  public CompletionStage<Credentials> fetch() {
+    while (true) {
+      CompletableFuture<Credentials> pending = latest.get();
+      if (pending != null && !pending.isDone()) {
+        return pending.copy();
+      }
+      CompletableFuture<Credentials> result = new CompletableFuture<>();
+      if (latest.compareAndSet(pending, result)) {
+        start(result);
+        return result.copy();
+      }
+    }
+  }
+
+  private void start(CompletableFuture<Credentials> result) {
+    FutureTask<Boolean> call = new FutureTask<>(() -> callSupplier(result));
+    Scheduler.Timer timeout =
+        scheduler.schedule(
+            () -> {
+              if (fail(result, "did not return within " + DurationText.of(TIMEOUT), null)) {
+                call.cancel(true);
+              }
+            },
+            TIMEOUT.toNanos());
+    var unused = result.whenComplete((credentials, failure) -> timeout.cancel());
+    executor.execute(call);
+  }
+
+  private boolean callSupplier(CompletableFuture<Credentials> result) {
+    try {
+      return result.complete(Objects.requireNonNull(supplier.get(), "the supplier returned null"));
+    } catch (IOException | RuntimeException | LinkageError failure) {
+      // Only the type: the application's message may quote the secret.
+      return fail(result, "failed with " + failure.getClass().getName(), failure);
+    }
+  }
+
+  private boolean fail(
+      CompletableFuture<Credentials> result, String problem, @Nullable Throwable cause) {
+    return result.completeExceptionally(
+        new StoreUnavailableException(
+            "Cannot authenticate to " + store + ": the credentials supplier " + problem,
+            "",
+            store,
+            cause));
+  }
+}

@@ -1,0 +1,70 @@
+package dev.holdfast.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.Credentials;
+import dev.holdfast.CredentialsSupplier;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.session.ManualTime;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class CredentialsFetcherTest {
+
+  private final ManualTime time = new ManualTime();
+  private final Deque<Runnable> calls = new ArrayDeque<>();
+
+  private CredentialsFetcher fetcher(CredentialsSupplier supplier) {
+    return new CredentialsFetcher(supplier, calls::add, time, "redis://cache");
+  }
+
+  @Test
+  void concurrentFetchesShareOneCall_laterOnesCallAgain() {
+    AtomicInteger count = new AtomicInteger();
+    var fetcher = fetcher(() -> Credentials.ofPassword("token-" + count.incrementAndGet()));
+    var first = fetcher.fetch();
+    var second = fetcher.fetch();
+    calls.remove().run();
+    var third = fetcher.fetch();
+    calls.remove().run();
+
+    assertThat(first).isCompletedWithValue(Credentials.ofPassword("token-1"));
+    assertThat(second).isCompletedWithValue(Credentials.ofPassword("token-1"));
+    assertThat(third).isCompletedWithValue(Credentials.ofPassword("token-2"));
+  }
+
+  @Test
+  void hangingSupplier_timesOut_andIsCalledAgain() {
+    var fetcher = fetcher(() -> Credentials.ofPassword("token"));
+    var hanging = fetcher.fetch().toCompletableFuture();
+    time.pass(CredentialsFetcher.TIMEOUT);
+    var retry = fetcher.fetch();
+    calls.removeLast().run();
+
+    assertThatThrownBy(() -> hanging.getNow(null)).hasMessageContaining("within 10s");
+    assertThat(retry).isCompletedWithValue(Credentials.ofPassword("token"));
+  }
+
+  @Test
+  void secretsStayOutOfMessages() {
+    var fetched =
+        fetcher(
+                () -> {
+                  throw new IOException("cannot parse s3cret");
+                })
+            .fetch()
+            .toCompletableFuture();
+    calls.remove().run();
+
+    assertThatThrownBy(() -> fetched.getNow(null))
+        .cause()
+        .isInstanceOf(StoreUnavailableException.class)
+        .hasMessageContaining("IOException")
+        .hasMessageNotContaining("s3cret");
+    assertThat(new Credentials("app", "s3cret").toString()).doesNotContain("s3cret");
+  }
+}
