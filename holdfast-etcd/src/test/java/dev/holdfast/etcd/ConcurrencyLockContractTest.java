@@ -1,5 +1,6 @@
 package dev.holdfast.etcd;
 
+import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.StoreContracts;
 import dev.holdfast.tck.StoreUnderTest;
 import org.junit.jupiter.api.Tag;
@@ -8,6 +9,7 @@ import org.junit.platform.suite.api.IncludePackages;
 
 /** The part of the contracts that is about locks, in the layout that other programs share. */
 @StoreContracts
+@ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.etcd.EtcdUnderTest$Shared")

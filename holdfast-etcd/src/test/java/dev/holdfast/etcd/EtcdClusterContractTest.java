@@ -1,5 +1,6 @@
 package dev.holdfast.etcd;
 
+import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.SessionContracts;
 import dev.holdfast.tck.StoreUnderTest;
 import org.junit.jupiter.api.Tag;
@@ -11,6 +12,7 @@ import org.junit.platform.suite.api.ExcludeClassNamePatterns;
  * other suites.
  */
 @SessionContracts
+@ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.etcd.EtcdUnderTest$Three")

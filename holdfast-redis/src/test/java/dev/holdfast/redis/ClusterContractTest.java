@@ -1,10 +1,12 @@
 package dev.holdfast.redis;
 
+import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.StoreContracts;
 import dev.holdfast.tck.StoreUnderTest;
 import org.junit.platform.suite.api.ConfigurationParameter;
 
 @StoreContracts
+@ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.redis.RedisUnderTest$Cluster")

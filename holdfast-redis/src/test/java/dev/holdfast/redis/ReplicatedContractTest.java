@@ -1,5 +1,6 @@
 package dev.holdfast.redis;
 
+import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.SessionContracts;
 import dev.holdfast.tck.StoreUnderTest;
 import org.junit.platform.suite.api.ConfigurationParameter;
@@ -10,6 +11,7 @@ import org.junit.platform.suite.api.ExcludeClassNamePatterns;
  * whose request is released before replicas have confirmed it is not told.
  */
 @SessionContracts
+@ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.redis.RedisUnderTest$Replicated")

@@ -8,7 +8,8 @@ import java.util.Set;
  * A running store that the contract suite is to be run against, seen past the library.
  *
  * <p>An implementation has a public constructor without parameters, which starts the store, and is
- * made once for a suite. Its methods may be called by several threads.
+ * made once for a suite, or once per running test with {@link ConcurrentContracts}. Its methods may
+ * be called by several threads.
  */
 public interface StoreUnderTest extends AutoCloseable {
 

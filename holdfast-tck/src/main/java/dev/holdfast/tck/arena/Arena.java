@@ -31,19 +31,20 @@ public final class Arena implements AutoCloseable {
   /** That of all others, unless a test says otherwise: no pause of a busy machine ends them. */
   public static final Duration STEADY_TTL = Duration.ofSeconds(9);
 
+  private final StorePool pool;
   private final StoreUnderTest store;
   private boolean ended;
   private final String name;
   private final Leftovers check;
-  private final ThreadsCheck threads = new ThreadsCheck();
   private final List<LockClient> clients = new CopyOnWriteArrayList<>();
   private final List<Visitor> visitors = new CopyOnWriteArrayList<>();
   private final List<Actor> actors = new CopyOnWriteArrayList<>();
   private final List<BadNetwork> networks = new CopyOnWriteArrayList<>();
   private final List<CompletableFuture<?>> futures = new CopyOnWriteArrayList<>();
 
-  Arena(StoreUnderTest store, String testName) {
-    this.store = store;
+  Arena(StorePool pool, String testName) {
+    this.pool = pool;
+    this.store = pool.borrow();
     this.check = new Leftovers(store);
     this.name = testName + "-" + UUID.randomUUID().toString().substring(0, 8);
   }
@@ -272,7 +273,6 @@ public final class Arena implements AutoCloseable {
 
   /** Ends what the test began and checks that nothing is left. */
   void finish() {
-    ended = true;
     check.awaitIdle(actors);
     visitors.forEach(Visitor::giveBack);
     check.awaitNothingKept();
@@ -283,12 +283,13 @@ public final class Arena implements AutoCloseable {
     networks.forEach(BadNetwork::close);
     check.awaitNothingKept();
     check.awaitDone(futures);
-    threads.awaitGone();
+    ended = true;
+    ThreadsCheck.awaitGone(pool.release(store));
   }
 
   /**
-   * Ends what the test began, without checks: after a failure, whose cause they would only hide, or
-   * where it was skipped when its class had made clients already.
+   * Ends what the test began, without checks of the store: after a failure, whose cause they would
+   * only hide, or where it was skipped when its class had made clients already.
    */
   @Override
   public void close() {
@@ -296,11 +297,17 @@ public final class Arena implements AutoCloseable {
       return;
     }
     ended = true;
-    networks.forEach(network -> network.faults().calm());
-    clients.forEach(LockClient::close);
-    visitors.forEach(Visitor::giveBack);
-    visitors.forEach(Visitor::close);
-    actors.forEach(Actor::close);
-    networks.forEach(BadNetwork::close);
+    List<Thread> ending;
+    try {
+      networks.forEach(network -> network.faults().calm());
+      clients.forEach(LockClient::close);
+      visitors.forEach(Visitor::giveBack);
+      visitors.forEach(Visitor::close);
+      actors.forEach(Actor::close);
+      networks.forEach(BadNetwork::close);
+    } finally {
+      ending = pool.release(store);
+    }
+    ThreadsCheck.awaitGone(ending);
   }
 }

@@ -44,7 +44,7 @@ public final class ContractExtension
     return context
         .getStore(NAMESPACE)
         .computeIfAbsent(
-            Arena.class, key -> new Arena(store(context), testName(context)), Arena.class);
+            Arena.class, key -> new Arena(stores(context), testName(context)), Arena.class);
   }
 
   private static String testName(ExtensionContext context) {
@@ -54,12 +54,8 @@ public final class ContractExtension
   @Override
   public void afterEach(ExtensionContext context) {
     Arena arena = context.getStore(NAMESPACE).get(Arena.class, Arena.class);
-    if (arena == null) {
-      return;
-    }
-    if (context.getExecutionException().isPresent()) {
-      arena.close();
-    } else {
+    // JUnit closes the arena with the test's context, also after a failure.
+    if (arena != null && context.getExecutionException().isEmpty()) {
       arena.finish();
     }
   }
@@ -76,13 +72,13 @@ public final class ContractExtension
         .getElement()
         .flatMap(element -> AnnotationSupport.findAnnotation(element, Needs.class))
         .ifPresent(needs -> missing.addAll(Set.of(needs.value())));
-    missing.removeAll(store(context).capabilities());
+    missing.removeAll(stores(context).capabilities());
     return missing.isEmpty()
         ? ConditionEvaluationResult.enabled("The store has what is needed")
         : ConditionEvaluationResult.disabled("The store lacks " + missing);
   }
 
-  private static StoreUnderTest store(ExtensionContext context) {
+  private static StorePool stores(ExtensionContext context) {
     String name =
         context
             .getConfigurationParameter(StoreUnderTest.PARAMETER)
@@ -93,17 +89,6 @@ public final class ContractExtension
     return context
         .getRoot()
         .getStore(NAMESPACE)
-        .computeIfAbsent(name, ContractExtension::start, StoreUnderTest.class);
-  }
-
-  private static StoreUnderTest start(String className) {
-    try {
-      return Class.forName(className)
-          .asSubclass(StoreUnderTest.class)
-          .getConstructor()
-          .newInstance();
-    } catch (ReflectiveOperationException | ClassCastException failed) {
-      throw new IllegalStateException("Can't make the store under test " + className, failed);
-    }
+        .computeIfAbsent(name, StorePool::new, StorePool.class);
   }
 }

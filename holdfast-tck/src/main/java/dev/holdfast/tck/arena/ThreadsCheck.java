@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Compares the threads of the library, and so its timers, with those at the beginning. */
 final class ThreadsCheck {
@@ -12,8 +11,7 @@ final class ThreadsCheck {
   /** How the library's threads, and those of the drivers that it uses, are named. */
   private static final List<String> PREFIXES = List.of("holdfast", "lettuce", "nioEventLoop");
 
-  private final Set<Long> atTheBeginning =
-      running().stream().map(Thread::getId).collect(Collectors.toSet());
+  private Set<Thread> atTheBeginning = Set.of();
 
   private static List<Thread> running() {
     return Thread.getAllStackTraces().keySet().stream()
@@ -21,12 +19,16 @@ final class ThreadsCheck {
         .toList();
   }
 
-  void awaitGone() {
+  void reset() {
+    atTheBeginning = Set.copyOf(running());
+  }
+
+  List<Thread> startedSinceReset() {
+    return running().stream().filter(thread -> !atTheBeginning.contains(thread)).toList();
+  }
+
+  static void awaitGone(List<Thread> threads) {
     Patience.await("the threads of closed clients to end")
-        .untilAsserted(
-            () ->
-                assertThat(running())
-                    .filteredOn(thread -> !atTheBeginning.contains(thread.getId()))
-                    .isEmpty());
+        .untilAsserted(() -> assertThat(threads).noneMatch(Thread::isAlive));
   }
 }
