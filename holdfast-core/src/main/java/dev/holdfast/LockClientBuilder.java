@@ -31,6 +31,8 @@ public final class LockClientBuilder {
   private Duration connectWait = Duration.ofSeconds(30);
   private boolean interruptOnLoss;
   private boolean lazyConnect;
+  private boolean shutdownHook = true;
+  private Duration shutdownGrace = Duration.ofSeconds(20);
   private @Nullable Executor callbackExecutor;
   private @Nullable TlsManagers tls;
   private @Nullable CredentialsSupplier credentials;
@@ -131,6 +133,31 @@ public final class LockClientBuilder {
    */
   public LockClientBuilder lazyConnect(boolean lazy) {
     lazyConnect = lazy;
+    return this;
+  }
+
+  /**
+   * Whether the client shuts itself down when the JVM exits. Default: yes. A framework that owns
+   * the client's life cycle turns this off, and closes the client once its holders have stopped.
+   *
+   * @param enabled false to register no JVM shutdown hook
+   * @return this builder
+   */
+  public LockClientBuilder shutdownHook(boolean enabled) {
+    shutdownHook = enabled;
+    return this;
+  }
+
+  /**
+   * How long the shutdown hook waits for holders to finish. A lease that is still in use after that
+   * is reported lost and left to expire. Default 20 seconds.
+   *
+   * @param grace not negative
+   * @return this builder
+   * @throws IllegalArgumentException if it is negative
+   */
+  public LockClientBuilder shutdownGrace(Duration grace) {
+    shutdownGrace = notNegative("Shutdown grace period", grace);
     return this;
   }
 
@@ -246,6 +273,8 @@ public final class LockClientBuilder {
             connectWait,
             interruptOnLoss,
             lazyConnect,
+            shutdownHook,
+            shutdownGrace,
             Optional.ofNullable(callbackExecutor),
             listeners,
             Optional.ofNullable(tls),

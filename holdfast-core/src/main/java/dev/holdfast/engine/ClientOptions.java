@@ -18,6 +18,8 @@ public record ClientOptions(
     Duration connectWait,
     boolean interruptOnLoss,
     boolean lazyConnect,
+    boolean shutdownHook,
+    Duration shutdownGrace,
     Optional<Executor> callbackExecutor,
     List<LockListener> listeners,
     Optional<TlsManagers> tls,

@@ -62,7 +62,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   private final ClosingTasks closingTasks = new ClosingTasks();
   private final AtomicBoolean closing = new AtomicBoolean();
   private final LeakWatch leakWatch;
-  private final ShutdownHook shutdownHook;
+  private final @Nullable ShutdownHook shutdownHook;
 
   HoldfastClient(ClientParts parts) {
     this.parts = parts;
@@ -73,7 +73,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     }
     this.keepers = List.copyOf(perShard);
     this.leakWatch = new LeakWatch(context, parts.sessionTtl(), queues.values());
-    this.shutdownHook = ShutdownHook.install(this::close);
+    this.shutdownHook = parts.options().shutdownHook() ? ShutdownHook.install(this::close) : null;
   }
 
   @Override
@@ -294,7 +294,9 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     if (!closing.compareAndSet(false, true)) {
       return;
     }
-    shutdownHook.remove();
+    if (shutdownHook != null) {
+      shutdownHook.remove();
+    }
     leakWatch.end();
     closingTasks.run();
     long limitNanos = context.time().nanos() + CLOSE_LIMIT.toNanos();
