@@ -8,6 +8,7 @@
 #   ensure_faketime makes sure that there is libfaketime, by which tests step clocks of servers
 #   ensure_etcd     makes sure that `etcd` and `etcdctl` are there, 3.4 or newer
 #   ensure_promtool  makes sure that Prometheus' `promtool` is there
+#   ensure_shellcheck  makes sure that `shellcheck` is there
 #   use_utf8        makes this process and its children speak UTF-8
 #   say, fail       a line on standard error; fail also exits, with status 1
 #
@@ -126,6 +127,10 @@ ensure_etcd() {
 
 ensure_promtool() {
   command -v promtool >/dev/null 2>&1 || _install promtool "promtool of Prometheus" prometheus
+}
+
+ensure_shellcheck() {
+  command -v shellcheck >/dev/null 2>&1 || _install shellcheck shellcheck shellcheck
 }
 
 # Ends with a message when there is no way to become root to install $1.

@@ -3,7 +3,6 @@ package dev.holdfast.etcd;
 import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.StoreContracts;
 import dev.holdfast.tck.StoreUnderTest;
-import org.junit.jupiter.api.Tag;
 import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.IncludePackages;
 
@@ -14,5 +13,4 @@ import org.junit.platform.suite.api.IncludePackages;
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.etcd.EtcdUnderTest$Shared")
 @IncludePackages("dev.holdfast.tck.lock")
-@Tag("slow")
 class ConcurrencyLockContractTest {}

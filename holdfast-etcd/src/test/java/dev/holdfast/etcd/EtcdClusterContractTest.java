@@ -3,7 +3,6 @@ package dev.holdfast.etcd;
 import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.SessionContracts;
 import dev.holdfast.tck.StoreUnderTest;
-import org.junit.jupiter.api.Tag;
 import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 
@@ -17,5 +16,4 @@ import org.junit.platform.suite.api.ExcludeClassNamePatterns;
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.etcd.EtcdUnderTest$Three")
 @ExcludeClassNamePatterns(".*ModelContract")
-@Tag("slow")
 class EtcdClusterContractTest {}

@@ -9,10 +9,12 @@ import dev.holdfast.tck.arena.Actor;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -42,11 +44,16 @@ final class C047_idleWaitTest {
     held.lock();
     CompletableFuture<Boolean> waiting = waiter.begins(() -> both.tryLock(2, 1, TimeUnit.MINUTES));
     waiter.awaitBlocked();
-    long cpuBefore = threads.getThreadCpuTime(waiter.thread().getId());
-    long startNanos = System.nanoTime();
-    await("two seconds to pass").until(() -> System.nanoTime() - startNanos > 2_000_000_000L);
-    long cpu = threads.getThreadCpuTime(waiter.thread().getId()) - cpuBefore;
-    assertThat(Duration.ofNanos(cpu)).isLessThan(Duration.ofMillis(100));
+    long id = waiter.thread().getId();
+    AtomicLong parks = new AtomicLong();
+    await("the waiter to stay parked without waking")
+        .during(Duration.ofSeconds(2))
+        .until(
+            () -> {
+              ThreadInfo info = threads.getThreadInfo(id);
+              return parks.getAndSet(info.getWaitedCount()) == info.getWaitedCount()
+                  && info.getThreadState() != Thread.State.RUNNABLE;
+            });
     assertThat(waiting).isNotDone();
     held.unlock();
     assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();

@@ -10,8 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -22,8 +20,8 @@ final class C065_noMissedHandoverTest {
 
   private static final int ROUNDS = 1_000;
 
-  /** Long, so that a missed message costs more than any pause of a busy machine. */
-  private static final Duration TTL = Duration.ofSeconds(30);
+  /** Puts the fallback poll beyond the timeout, so that a missed notification fails the test. */
+  private static final Duration TTL = Duration.ofHours(1);
 
   private final Arena arena;
 
@@ -33,25 +31,20 @@ final class C065_noMissedHandoverTest {
 
   @Test
   void pingPongOfTwoClients_neverStalls() throws Exception {
-    AtomicLong slowestNanos = new AtomicLong();
     List<CompletableFuture<Boolean>> ends = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       DistributedLock lock = arena.client(options -> options.sessionTtl(TTL)).lock(arena.name());
       int seed = i;
-      ends.add(arena.actor().starts(() -> play(lock, new Random(seed), slowestNanos)));
+      ends.add(arena.actor().starts(() -> play(lock, new Random(seed))));
     }
     for (CompletableFuture<Boolean> end : ends) {
-      end.get(60, TimeUnit.SECONDS);
+      assertThat(end).succeedsWithin(Duration.ofSeconds(100));
     }
-    // A missed message would cost about a third of the TTL, which is the slow check's interval.
-    assertThat(Duration.ofNanos(slowestNanos.get())).isLessThan(TTL.dividedBy(5));
   }
 
-  private static void play(DistributedLock lock, Random random, AtomicLong slowestNanos) {
+  private static void play(DistributedLock lock, Random random) {
     for (int round = 0; round < ROUNDS; round++) {
-      long startNanos = System.nanoTime();
       lock.lock();
-      slowestNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::max);
       LockSupport.parkNanos(random.nextInt(200_000));
       lock.unlock();
     }
