@@ -6,9 +6,11 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.Serial;
+import dev.holdfast.spi.SettleAnswer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -58,10 +60,12 @@ final class Claim {
   private final Serial serial = new Serial();
   private final NextTry next;
   private final Term term;
-  private final OwnKeys keys;
+  private final Cleanup cleanup;
   private final List<CompletableFuture<RequestAnswer>> asks = new ArrayList<>();
   private Phase phase = Phase.IDLE;
   private @Nullable Round round;
+  // Of the last round that has ended.
+  private @Nullable OwnKeys keys;
   private boolean waited;
   // Written before the value is made known to others; read by who looks at the lock.
   private volatile long sinceWallMillis;
@@ -73,7 +77,7 @@ final class Claim {
     String name = request.resource().name();
     this.next = new NextTry(parts, serial, parts.key(name), this::attempt);
     this.term = new Term(parts, session.ttl());
-    this.keys = new OwnKeys(parts, serial, name, term);
+    this.cleanup = new Cleanup(parts, serial, parts.key(name));
   }
 
   Request request() {
@@ -105,7 +109,7 @@ final class Claim {
 
   private RequestAnswer granted() {
     // Programs that wait don't say so, and count as if they did.
-    return new RequestAnswer.Granted(new Grant(keys.number(), true));
+    return new RequestAnswer.Granted(new Grant(keys().number(), true));
   }
 
   /** It tries again by itself; to be asked too is only a safeguard. */
@@ -134,12 +138,12 @@ final class Claim {
     if (phase != Phase.TRYING) {
       return;
     }
-    if (result instanceof Round.Result.Won won && term.covers(over.startNanos(), over.millis())) {
-      won(over, won.number());
+    adopt(over);
+    if (result instanceof Round.Result.Won && term.covers(over.startNanos(), over.millis())) {
+      won(over);
       return;
     }
-    keys.adopt(over);
-    keys.drop();
+    keys().drop();
     if (result instanceof Round.Result.NoQuorum none) {
       unreachable(none);
     } else {
@@ -155,8 +159,16 @@ final class Claim {
     return now;
   }
 
-  private void won(Round over, long given) {
-    keys.won(over, given);
+  private void adopt(Round over) {
+    keys = new OwnKeys(parts, serial, request.resource().name(), term, cleanup, over);
+  }
+
+  private OwnKeys keys() {
+    return Objects.requireNonNull(keys, "No round has ended");
+  }
+
+  private void won(Round over) {
+    term.set(over.startNanos(), over.millis());
     if (!waited) {
       request.leaseTime().ifPresent(time -> term.bound(over.startNanos(), time));
     }
@@ -173,27 +185,28 @@ final class Claim {
       return;
     }
     phase = Phase.SETTLING;
-    keys.extend(
-        result -> {
-          if (phase != Phase.SETTLING) {
-            return;
-          }
-          if (result instanceof Extension.Result.Extended) {
-            settle();
-          } else {
-            keys.drop();
-            contended(TOO_LATE);
-          }
-        });
+    keys()
+        .extend(
+            result -> {
+              if (phase != Phase.SETTLING) {
+                return;
+              }
+              if (result instanceof Extension.Result.Extended) {
+                settle();
+              } else {
+                keys().drop();
+                contended(TOO_LATE);
+              }
+            });
   }
 
   private void hold() {
     phase = Phase.HELD;
     sinceWallMillis = parts.context().time().wallMillis();
-    parts.holds(keys.value(), this);
+    parts.holds(keys().value(), this);
     next.end();
     if (asks.isEmpty()) {
-      session.granted(request, new Grant(keys.number(), true));
+      session.granted(request, new Grant(keys().number(), true));
     } else {
       answer(granted());
     }
@@ -229,8 +242,11 @@ final class Claim {
     }
     if (!request.mayWait()) {
       phase = Phase.ENDED;
-      session.forget(this);
-      answer(new RequestAnswer.Refused());
+      cleanup.whenDone(
+          () -> {
+            session.forget(this);
+            answer(new RequestAnswer.Refused());
+          });
       return;
     }
     phase = Phase.WAITING;
@@ -250,10 +266,10 @@ final class Claim {
           if (phase != Phase.HELD || term.boundReached()) {
             renewed.complete(Renewed.DONE);
           } else if (!term.valid()) {
-            // Others may have had it since, and what is sent now would take it from nobody.
+            // Others may have had it since.
             renewed.complete(Renewed.LOST);
           } else {
-            keys.extend(result -> renewed(result, renewed));
+            keys().extend(result -> renewed(result, renewed));
           }
         });
     return renewed;
@@ -270,14 +286,27 @@ final class Claim {
     }
   }
 
-  /** Bounds the lease of a request that had to wait. */
-  void settle(Duration leaseTime) {
+  /** Bounds the lease of a request that had to wait, and stores the bound as the keys' expiry. */
+  CompletableFuture<SettleAnswer> settle(Duration leaseTime) {
+    CompletableFuture<Renewed> stored = new CompletableFuture<>();
     serial.run(
         () -> {
-          if (!term.bounded()) {
+          if (phase != Phase.HELD) {
+            stored.complete(Renewed.LOST);
+            return;
+          }
+          boolean first = !term.bounded();
+          if (first) {
             term.bound(parts.now(), leaseTime);
           }
+          if (first && leaseTime.compareTo(session.ttl()) < 0) {
+            keys().extend(result -> renewed(result, stored));
+          } else {
+            stored.complete(Renewed.DONE);
+          }
         });
+    return stored.thenApply(
+        result -> result == Renewed.LOST ? SettleAnswer.NOT_HOLDING : SettleAnswer.SETTLED);
   }
 
   // ---- releasing -------------------------------------------------------------------------------
@@ -288,10 +317,12 @@ final class Claim {
         () -> {
           Phase before = phase;
           next.end();
-          parts.holdsNoMore(keys.value());
+          if (before == Phase.HELD) {
+            parts.holdsNoMore(keys().value());
+          }
           if (before == Phase.TRYING) {
             round().abandon();
-            keys.adopt(round());
+            adopt(round());
           }
           answer(session.noMore());
           boolean nothing =
@@ -300,7 +331,7 @@ final class Claim {
           if (nothing) {
             session.forget(this);
             Outcome outcome = before == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
-            released.complete(new ReleaseAnswer(outcome, false));
+            cleanup.whenDone(() -> released.complete(new ReleaseAnswer(outcome, false)));
           } else {
             releaseEverywhere(before == Phase.HELD || before == Phase.RELEASING, released);
           }
@@ -310,7 +341,8 @@ final class Claim {
 
   private void releaseEverywhere(boolean held, CompletableFuture<ReleaseAnswer> released) {
     var unused =
-        keys.free()
+        keys()
+            .free()
             .whenComplete(
                 (answer, failure) -> {
                   if (failure != null) {
@@ -319,7 +351,12 @@ final class Claim {
                   }
                   phase = Phase.ENDED;
                   session.forget(this);
-                  released.complete(held ? answer : new ReleaseAnswer(Outcome.RELEASED, false));
+                  if (held) {
+                    released.complete(answer);
+                  } else {
+                    cleanup.whenDone(
+                        () -> released.complete(new ReleaseAnswer(Outcome.RELEASED, false)));
+                  }
                 });
   }
 }

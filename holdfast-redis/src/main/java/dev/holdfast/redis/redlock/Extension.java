@@ -6,12 +6,15 @@ import dev.holdfast.redis.script.ExtendPlain;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Extends a lease on all nodes, and takes the lock again on those that have lost it. Ends as soon
- * as a quorum has answered so, or can't any more.
+ * Extends a lease on the nodes that still have its key. Ends as soon as a quorum has confirmed, or
+ * no longer can.
  *
  * <p>Confined to the serial of its claim.
  */
@@ -23,8 +26,8 @@ final class Extension {
     /** A quorum holds the lease for its whole time from the start of this on. */
     record Extended() implements Result {}
 
-    /** So many nodes are somebody else's that there can't be a quorum. */
-    record Taken() implements Result {}
+    /** Too few nodes still have the key: another holder may have come and gone. */
+    record Lost() implements Result {}
 
     /**
      * Neither.
@@ -38,35 +41,48 @@ final class Extension {
   private final RedlockParts parts;
   private final Serial serial;
   private final String lockName;
+  private final IntPredicate unverified;
+  private final BiConsumer<Node, Link> restore;
   private final Consumer<Result> end;
+  private final CompletableFuture<Void> succeeded = new CompletableFuture<>();
   private final List<HoldfastException> failures = new ArrayList<>();
   private int confirmed;
-  private int others;
+  private int denied;
   private int pending;
   private final NodeTime.Wait limit;
   private boolean ended;
 
-  Extension(RedlockParts parts, Serial serial, String lockName, Consumer<Result> end) {
+  /**
+   * Starts the node timeout.
+   *
+   * @param unverified the nodes whose key does not count
+   * @param restore called after success for each node whose key is missing or does not count, also
+   *     if its reply is late
+   */
+  Extension(
+      RedlockParts parts,
+      Serial serial,
+      String lockName,
+      IntPredicate unverified,
+      BiConsumer<Node, Link> restore,
+      Consumer<Result> end) {
     this.parts = parts;
     this.serial = serial;
     this.limit = parts.nodeTime().begin(serial, this::overdue);
     this.lockName = lockName;
+    this.unverified = unverified;
+    this.restore = restore;
     this.end = end;
   }
 
-  /**
-   * Asks all nodes.
-   *
-   * @param touched told of each node that is asked
-   */
-  void begin(String value, long millis, long number, Consumer<Integer> touched) {
+  /** Asks all nodes. */
+  void begin(String value, long millis, long number) {
     String key = parts.key(lockName);
     for (Node node : parts.nodes()) {
       try {
         Link link = node.link();
-        touched.accept(node.index());
         pending++;
-        ExtendPlain.call(link, key, parts.counter(key), value, millis, number)
+        ExtendPlain.call(link, key, parts.counter(key), value, millis, number, /* restore= */ false)
             .whenComplete(
                 (answer, failure) -> serial.run(() -> answered(node, link, answer, failure)));
       } catch (HoldfastException none) {
@@ -81,6 +97,12 @@ final class Extension {
     if (answer != null) {
       node.answered();
     }
+    boolean missing =
+        answer == ExtendPlain.Answer.NONE
+            || (answer == ExtendPlain.Answer.EXTENDED && unverified.test(node.index()));
+    if (missing) {
+      var unused = succeeded.thenRun(() -> restore.accept(node, link));
+    }
     if (ended) {
       return;
     }
@@ -90,8 +112,8 @@ final class Extension {
           failure == null
               ? parts.reason(node.name() + " did not answer")
               : parts.failed(node, failure, lockName));
-    } else if (answer == ExtendPlain.Answer.OTHER) {
-      others++;
+    } else if (missing || answer == ExtendPlain.Answer.OTHER) {
+      denied++;
     } else if (node.votes(link)) {
       confirmed++;
     } else {
@@ -113,12 +135,15 @@ final class Extension {
     if (ended) {
       return;
     }
+    int answered = confirmed + denied;
     if (confirmed >= quorum) {
       finish(new Result.Extended());
-    } else if (parts.nodes().size() - others < quorum) {
-      finish(new Result.Taken());
-    } else if (confirmed + pending < quorum) {
-      int answered = confirmed + others;
+      succeeded.complete(null);
+    } else if (parts.nodes().size() - denied < quorum) {
+      finish(new Result.Lost());
+    } else if (confirmed + pending < quorum
+        && (answered >= quorum || answered + pending < quorum)) {
+      // Whether a quorum answers decides if this lease is lost alone or with its session.
       finish(
           new Result.Failed(
               parts.noQuorum(answered, failures, lockName), answered >= parts.quorum()));

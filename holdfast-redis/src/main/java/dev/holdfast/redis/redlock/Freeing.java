@@ -5,8 +5,12 @@ import dev.holdfast.redis.script.FreePlain;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +25,7 @@ final class Freeing {
   private final RedlockParts parts;
   private final Serial serial;
   private final String lockName;
+  private final IntPredicate unverified;
   private final CompletableFuture<ReleaseAnswer> done = new CompletableFuture<>();
   private final List<HoldfastException> failures = new ArrayList<>();
   private int asked;
@@ -29,20 +34,21 @@ final class Freeing {
   private int missing;
   private final NodeTime.Wait limit;
 
-  Freeing(RedlockParts parts, Serial serial, String lockName) {
+  Freeing(RedlockParts parts, Serial serial, String lockName, IntPredicate unverified) {
     this.parts = parts;
     this.serial = serial;
     this.limit = parts.nodeTime().begin(serial, this::overdue);
     this.lockName = lockName;
+    this.unverified = unverified;
   }
 
   /** Begins; completes when it is confirmed, or exceptionally when it can't be in time. */
-  CompletableFuture<ReleaseAnswer> begin(String value, boolean[] nodes) {
-    String key = parts.key(lockName);
+  CompletableFuture<ReleaseAnswer> begin(
+      BitSet nodes, Function<Node, CompletionStage<FreePlain.Answer>> free) {
     for (Node node : parts.nodes()) {
-      if (nodes[node.index()]) {
+      if (nodes.get(node.index())) {
         asked++;
-        node.free(key, value)
+        free.apply(node)
             .whenComplete((answer, failure) -> serial.run(() -> answered(node, answer, failure)));
       }
     }
@@ -51,11 +57,11 @@ final class Freeing {
   }
 
   private void answered(Node node, FreePlain.@Nullable Answer answer, @Nullable Throwable failure) {
-    if (answer == FreePlain.Answer.FREED) {
+    if (answer == FreePlain.Answer.FREED && !unverified.test(node.index())) {
       freed++;
     } else if (answer == FreePlain.Answer.OTHER) {
       others++;
-    } else if (answer == FreePlain.Answer.NONE) {
+    } else if (answer != null) {
       missing++;
     } else if (failure != null) {
       failures.add(parts.failed(node, failure, lockName));
@@ -73,6 +79,10 @@ final class Freeing {
     if (surelyFree() >= parts.quorum() || (all && nodes - asked + surelyFree() >= parts.quorum())) {
       // Had it not been on a quorum, somebody else could have got one.
       boolean lost = asked - others - missing < parts.quorum();
+      if (!lost && freed < parts.quorum() && !all) {
+        // The remaining replies decide whether the lease was lost.
+        return;
+      }
       limit.end();
       done.complete(
           lost

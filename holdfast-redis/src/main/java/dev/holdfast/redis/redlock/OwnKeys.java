@@ -1,12 +1,20 @@
 package dev.holdfast.redis.redlock;
 
+import dev.holdfast.redis.connection.Link;
+import dev.holdfast.redis.script.ExtendPlain;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Serial;
+import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * What a claim has set on the nodes, or may have: its value, where, and with which number.
+ * What one round has set on the nodes, or may have: its value, where, and with which number.
+ *
+ * <p>A key that a node has lost is restored after a successful renewal. The command may arrive
+ * after another holder has come and gone, so the restored key counts towards a quorum only once a
+ * later extension has succeeded without it.
  *
  * <p>Confined to the serial of its claim.
  */
@@ -16,76 +24,112 @@ final class OwnKeys {
   private final Serial serial;
   private final String lockName;
   private final Term term;
-  private final boolean[] touched;
-  private String value = "";
-  private long number;
+  private final Cleanup cleanup;
+  private final String value;
+  private final long number;
+  private final BitSet touched = new BitSet();
+  private final BitSet unverified = new BitSet();
+  // At most one restoration per node is in flight, so none can arrive after its verification.
+  private final BitSet restoring = new BitSet();
+  private boolean released;
 
   /**
-   * Has set nothing yet.
+   * Takes over the keys of a round that has ended.
    *
    * @param term learns for how long the keys are set
    */
-  OwnKeys(RedlockParts parts, Serial serial, String lockName, Term term) {
+  OwnKeys(
+      RedlockParts parts, Serial serial, String lockName, Term term, Cleanup cleanup, Round over) {
     this.parts = parts;
     this.serial = serial;
     this.lockName = lockName;
     this.term = term;
-    this.touched = new boolean[parts.nodes().size()];
+    this.cleanup = cleanup;
+    this.value = over.value();
+    this.number = over.number();
+    parts.nodes().forEach(node -> touched.set(node.index(), over.mayHold(node.index())));
   }
 
   String value() {
     return value;
   }
 
-  /** The number of the lease. */
+  /** The number of the lease, if the round has won. */
   long number() {
     return number;
   }
 
-  /** What a round has set, or may have, is the claim's: its lease, or to be freed. */
-  void adopt(Round over) {
-    value = over.value();
-    for (int node = 0; node < touched.length; node++) {
-      touched[node] = over.mayHold(node);
-    }
-  }
-
-  /** A round has won the lease. */
-  void won(Round over, long given) {
-    adopt(over);
-    number = given;
-    term.set(over.startNanos(), over.millis());
-  }
-
-  /** Sets the keys for longer, and anew where they were lost. */
+  /** Sets the expiry of the keys; if a quorum still had them, restores those that are missing. */
   void extend(Consumer<Extension.Result> end) {
+    extend(end, this::restore);
+  }
+
+  private void extend(Consumer<Extension.Result> end, BiConsumer<Node, Link> restore) {
     long millis = term.nextMillis();
     long startNanos = parts.now();
     new Extension(
             parts,
             serial,
             lockName,
+            unverified::get,
+            restore,
             result -> {
               if (result instanceof Extension.Result.Extended) {
                 term.setLater(startNanos, millis);
               }
               end.accept(result);
             })
-        .begin(value, millis, number, node -> touched[node] = true);
+        .begin(value, millis, number);
+  }
+
+  private boolean live() {
+    return !released && term.valid() && !term.boundReached();
+  }
+
+  private void restore(Node node, Link link) {
+    int index = node.index();
+    if (!live() || restoring.get(index)) {
+      return;
+    }
+    touched.set(index);
+    unverified.set(index);
+    restoring.set(index);
+    String key = parts.key(lockName);
+    ExtendPlain.call(
+            link, key, parts.counter(key), value, term.nextMillis(), number, /* restore= */ true)
+        .whenComplete((answer, failure) -> serial.run(() -> verify(index, failure == null)));
+  }
+
+  /** If this fails, the next successful renewal starts over. */
+  private void verify(int index, boolean answered) {
+    if (!answered || !live()) {
+      restoring.clear(index);
+      return;
+    }
+    extend(
+        result -> {
+          restoring.clear(index);
+          if (result instanceof Extension.Result.Extended) {
+            unverified.clear(index);
+          }
+        },
+        (node, link) -> {});
   }
 
   /** Frees all, and waits for nothing. */
   void drop() {
-    String key = parts.key(lockName);
+    released = true;
     for (Node node : parts.nodes()) {
-      if (touched[node.index()]) {
-        var unused = node.free(key, value);
+      if (touched.get(node.index())) {
+        var unused = cleanup.free(node, value);
       }
     }
   }
 
   /** Frees all; completes as {@link Freeing} does. */
   CompletableFuture<ReleaseAnswer> free() {
-    return new Freeing(parts, serial, lockName).begin(value, touched.clone());
+    released = true;
+    return new Freeing(parts, serial, lockName, unverified::get)
+        .begin(touched, node -> cleanup.free(node, value));
   }
 }

@@ -187,8 +187,7 @@ final class RedlockSession implements StoreSession {
     if (claim == null || over()) {
       return CompletableFuture.completedFuture(SettleAnswer.NOT_HOLDING);
     }
-    claim.settle(leaseTime);
-    return CompletableFuture.completedFuture(SettleAnswer.SETTLED);
+    return claim.settle(leaseTime);
   }
 
   @Override

@@ -22,12 +22,8 @@ final class Round {
   /** How it ended. */
   sealed interface Result {
 
-    /**
-     * The lock is ours.
-     *
-     * @param number the lease's number
-     */
-    record Won(long number) implements Result {}
+    /** The lock is ours. */
+    record Won() implements Result {}
 
     /**
      * Others have it, or want it at the same time.
@@ -83,6 +79,11 @@ final class Round {
 
   String value() {
     return value;
+  }
+
+  /** The highest number that was granted. */
+  long number() {
+    return tally.number();
   }
 
   /** When it began: what it sets on any node lasts from then at least. */
@@ -160,7 +161,7 @@ final class Round {
       case WON -> {
         // One that has lost its data learns the number as well, and nobody waits for that.
         sendRaises();
-        finish(new Result.Won(tally.number()));
+        finish(new Result.Won());
       }
       case LOST -> {
         // Who has won, if anybody has, decides what to do next.

@@ -86,9 +86,9 @@ final class Term {
     return boundNanos - parts.now();
   }
 
-  /** For how long to set the keys anew. */
+  /** For how long to set the keys anew; rounded up, so that they outlast the bound. */
   long nextMillis() {
-    return bounded ? within(TimeUnit.NANOSECONDS.toMillis(untilBoundNanos())) : ttlMillis;
+    return bounded ? within(TimeUnit.NANOSECONDS.toMillis(untilBoundNanos()) + 1) : ttlMillis;
   }
 
   /** For how long to set the keys first, if the lease has a bound that counts from then on. */

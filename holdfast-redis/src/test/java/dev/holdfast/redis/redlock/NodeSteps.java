@@ -32,7 +32,7 @@ final class NodeSteps implements AutoCloseable {
       "local held = redis.call('GET', KEYS[1])"
           + " if held and held ~= ARGV[1] then return 'other' end"
           + " redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])"
-          + " return held and 'extended' or 'taken'";
+          + " return held and 'extended' or 'restored'";
 
   /** A command to a node. */
   enum Kind {
@@ -40,6 +40,7 @@ final class NodeSteps implements AutoCloseable {
     RAISE,
     RAISE_ANYWHERE,
     EXTEND,
+    RESTORE,
     EXTEND_WITHOUT_NUMBER,
     FREE
   }
@@ -87,7 +88,8 @@ final class NodeSteps implements AutoCloseable {
       case TAKE -> eval(Script.PLAIN.get(4).text(), 2, command.value(), "100000");
       case RAISE -> eval(Script.PLAIN.get(3).text(), 2, command.value(), number);
       case RAISE_ANYWHERE -> eval(RAISE_ANYWHERE, 2, command.value(), number);
-      case EXTEND -> eval(Script.PLAIN.get(0).text(), 2, command.value(), "100000", number);
+      case EXTEND -> eval(Script.PLAIN.get(0).text(), 2, command.value(), "100000", number, "0");
+      case RESTORE -> eval(Script.PLAIN.get(0).text(), 2, command.value(), "100000", number, "1");
       case EXTEND_WITHOUT_NUMBER -> eval(EXTEND_WITHOUT_NUMBER, 2, command.value(), "100000");
       case FREE -> eval(Script.PLAIN.get(1).text(), 1, command.value());
     };

@@ -166,7 +166,7 @@ final class TokenSearch {
     switch (command.kind()) {
       case TAKE -> taken(world, who, node, step);
       case RAISE, RAISE_ANYWHERE -> raised(world, who, node, command, step);
-      case EXTEND, EXTEND_WITHOUT_NUMBER -> extended(world, who, node, step);
+      case EXTEND, RESTORE, EXTEND_WITHOUT_NUMBER -> extended(world, who, node, step);
       case FREE -> {}
     }
   }
@@ -284,9 +284,12 @@ final class TokenSearch {
     if (client.phase != Phase.HELD && client.phase != Phase.EXTENDING) {
       return;
     }
-    if (!step.answer().equals("other")) {
+    if (step.answer().equals("none")) {
+      // Without waiting for the quorum: this covers more orders than the client can produce.
+      client.ways.get(node).add(new Command(Kind.RESTORE, client.value, client.number));
+    } else if (!step.answer().equals("other")) {
       client.confirmed |= 1 << node;
-      client.raised |= world.votes[node] ? 1 << node : 0;
+      client.raised |= world.votes[node] && step.answer().equals("extended") ? 1 << node : 0;
     }
     if (client.phase == Phase.EXTENDING && Integer.bitCount(client.raised) >= QUORUM) {
       client.phase = Phase.HELD;

@@ -30,21 +30,28 @@ class ExtendPlainScriptTest {
     stage.close();
   }
 
-  private Object extend(String value, String number) {
-    return stage.run(Script.EXTEND_PLAIN, new String[] {"n", COUNTER}, value, "50000", number);
+  private Object extend(String value, String number, String restore) {
+    return stage.run(
+        Script.EXTEND_PLAIN, new String[] {"n", COUNTER}, value, "50000", number, restore);
   }
 
   @Test
   void ownValue_lastsLonger_andCarriesItsNumber() {
     stage.redis().command("SET", "n", "v1", "PX", "100000");
-    assertThat(extend("v1", "7")).isEqualTo("extended");
+    assertThat(extend("v1", "7", "0")).isEqualTo("extended");
     assertThat(stage.millisLeft("n")).isBetween(40_000L, 50_000L);
     assertThat(stage.text(COUNTER)).isEqualTo("7");
   }
 
   @Test
-  void nodeThatHasLostIt_isTakenAgain_withTheNumber() {
-    assertThat(extend("v1", "7")).isEqualTo("taken");
+  void missingKey_staysMissing() {
+    assertThat(extend("v1", "7", "0")).isEqualTo("none");
+    assertThat(stage.everything()).isEmpty();
+  }
+
+  @Test
+  void missingKey_isRestoredOnRequest_withTheNumber() {
+    assertThat(extend("v1", "7", "1")).isEqualTo("restored");
     assertThat(stage.text("n")).isEqualTo("v1");
     assertThat(stage.millisLeft("n")).isBetween(40_000L, 50_000L);
     assertThat(stage.text(COUNTER)).isEqualTo("7");
@@ -53,14 +60,14 @@ class ExtendPlainScriptTest {
   @Test
   void higherNumber_isNotLowered() {
     stage.redis().command("SET", COUNTER, "9");
-    assertThat(extend("v1", "7")).isEqualTo("taken");
+    assertThat(extend("v1", "7", "1")).isEqualTo("restored");
     assertThat(stage.text(COUNTER)).isEqualTo("9");
   }
 
   @Test
   void otherValue_changesNothing() {
     stage.redis().command("SET", "n", "v2", "PX", "100000");
-    assertThat(extend("v1", "7")).isEqualTo("other");
+    assertThat(extend("v1", "7", "1")).isEqualTo("other");
     assertThat(stage.everything()).containsOnlyKeys("n");
     assertThat(stage.millisLeft("n")).isGreaterThan(90_000L);
   }

@@ -1,0 +1,59 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.spi.Serial;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Tracks the deletions that a claim has in flight, over all its rounds, so that "not acquired" is
+ * reported only after partial grants are released.
+ *
+ * <p>Confined to the serial of its claim.
+ */
+final class Cleanup {
+
+  private final RedlockParts parts;
+  private final Serial serial;
+  private final String key;
+  private final List<Runnable> waiting = new ArrayList<>();
+  private int inFlight;
+
+  Cleanup(RedlockParts parts, Serial serial, String key) {
+    this.parts = parts;
+    this.serial = serial;
+    this.key = key;
+  }
+
+  /** Deletes the key on a node if it has the value. */
+  CompletionStage<FreePlain.Answer> free(Node node, String value) {
+    inFlight++;
+    CompletionStage<FreePlain.Answer> freed = node.free(key, value);
+    freed.whenComplete((answer, failure) -> serial.run(this::answered));
+    return freed;
+  }
+
+  private void answered() {
+    if (--inFlight == 0) {
+      runWaiting();
+    }
+  }
+
+  /** Runs a task once no deletion is in flight, at the latest after {@code nodeTimeout}. */
+  void whenDone(Runnable task) {
+    if (inFlight == 0) {
+      task.run();
+      return;
+    }
+    NodeTime.Wait limit = parts.nodeTime().begin(serial, this::runWaiting);
+    waiting.add(limit::end);
+    waiting.add(task);
+  }
+
+  private void runWaiting() {
+    List<Runnable> tasks = List.copyOf(waiting);
+    waiting.clear();
+    tasks.forEach(Runnable::run);
+  }
+}

@@ -1,0 +1,312 @@
+package dev.holdfast.redis.redlock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.SettleAnswer;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.testing.proxy.After;
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.HeldRequest;
+import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.TcpProxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The keys of a lease after renewals, lease times and failed attempts, on one node (the plain lock)
+ * and on three. Most tests drive a store session, so that they decide when it renews.
+ */
+class LeaseKeysTest {
+
+  private static final String KEY = "k";
+  private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, KEY);
+  private static final RequestId ID = new RequestId("r");
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Match EXTEND = script("extend-plain-2.lua");
+  private static final Match FREE = script("free-plain-1.lua");
+
+  private static Nodes nodes;
+
+  private final List<TcpProxy> proxies = new ArrayList<>();
+  private final TimerThread timer = new TimerThread("lease-keys");
+  private final SessionLog log = new SessionLog();
+  private LockStore store;
+  private StoreSession session;
+
+  @BeforeAll
+  static void start() {
+    nodes = Nodes.start(3);
+  }
+
+  @AfterAll
+  static void stop() {
+    nodes.close();
+  }
+
+  @BeforeEach
+  void reset() {
+    for (int node = 0; node < nodes.size(); node++) {
+      nodes.command(node, "FLUSHALL");
+      proxies.add(TcpProxy.to(nodes.get(node).host(), nodes.get(node).port()));
+    }
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    proxies.forEach(TcpProxy::close);
+    if (store != null) {
+      get(store.close());
+    }
+    timer.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void anotherHolderCameAndWent_theLeaseIsLost(int count) throws Exception {
+    try (LockClient a = LockClient.connect(uri(count) + "&ttl=3s");
+        LockClient b = LockClient.connect(uri(count))) {
+      Lease lease = a.lock(KEY).acquire(PATIENCE);
+      await().until(() -> nodes.holding(KEY) == count);
+      delete(0, 1, 2);
+      b.lock(KEY).acquire(PATIENCE).close();
+      await().until(() -> !lease.isHeld());
+      assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void renewalWithoutAReply_recreatesNoKey(int count) throws Exception {
+    hold(count);
+    delete(0, 1);
+    proxies.forEach(proxy -> proxy.dropReply(EXTEND, After.CUT));
+    assertThatThrownBy(this::renewalReportsLoss)
+        .hasCauseInstanceOf(StoreUnavailableException.class);
+    await().ignoreExceptions().until(this::renewalReportsLoss);
+    assertThat(nodes.value(0, KEY)).isNull();
+    assertThat(nodes.value(1, KEY)).isNull();
+  }
+
+  @Test
+  void keysLostOneAtATime_areRestored_andCountAgain() throws Exception {
+    hold(3);
+    for (int node = 0; node < 3; node++) {
+      delete(node);
+      long sent = scriptsSent();
+      assertThat(renewalReportsLoss()).isFalse();
+      // The renewal, the restoration, and the extension that verifies it.
+      await().until(() -> scriptsSent() == sent + 3 + 1 + 3);
+      assertThat(nodes.holding(KEY)).isEqualTo(3);
+      assertThat(renewalReportsLoss()).isFalse();
+      await().until(() -> scriptsSent() == sent + 10);
+    }
+    assertThat(release()).isEqualTo(Outcome.RELEASED);
+  }
+
+  @Test
+  void keyRestoredAfterAnotherHolder_doesNotCount() throws Exception {
+    hold(3);
+    delete(2);
+    HeldRequest restoration = proxies.get(2).hold(EXTEND.nth(2));
+    assertThat(renewalReportsLoss()).isFalse();
+    restoration.awaitCaught(PATIENCE);
+    delete(1);
+    try (LockClient other = nodes.connect("")) {
+      other.lock(KEY).acquire(PATIENCE).close();
+    }
+    await().until(() -> nodes.holding(KEY) == 1);
+    restoration.release();
+    await().until(() -> nodes.holding(KEY) == 2);
+    assertThat(renewalReportsLoss()).isTrue();
+    assertThat(release()).isEqualTo(Outcome.NOT_HOLDING);
+  }
+
+  @Test
+  void lateReplyToARenewal_restoresNothingAfterTheRelease() throws Exception {
+    hold(3);
+    delete(2);
+    HeldRequest late = proxies.get(2).hold(EXTEND);
+    assertThat(renewalReportsLoss()).isFalse();
+    assertThat(release()).isEqualTo(Outcome.RELEASED);
+    late.release();
+    // Needs node 2, whose replies arrive in order.
+    nodes.command(0, "SET", KEY, "foreign");
+    for (int round = 0; round < 2; round++) {
+      assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
+      assertThat(release()).isEqualTo(Outcome.RELEASED);
+    }
+    assertThat(nodes.value(2, KEY)).isNull();
+  }
+
+  @Test
+  void release_reportsALoss_thatOnlyTheLastReplyShows() throws Exception {
+    hold(3);
+    delete(1, 2);
+    proxies.get(2).delay(Direction.TO_SERVER, Duration.ofMillis(200));
+    assertThat(release()).isEqualTo(Outcome.NOT_HOLDING);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void leaseTimeGrantedAfterAWait_isStored(int count) throws Exception {
+    hold(count);
+    try (LockClient client = LockClient.connect(uri(count) + "&ttl=10m")) {
+      var waiting = client.lock(KEY).leaseTime(Duration.ofMinutes(1)).acquireAsync(PATIENCE);
+      await().until(() -> nodes.listening(0, KEY) == 1);
+      release();
+      try (Lease lease = get(waiting)) {
+        for (int node = 0; node < count; node++) {
+          int one = node;
+          await().until(() -> Long.parseLong("" + nodes.command(one, "PTTL", KEY)) <= 60_000);
+        }
+        assertThat(nodes.holding(KEY)).isGreaterThan(count / 2);
+        assertThat(lease.isHeld()).isTrue();
+      }
+    }
+  }
+
+  /** The session stands for a killed holder: it never releases. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void waiterThatSawTheSessionTtl_acquiresAfterTheLeaseTime(int count) throws Exception {
+    hold(count);
+    try (LockClient client = LockClient.connect(uri(count) + "&ttl=10m")) {
+      long sent = scriptsSent();
+      var waiting = client.lock(KEY).acquireAsync(PATIENCE);
+      // It tries once before it subscribes and once after.
+      await().until(() -> nodes.listening(0, KEY) == 1 && scriptsSent() >= sent + 2L * count);
+      assertThat(get(session.settle(LOCK, ID, Duration.ofMillis(300))))
+          .isEqualTo(SettleAnswer.SETTLED);
+      get(waiting).close();
+    }
+  }
+
+  @Test
+  void leaseTimeOfALostLease_isNotStored() throws Exception {
+    hold(1);
+    delete(0);
+    assertThat(get(session.settle(LOCK, ID, PATIENCE))).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(nodes.holding(KEY)).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void refusedOrCancelled_onlyAfterThePartialGrantIsReleased(boolean mayWait) throws Exception {
+    open(3);
+    nodes.command(0, "SET", KEY, "foreign");
+    nodes.command(1, "SET", KEY, "foreign");
+    HeldRequest cleanup = proxies.get(2).hold(FREE);
+    CompletionStage<RequestAnswer> asked = request(mayWait);
+    CompletionStage<?> ended =
+        mayWait ? asked.thenCompose(queued -> session.release(LOCK, ID)) : asked;
+    cleanup.awaitCaught(PATIENCE);
+    await().until(() -> nodes.holding(KEY) == 3);
+    assertThat(ended.toCompletableFuture()).isNotDone();
+    cleanup.release();
+    get(ended);
+    assertThat(nodes.value(2, KEY)).isNull();
+  }
+
+  @Test
+  void silentNode_doesNotTurnARefusalIntoAFailure() {
+    nodes.command(0, "SET", KEY, "foreign");
+    nodes.command(1, "SET", KEY, "foreign");
+    try (LockClient client =
+        LockClient.connect(uri(3).replace("nodeTimeout=10s", "nodeTimeout=2s"))) {
+      assertThat(client.lock(KEY).tryLock()).isFalse();
+      proxies.get(2).blackHole();
+      assertThat(client.lock(KEY).tryLock()).isFalse();
+      proxies.get(2).heal();
+    }
+  }
+
+  private String uri(int count) {
+    return proxies.stream()
+        .limit(count)
+        .map(proxy -> proxy.host() + ":" + proxy.port())
+        .collect(
+            Collectors.joining(
+                ",",
+                count == 1 ? "redis-plain://" : "redlock://",
+                "?longestTtl=0s&nodeTimeout=10s&timeout=1m&connectTimeout=1m"));
+  }
+
+  private void open(int count) throws Exception {
+    store =
+        new RedlockStoreProvider()
+            .create(
+                StoreAddress.parse(uri(count)),
+                new StoreContext("a", "host", 42, new SystemTime(), timer));
+    get(store.connect());
+    session = get(store.openSession(0, Duration.ofMinutes(10), log));
+  }
+
+  private void hold(int count) throws Exception {
+    open(count);
+    assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
+    await().until(() -> nodes.holding(KEY) == count);
+  }
+
+  private CompletionStage<RequestAnswer> request(boolean mayWait) {
+    return session.request(new Request(ID, LOCK, mayWait, false, Optional.empty(), "main", ""));
+  }
+
+  private Outcome release() throws Exception {
+    return get(session.release(LOCK, ID)).outcome();
+  }
+
+  private boolean renewalReportsLoss() throws Exception {
+    get(session.renew());
+    return log.count(SessionLog.Event.Missing.class) > 0;
+  }
+
+  private long scriptsSent() {
+    return proxies.stream().mapToLong(proxy -> proxy.requests("EVALSHA")).sum();
+  }
+
+  private static void delete(int... from) {
+    for (int node : from) {
+      nodes.command(node, "DEL", KEY);
+    }
+  }
+
+  private static Match script(String file) {
+    return Match.containing(
+        Script.PLAIN.stream().filter(s -> s.file().equals(file)).findAny().orElseThrow().digest());
+  }
+
+  private static <T> T get(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+  }
+}
