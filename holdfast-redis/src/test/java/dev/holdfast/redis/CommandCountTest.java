@@ -77,8 +77,8 @@ class CommandCountTest {
     assertThat(calls())
         .isEqualTo(
             Map.of(
-                "evalsha", 2L, "time", 2L, "hmget", 1L, "set", 1L, "hset", 1L, "hget", 1L, "get",
-                1L, "del", 1L));
+                "evalsha", 2L, "time", 1L, "hdel", 1L, "hmget", 1L, "set", 1L, "hset", 1L, "hget",
+                1L, "get", 1L, "del", 1L));
   }
 
   @Test
@@ -119,7 +119,9 @@ class CommandCountTest {
     assertThat(Peer.get(a.session().renew(held))).isEqualTo(RenewAnswer.RENEWED);
     assertThat(calls())
         .isEqualTo(
-            Map.of("evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "hdel", 1L, "hset", 1L));
+            Map.of(
+                "evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "persist", 99L, "hdel", 1L,
+                "hset", 1L));
     assertThat(a.log.events()).containsExactly(new Event.Missing(Set.of(new RequestId("r42"))));
   }
 

@@ -170,7 +170,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   /**
    * What a dead session held has no force; its record is documented to stay until somebody asks for
-   * the lock, or for a day.
+   * the lock or the sweep removes it, for which it must be in the index.
    */
   @Override
   public List<String> leftovers() {
@@ -188,6 +188,11 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
     String tag = parts.group(1);
     String name = parts.group(3);
+    char kind = parts.group(2).charAt(0);
+    String record = tag + (kind == 'm' || kind == 'd' ? kind : 'l') + ":" + name;
+    if (raw.command("HEXISTS", tag + "s", record).equals(0L)) {
+      return raw.command("EXISTS", key).equals(0L);
+    }
     List<String> live = live(raw, tag + "s");
     return switch (parts.group(2)) {
       case "l" -> {
@@ -254,7 +259,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     List<String> live = new ArrayList<>();
     for (int i = 0; i < table.size(); i += 2) {
       String entry = table.get(i + 1).toString();
-      boolean session = table.get(i).toString().matches("[^#!].*");
+      boolean session = table.get(i).toString().matches("[^#!{].*");
       if (session && Long.parseLong(entry.substring(0, 13)) > now) {
         live.add(table.get(i).toString());
       }

@@ -92,8 +92,8 @@ public final class Script {
 
   /** With the commands for messages that stay within a shard. */
   private static String sharded(String text) {
-    return text.replace("redis.call('PUBLISH', ", "redis.call('SPUBLISH', ")
-        .replace("redis.call('PUBSUB', 'NUMSUB', ", "redis.call('PUBSUB', 'SHARDNUMSUB', ");
+    return text.replace("call('PUBLISH', ", "call('SPUBLISH', ")
+        .replace("call('PUBSUB', 'NUMSUB', ", "call('PUBSUB', 'SHARDNUMSUB', ");
   }
 
   /**

@@ -17,7 +17,7 @@ Returns 'applied ROUND FROM COUNT'  the last round, 0 for none; the first of its
 
 Complexity  O(1), with up to 20 entries of sessions that have ended removed
 Called by   AwaitLatch
-Keeps       Nobody is remembered for a round that has ended; dead ones for a day at most.
+Keeps       Nobody is remembered for a round that has ended; the sweep removes dead ones.
             Without memory: who is remembered already is still answered.
 Twice       The second time it is remembered already.
 ]]
@@ -40,10 +40,11 @@ if left > 0 then
     end
     if before then
       -- Written first because Redis allows it without memory, and then also what follows.
-      redis.call('PEXPIRE', awaiting, '86400000')
+      redis.call('PERSIST', awaiting)
     end
     redis.call('HSET', awaiting, request, session)
   end
-  redis.call('PEXPIRE', awaiting, '86400000')
+  redis.call('PERSIST', awaiting)
+  redis.call('HSET', sessions, latch, '9' .. clock)
 end
 return 'applied ' .. state

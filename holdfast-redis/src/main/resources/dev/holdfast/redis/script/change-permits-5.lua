@@ -94,7 +94,7 @@ end
 for owner, text in pairs(vain) do
   local alive = redis.call('HGET', sessions, owner)
   if alive and alive > clock then
-    redis.call('PUBLISH', channels .. owner, text)
+    redis.pcall('PUBLISH', channels .. owner, text)
   end
 end
 

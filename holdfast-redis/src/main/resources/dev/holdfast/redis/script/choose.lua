@@ -62,7 +62,8 @@ while open do
     else
       local hears = mode or flag == 'f' or id == asker or listening[owner]
       if hears == nil then
-        hears = redis.call('PUBSUB', 'NUMSUB', channels .. owner)[2] > 0
+        -- Where PUBSUB is forbidden there is no count, and every live waiter counts as listening.
+        hears = redis.pcall('PUBSUB', 'NUMSUB', channels .. owner)[2] ~= 0
         listening[owner] = hears
       end
       if hears and (used + need > capacity or units == 'free') then

@@ -39,8 +39,8 @@ if left > 0 and redis.call('SISMEMBER', counted, request) == 0 then
   redis.call('SADD', counted, request)
   left = left - 1
   if left == 0 then
-    redis.call('SET', latch, table.concat({current, from, '0000000000000000', setter}, ' '),
-      'PX', '86400000')
+    redis.call('SET', latch, table.concat({current, from, '0000000000000000', setter}, ' '))
+    -- include retain-round.lua
     redis.call('UNLINK', counted)
   end
 end

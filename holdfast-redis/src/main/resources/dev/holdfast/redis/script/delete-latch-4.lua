@@ -35,4 +35,5 @@ redis.call('UNLINK', latch, counted)
 local how = 'deleted'
 -- include tell-latch.lua
 redis.call('UNLINK', awaiting)
+redis.call('HDEL', sessions, latch)
 return 'applied 0 0 0'

@@ -37,6 +37,9 @@ for place, request in ipairs(requests) do
   local holder = held and string.match(held, '^%S*', 34)
   if not holder or holder ~= request and holder ~= '' then
     missing = missing .. ' ' .. place
+  elseif holder == request then
+    -- An older client's script sets a TTL when it hands the lock off or polls it.
+    redis.call('PERSIST', records[place])
   end
 end
 

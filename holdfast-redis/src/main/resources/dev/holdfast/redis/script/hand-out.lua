@@ -6,7 +6,8 @@ Writes down who waits no more and who holds now. Then tells the clients of those
 those that are refused: one message for each client, sent behind the first command that writes, so
 that nobody is told of a grant where the server refuses to write. That command is one that Redis
 allows without memory, and it lets all later ones pass. The record of a lock stays while somebody
-holds or waits, that of a semaphore is left as it is.
+holds or waits, that of a semaphore is left as it is. A message that the server forbids is treated
+as lost: the waiter learns of its grant by polling.
 ]]
 local leaving, forgotten, news, latest = dropped, {}, {}, heir and heir.sequence
 for k = 1, #dropped do
@@ -23,10 +24,14 @@ for k = 1, #shared do
     leaving[#leaving + 1] = shared[k].request
   end
 end
+local idle = not heir and used <= 0 and left <= 0
+if idle then
+  redis.call('HDEL', sessions, record)
+elseif not heir then
+  -- include retain.lua
+end
 if #leaving > 0 then
   redis.call('ZREM', queue, unpack(leaving))
-else
-  redis.call('PEXPIRE', waiters, '86400000')
 end
 if #forgotten > 0 then
   redis.call('HDEL', waiters, unpack(forgotten))
@@ -51,37 +56,33 @@ end
 for its, entry in pairs(caps) do
   redis.call('HSET', sessions, its, entry)
 end
-if used <= 0 and (changed or #gone > 0) then
+if used <= 0 and not idle and (changed or #gone > 0) then
   redis.call('HDEL', waiters, '#')
 elseif used > 0 and (changed or #gone > 0 or #shared > 0) then
   redis.call('HSET', waiters, '#', string.format('%.0f', used))
 end
 if latest then
-  redis.call('HSET', sessions, '#', latest)
+  redis.call('HSET', sessions, '#', latest, record, '9' .. clock)
 end
 local nobody = 'w 0000000000000 0000000000000000   '
 if heir then
   redis.call('SET', record, table.concat({left > 0 and 'w' or '-', heir.bound, heir.sequence,
-    heir.request, heir.session, heir.about}, ' '), 'PX', '86400000')
-elseif not counted and used <= 0 and left <= 0 then
-  redis.call('DEL', record)
+    heir.request, heir.session, heir.about}, ' '))
+elseif idle and counted then
+  redis.call('DEL', waiters, holders)
+elseif idle then
+  redis.call('DEL', record, waiters, holders)
 elseif not counted and held ~= nobody then
-  redis.call('SET', record, nobody, 'PX', '86400000')
-end
-if #shared > 0 then
-  redis.call('PEXPIRE', holders, '86400000')
-end
-if #leaving > 0 and used > 0 then
-  redis.call('PEXPIRE', waiters, '86400000')
+  redis.call('SET', record, nobody)
 end
 if heir and heir.request ~= asker then
-  redis.call('PUBLISH', channels .. heir.session, table.concat({'grant', heir.request,
+  redis.pcall('PUBLISH', channels .. heir.session, table.concat({'grant', heir.request,
     heir.sequence, left > 0 and 'others' or 'alone', record}, ' '))
 end
 for its, words in pairs(news) do
-  redis.call('PUBLISH', channels .. its, table.concat({'grants', #words,
+  redis.pcall('PUBLISH', channels .. its, table.concat({'grants', #words,
     left > 0 and 'others' or 'alone', table.concat(words, ' '), record}, ' '))
 end
 for its, text in pairs(refused) do
-  redis.call('PUBLISH', channels .. its, text)
+  redis.pcall('PUBLISH', channels .. its, text)
 end

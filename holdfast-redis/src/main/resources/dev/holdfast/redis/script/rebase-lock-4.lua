@@ -43,9 +43,8 @@ then
   if not string.find(former, ' ' .. its .. ' ', 1, true) then
     return 'missing'
   end
-  redis.call('PEXPIRE', record, '86400000')
-  redis.call('SET', record, string.sub(held, 1, 33) .. request .. ' ' .. session .. ' ' .. about,
-    'PX', '86400000')
+  redis.call('PERSIST', record)
+  redis.call('SET', record, string.sub(held, 1, 33) .. request .. ' ' .. session .. ' ' .. about)
   return 'held'
 end
 local units = waiter and string.match(waiter, '^h %S+ %S+ (%S+)')
@@ -57,7 +56,8 @@ if its ~= session and not string.find(former, ' ' .. its .. ' ', 1, true) then
   return 'missing'
 end
 if its ~= session then
-  redis.call('PEXPIRE', waiters, '86400000')
+  -- Changes nothing, but Redis allows it when out of memory, and then also what follows.
+  redis.call('PERSIST', sessions)
   redis.call('HSET', waiters, request,
     string.sub(waiter, 1, 2) .. session .. string.match(waiter, '^%S+(.*)$', 3))
 end

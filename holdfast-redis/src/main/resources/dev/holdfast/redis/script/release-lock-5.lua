@@ -28,15 +28,17 @@ local sessions, record, queue, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEY
 local session, epoch, request = ARGV[1], ARGV[2], ARGV[3]
 
 local entry = redis.call('HGET', sessions, session)
--- include caller.lua
-
 local held = redis.call('GET', record)
 local mine = held and string.sub(held, 34, 34 + #request) == request .. ' '
-if mine and string.sub(held, 1, 1) == '-' then
-  redis.call('DEL', record)
+-- The clock does not matter here: the record proves that nobody else has acquired the lock. The
+-- other keys exist only if an earlier record was lost, and must not outlive the index entry.
+if mine and string.sub(held, 1, 1) == '-' and entry and string.sub(entry, 26) == epoch then
+  redis.call('DEL', record, queue, waiters, holders)
+  redis.call('HDEL', sessions, record)
   return 'released free'
 end
 
+-- include caller.lua
 -- include holder.lua
 
 local used, changed, asker, newcomer, ends = 0, false, '', nil, nil

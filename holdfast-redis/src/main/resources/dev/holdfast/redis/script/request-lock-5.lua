@@ -54,10 +54,9 @@ end
 -- free. Without memory the attempt fails, but who holds or waits still gets an answer below.
 if units == 'all' then
   attempt = redis.pcall('SET', record,
-    '- ' .. ends .. ' ' .. sequence .. ' ' .. request .. ' ' .. session .. ' ' .. about,
-    'NX', 'PX', '86400000')
+    '- ' .. ends .. ' ' .. sequence .. ' ' .. request .. ' ' .. session .. ' ' .. about, 'NX')
   if attempt and attempt.ok then
-    redis.call('HSET', sessions, '#', sequence)
+    redis.call('HSET', sessions, '#', sequence, record, '9' .. clock)
     return 'granted ' .. sequence .. ' alone'
   end
 end
@@ -69,7 +68,7 @@ end
 -- include holder.lua
 
 if holder == request and remaining > 0 then
-  redis.call('PEXPIRE', record, '86400000')
+  -- include retain.lua
   return 'granted ' .. string.sub(held, 17, 32) .. (waited == 'w' and ' others' or ' alone')
 end
 local channels = string.sub(sessions, 1, -2) .. 'c:'
@@ -110,12 +109,6 @@ if remaining <= 0 then
     share = shared[k].request == request and shared[k] or share
   end
   if share then
-    if #shared == 0 then
-      redis.call('PEXPIRE', holders, '86400000')
-    end
-    if not counted then
-      redis.call('PEXPIRE', record, '86400000')
-    end
     return 'shared ' .. share.sequence .. others .. ' ' .. share.units
   end
   if impossible then
@@ -128,15 +121,9 @@ if remaining <= 0 then
   end
 end
 
--- Whoever waits asks again long before a key ends, and so a newcomer need not see to keys that are
--- there: only those who ask again prolong them.
 local tail, place = redis.call('ZREVRANGE', queue, 0, 0, 'WITHSCORES'), 1
 if tail[1] and redis.call('ZSCORE', queue, request) then
-  redis.call('PEXPIRE', queue, '86400000')
-  redis.call('PEXPIRE', waiters, '86400000')
-  if not counted then
-    redis.call('PEXPIRE', record, '86400000')
-  end
+  -- include retain.lua
   place = redis.call('ZRANK', queue, request) + 1
 elseif patience == 'once' then
   return 'refused'
@@ -144,11 +131,10 @@ else
   redis.call('ZADD', queue, string.format('%.0f', (tail[2] or 0) + 1), request)
   redis.call('HSET', waiters, request, table.concat({patience == 'fair' and 'f' or '-', session,
     string.format('%013.0f', now), units, about}, ' '))
+  -- An older client may hold the lock, and would hand it off without indexing it.
+  redis.call('HSET', sessions, record, '9' .. clock)
   if tail[1] then
     place = redis.call('ZCARD', queue)
-  else
-    redis.call('PEXPIRE', queue, '86400000')
-    redis.call('PEXPIRE', waiters, '86400000')
   end
 end
 if capped then
@@ -158,7 +144,7 @@ if place == 1 and holder ~= '' then
   if waited == '-' then
     redis.call('SETRANGE', record, 0, 'w')
   end
-  redis.call('PUBLISH', channels .. holderSession, 'wait ' .. holder)
+  redis.pcall('PUBLISH', channels .. holderSession, 'wait ' .. holder)
 elseif place == 1 and not counted then
   -- include tell-sharers.lua
 end

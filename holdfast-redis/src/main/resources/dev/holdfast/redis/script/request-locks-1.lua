@@ -56,7 +56,7 @@ if place then
 end
 
 local free = place and (goal == 'all' and 0 or place - 1) or #records
-local granted = {}
+local granted, index = {}, {}
 for k = 1, free do
   local request, lease, about = details[3 * k - 2], details[3 * k - 1], details[3 * k]
   local ends = '0000000000000'
@@ -64,11 +64,11 @@ for k = 1, free do
     ends = string.format('%013.0f', math.ceil(clock / 1000) + lease)
   end
   granted[k] = string.format('%016.0f', sequence + k - 1)
-  redis.call('SET', records[k],
-    table.concat({'-', ends, granted[k], request, session, about}, ' '), 'PX', '86400000')
+  redis.call('SET', records[k], table.concat({'-', ends, granted[k], request, session, about}, ' '))
+  index[2 * k - 1], index[2 * k] = records[k], '9' .. clock
 end
 if free > 0 then
-  redis.call('HSET', sessions, '#', granted[free])
+  redis.call('HSET', sessions, '#', granted[free], unpack(index))
   return answer .. table.concat(granted, ',')
 end
 return answer .. '-'

@@ -41,5 +41,5 @@ if line ~= note then
   redis.call('HSET', sessions, notes, string.format('%013.0f', math.ceil(clock / 1000) + 86400000)
     .. string.sub(others, 14) .. '\n' .. note)
 end
-redis.call('PUBLISH', string.sub(sessions, 1, -2) .. 'c:' .. session, 'revoke ' .. note)
+redis.pcall('PUBLISH', string.sub(sessions, 1, -2) .. 'c:' .. session, 'revoke ' .. note)
 return answer

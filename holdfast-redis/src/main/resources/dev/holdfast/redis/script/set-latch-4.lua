@@ -59,6 +59,7 @@ redis.call('HSET', sessions, '#', sequence)
 -- What lies there belongs to a round whose record was deleted by hand.
 redis.call('UNLINK', counted, awaiting)
 if tonumber(count) == 0 then
-  redis.call('PEXPIRE', latch, '86400000')
+  current = sequence
+  -- include retain-round.lua
 end
 return 'applied ' .. string.format('%.0f %.0f %.0f', sequence, from, count)

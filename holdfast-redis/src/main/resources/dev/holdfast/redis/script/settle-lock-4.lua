@@ -32,7 +32,7 @@ local held = redis.call('GET', record)
 local ends = string.format('%013.0f', math.ceil(now) + lease)
 if holder ~= '' and holder == request and remaining > 0 then
   -- Written first because Redis allows it without memory, and then also what follows.
-  redis.call('PEXPIRE', record, '86400000')
+  redis.call('PERSIST', record)
   if bound == 0 then
     redis.call('SETRANGE', record, 2, ends)
   end
@@ -43,8 +43,8 @@ local own = redis.call('HGET', waiters, request)
 if not share or share.last <= now then
   return 'not-holding'
 end
-redis.call('PEXPIRE', waiters, '86400000')
 if share.bound + 0 == 0 then
+  redis.call('HDEL', waiters, request)
   redis.call('HSET', waiters, request, table.concat(
     {'h', share.session, share.sequence, share.units, ends, share.about}, ' '))
   redis.call('ZADD', holders, string.format('%.0f', math.min(share.last, ends + 0)), request)

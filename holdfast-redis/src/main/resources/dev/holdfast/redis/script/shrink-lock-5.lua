@@ -52,13 +52,12 @@ end
 if kept >= capacity and holder ~= '' then
   return 'shrunk'
 end
-redis.call('PEXPIRE', waiters, '86400000')
 if kept < share.units then
   used, changed = used - share.units + kept, true
+  redis.call('HDEL', waiters, request)
   redis.call('HSET', waiters, request, table.concat({'h', share.session, share.sequence,
     string.format('%.0f', kept), share.bound, share.about}, ' '))
   redis.call('ZADD', holders, string.format('%.0f', share.last), request)
-  redis.call('PEXPIRE', holders, '86400000')
 end
 
 local channels = string.sub(sessions, 1, -2) .. 'c:'

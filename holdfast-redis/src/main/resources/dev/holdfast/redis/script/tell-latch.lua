@@ -12,7 +12,7 @@ for i = 1, #told, 2 do
   redis.call('HDEL', awaiting, told[i])
   local its = redis.call('HGET', sessions, told[i + 1])
   if its and its > clock then
-    redis.call('PUBLISH', channels .. told[i + 1],
+    redis.pcall('PUBLISH', channels .. told[i + 1],
       table.concat({'latch', told[i], current, how}, ' '))
   end
 end

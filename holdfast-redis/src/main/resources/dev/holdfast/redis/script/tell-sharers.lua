@@ -14,5 +14,5 @@ for k = 1, #ids do
   end
 end
 for its, text in pairs(news) do
-  redis.call('PUBLISH', channels .. its, text)
+  redis.pcall('PUBLISH', channels .. its, text)
 end

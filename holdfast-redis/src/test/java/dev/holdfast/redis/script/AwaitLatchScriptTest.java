@@ -41,18 +41,18 @@ class AwaitLatchScriptTest {
     stage.open(3, "c1");
     assertThat(await("s", "w")).isEqualTo("applied 7 5 2");
     assertThat(stage.awaiting("w")).isEqualTo("s");
-    assertThat(stage.awaitingMillisLeft()).isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.awaitingMillisLeft()).isEqualTo(-1);
     Map<String, String> after = stage.everything();
     assertThat(await("s", "w")).isEqualTo("applied 7 5 2");
     assertThat(stage.everything()).isEqualTo(after);
   }
 
   @Test
-  void askingAgain_prolongsTheMemory() {
+  void askingAgain_removesTheTtlOfAnOlderClient() {
     stage.open(3).awaits("w", "s");
     stage.stage().redis().command("PEXPIRE", LatchStage.KEYS[3], "1000000");
     await("s", "w");
-    assertThat(stage.awaitingMillisLeft()).isGreaterThan(86_000_000L);
+    assertThat(stage.awaitingMillisLeft()).isEqualTo(-1);
   }
 
   @Test

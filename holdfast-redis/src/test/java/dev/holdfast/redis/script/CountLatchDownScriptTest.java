@@ -49,12 +49,12 @@ class CountLatchDownScriptTest {
   }
 
   @Test
-  void zero_endsTheRound_forgetsItsCountDowns_andHasAnEnd() {
+  void zero_endsTheRound_forgetsItsCountDowns_andSetsNoTtl() {
     stage.open(2, "c1");
     assertThat(count("c2")).isEqualTo("applied 7 5 0");
     assertThat(stage.latch())
         .isEqualTo("0000000000000007 0000000000000005 0000000000000000 setter");
-    assertThat(stage.latchMillisLeft()).isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.latchMillisLeft()).isEqualTo(-1);
     assertThat(stage.everything()).doesNotContainKey(LatchStage.KEYS[2]);
     Map<String, String> after = stage.everything();
     assertThat(List.of(count("c1"), count("c2"), count("c3"))).containsOnly("applied 7 5 0");

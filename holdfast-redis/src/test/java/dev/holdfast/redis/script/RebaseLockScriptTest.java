@@ -43,7 +43,7 @@ class RebaseLockScriptTest {
     assertThat(rebase("fresh", "3", "r", " x old ")).isEqualTo("held");
     assertThat(stage.text(stage.record()))
         .isEqualTo("w 0000000000000 0000000000000007 r fresh thread\tnote");
-    assertThat(stage.millisLeft(stage.record())).isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.millisLeft(stage.record())).isEqualTo(-1);
     Map<String, String> after = stage.everything();
     assertThat(rebase("fresh", "3", "r", " x old ")).isEqualTo("held");
     assertThat(stage.everything()).isEqualTo(after);

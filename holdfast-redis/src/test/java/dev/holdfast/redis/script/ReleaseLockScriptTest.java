@@ -76,7 +76,7 @@ class ReleaseLockScriptTest {
         .isEqualTo(stage.text(stage.record()).substring(16, 32));
     assertThat(stage.queued()).containsExactly("r2");
     assertThat(stage.field(stage.waiters(), "r1")).isEqualTo("null");
-    assertThat(stage.millisLeft(stage.record())).isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.millisLeft(stage.record())).isEqualTo(-1);
     assertAgainNotHolding("s", "r", "held");
   }
 

@@ -85,7 +85,7 @@ class RequestLockScriptTest {
     assertThat(sequence(answer)).isBetween(before * 1000, (stage.nowMillis() + 1) * 1000);
     assertThat(stage.text(stage.record()))
         .isEqualTo("- 0000000000000 " + word(1, answer) + " r s thread\tnote");
-    assertThat(stage.millisLeft(stage.record())).isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.millisLeft(stage.record())).isEqualTo(-1);
     assertThat(stage.field("{hf:0}:s", "#")).isEqualTo(word(1, answer));
     assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
@@ -135,8 +135,8 @@ class RequestLockScriptTest {
     assertThat(stage.text(stage.record()))
         .isEqualTo("w 0000000000000 0000000000000007 r0 h thread\tnote");
     assertThat(stage.field(stage.waiters(), "r")).matches("- s [0-9]{13} all thread\tnote");
-    assertThat(stage.millisLeft(stage.queue())).isBetween(86_000_000L, 86_400_000L);
-    assertThat(stage.millisLeft(stage.waiters())).isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.millisLeft(stage.queue())).isEqualTo(-1);
+    assertThat(stage.millisLeft(stage.waiters())).isEqualTo(-1);
   }
 
   @Test

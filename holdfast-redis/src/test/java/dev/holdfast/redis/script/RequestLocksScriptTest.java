@@ -80,7 +80,7 @@ class RequestLocksScriptTest {
       assertThat(stage.text(record(LOCKS.get(i))))
           .isEqualTo(
               "- 0000000000000 %d r-%s s thread\tnote".formatted(sequences.get(i), LOCKS.get(i)));
-      assertThat(stage.millisLeft(record(LOCKS.get(i)))).isBetween(86_000_000L, 86_400_000L);
+      assertThat(stage.millisLeft(record(LOCKS.get(i)))).isEqualTo(-1);
     }
     assertThat(stage.field("{hf:0}:s", "#")).isEqualTo(Long.toString(sequences.get(2)));
     assertThat(stage.everything()).hasSize(4);

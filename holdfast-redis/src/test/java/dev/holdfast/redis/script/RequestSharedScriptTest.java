@@ -77,7 +77,7 @@ class RequestSharedScriptTest {
     assertThat(stage.field(stage.waiters(), "#")).isEqualTo("1");
     assertThat(stage.field("{hf:0}:s", "#")).isEqualTo(sequence);
     for (String key : List.of(stage.record(), stage.waiters(), stage.holders())) {
-      assertThat(stage.millisLeft(key)).isBetween(86_000_000L, 86_400_000L);
+      assertThat(stage.millisLeft(key)).isEqualTo(-1);
     }
     Map<String, String> after = stage.everything();
     assertThat(ask("s", "r", "1")).isEqualTo(answer);

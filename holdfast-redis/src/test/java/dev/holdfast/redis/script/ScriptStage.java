@@ -260,7 +260,7 @@ final class ScriptStage implements AutoCloseable {
         .stream().map(String::valueOf).toList();
   }
 
-  /** All that is stored but times of sessions that were extended: key to content. */
+  /** All that is stored except the sweep's index: key to content. */
   Map<String, String> everything() {
     Map<String, String> all = new TreeMap<>();
     for (Object found : (List<?>) redis.command("KEYS", "*")) {
@@ -280,7 +280,9 @@ final class ScriptStage implements AutoCloseable {
   private static String sorted(List<?> pairs) {
     TreeSet<String> fields = new TreeSet<>();
     for (int i = 0; i < pairs.size(); i += 2) {
-      fields.add(pairs.get(i) + "=" + pairs.get(i + 1));
+      if (!pairs.get(i).toString().startsWith("{")) {
+        fields.add(pairs.get(i) + "=" + pairs.get(i + 1));
+      }
     }
     return fields.toString();
   }

@@ -90,9 +90,9 @@ class SetLatchScriptTest {
   }
 
   @Test
-  void zero_endsAtOnce_andHasAnEnd() {
+  void zero_endsAtOnce_andSetsNoTtl() {
     assertThat(set("r", 0, "0")).endsWith(" 0");
-    assertThat(stage.latchMillisLeft()).isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.latchMillisLeft()).isEqualTo(-1);
   }
 
   @Test

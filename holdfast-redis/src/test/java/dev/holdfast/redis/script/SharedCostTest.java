@@ -73,13 +73,13 @@ class SharedCostTest {
     stage.session("s");
     assertThat(sum(ask("s", "r1", "1"))).isEqualTo(15);
     assertThat(sum(ask("s", "r2", "1"))).isEqualTo(14);
-    assertThat(sum(release("s", "r1"))).isEqualTo(10);
-    assertThat(sum(release("s", "r2"))).isEqualTo(11);
+    assertThat(sum(release("s", "r1"))).isEqualTo(12);
+    assertThat(sum(release("s", "r2"))).isEqualTo(10);
     ask("s", "r3", "all");
-    assertThat(sum(calls(Script.SHRINK_LOCK, "s", "3", "r3", "1"))).isEqualTo(11);
+    assertThat(sum(calls(Script.SHRINK_LOCK, "s", "3", "r3", "1"))).isEqualTo(12);
     stage.semaphore();
-    assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c1", "set", "5", "0"))).isEqualTo(7);
-    assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c2", "add", "-1", "0"))).isEqualTo(8);
+    assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c1", "set", "5", "0"))).isEqualTo(8);
+    assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c2", "add", "-1", "0"))).isEqualTo(9);
     assertThat(sum(ask("s", "p", "2"))).isEqualTo(13);
   }
 
@@ -89,7 +89,7 @@ class SharedCostTest {
     stage.session("s").session("w");
     try (RawRedis waiter = stage.listener("w")) {
       assertThat(sum(ask("s", "r1", "all"))).isEqualTo(4);
-      assertThat(sum(ask("w", "r2", "all"))).isEqualTo(12);
+      assertThat(sum(ask("w", "r2", "all"))).isEqualTo(11);
       assertThat(sum(release("s", "r1"))).isEqualTo(13);
       assertThat(waiter.awaitPush(Duration.ofSeconds(10))).isPresent();
       assertThat(sum(release("w", "r2"))).isEqualTo(4);
@@ -103,7 +103,7 @@ class SharedCostTest {
     readers(500);
     assertThat(release(250)).isEqualTo(few);
     readers(1);
-    assertThat(sum(release(0))).isBetween(sum(few) - 1, sum(few) + 1);
+    assertThat(sum(release(0))).isLessThanOrEqualTo(sum(few));
   }
 
   @Test

@@ -57,7 +57,7 @@ class ShrinkLockScriptTest {
     assertThat(stage.redis().command("ZSCORE", stage.holders(), "r").toString())
         .isEqualTo(Long.toString(bound));
     for (String key : new String[] {stage.record(), stage.waiters(), stage.holders()}) {
-      assertThat(stage.millisLeft(key)).isBetween(86_000_000L, 86_400_000L);
+      assertThat(stage.millisLeft(key)).isEqualTo(-1);
     }
   }
 

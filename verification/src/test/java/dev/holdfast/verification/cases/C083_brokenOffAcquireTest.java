@@ -17,7 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** C083: wherever an acquire is broken off, each key that it leaves ends, or is a constant one. */
+/** C083: wherever an acquire is broken off, each key that it leaves is indexed or constant. */
 class C083_brokenOffAcquireTest {
 
   private static final Duration TTL = Duration.ofSeconds(2);
@@ -72,7 +72,7 @@ class C083_brokenOffAcquireTest {
 
   @ParameterizedTest
   @EnumSource
-  void connectionIsCutAfterEachCall_everyKeyHasAnEnd(Kind kind) throws Exception {
+  void connectionIsCutAfterEachCall_theSweepCanFindEveryKey(Kind kind) throws Exception {
     try (Scene scene = Scene.set()) {
       LockClient holder = scene.client(Duration.ofSeconds(60));
       holder.lock("held").lock();
@@ -89,25 +89,29 @@ class C083_brokenOffAcquireTest {
           } catch (HoldfastException | IllegalMonitorStateException broken) {
             // What the caller sees is not the question here.
           }
-          assertEnds(scene);
+          assertIndexed(scene);
         }
         network.refuse();
         network.cut();
-        assertEnds(scene);
+        assertIndexed(scene);
       }
     }
   }
 
-  private static void assertEnds(Scene scene) {
+  private static void assertIndexed(Scene scene) {
     try (RawRedis raw = scene.server().raw()) {
-      List<?> keys = (List<?>) raw.command("KEYS", "*");
+      // One transaction, because the client may still be cleaning up.
+      raw.command("MULTI");
+      raw.command("KEYS", "*");
+      raw.command("HKEYS", "{hf:0}:s");
+      List<?> snapshot = (List<?>) raw.command("EXEC");
+      List<?> keys = (List<?>) snapshot.get(0);
       assertThat(keys).isNotEmpty();
       for (Object key : keys) {
-        Object ttl = raw.command("PTTL", key.toString());
-        boolean gone = Long.valueOf(-2).equals(ttl);
-        if (!CONSTANT_KEYS.contains(key.toString()) && !gone) {
-          // A key without an end says -1; one that ends right now, 0.
-          assertThat((Long) ttl).as("%s", key).isNotNegative();
+        if (!CONSTANT_KEYS.contains(key.toString())) {
+          String record =
+              key.toString().replaceFirst(":[qwh]:", ":l:").replaceFirst(":m[qwh]:", ":m:");
+          assertThat((List<?>) snapshot.get(1)).map(String::valueOf).contains(record);
         }
       }
     }

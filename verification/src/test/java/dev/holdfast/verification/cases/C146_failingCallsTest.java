@@ -61,7 +61,9 @@ class C146_failingCallsTest {
       }
 
       try (RawRedis raw = scene.server().raw()) {
-        assertThat((Long) raw.command("HLEN", "{hf:0}:s")).as("sequence and holder").isEqualTo(2);
+        assertThat((Long) raw.command("HLEN", "{hf:0}:s"))
+            .as("sequence, holder and its lock")
+            .isEqualTo(3);
       }
       assertThat(holder.lock("k").inspect().queue()).isEmpty();
       holder.lock("k").unlock();

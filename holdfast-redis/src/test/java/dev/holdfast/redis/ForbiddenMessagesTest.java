@@ -1,0 +1,69 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.Peer.get;
+import static dev.holdfast.redis.Peer.waiting;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.RequestAnswer.Granted;
+import dev.holdfast.spi.RequestAnswer.Queued;
+import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Messages only save time: a server that forbids them still queues, releases and hands off. */
+class ForbiddenMessagesTest {
+
+  @ParameterizedTest
+  @EnumSource(RedisVersion.class)
+  void withoutPubsub_theWaiterIsGrantedAndNotified(RedisVersion version) throws Exception {
+    try (RedisServer server = RedisServer.start(version.assumeAvailable());
+        RawRedis raw = server.raw();
+        Peer a = Peer.connect(server.uri() + Peer.PATIENT, "a");
+        Peer b = Peer.connect(server.uri() + Peer.PATIENT, "b")) {
+      raw.command("ACL", "SETUSER", "default", "-pubsub");
+      handOff(a, b);
+      b.awaitEvents(Event.Granted.class, 1);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(RedisVersion.class)
+  void withoutPublish_pollsAndRenewalsCarryTheNews(RedisVersion version) throws Exception {
+    try (RedisServer server = RedisServer.start(version.assumeAvailable());
+        RawRedis raw = server.raw();
+        Peer a = Peer.connect(server.uri() + Peer.PATIENT, "a");
+        Peer b = Peer.connect(server.uri() + Peer.PATIENT, "b")) {
+      raw.command("ACL", "SETUSER", "default", "-publish");
+      handOff(a, b);
+      Granted polled = (Granted) b.request(waiting("r2", "n"));
+      get(a.store().revoke(Peer.lock("n"), polled.grant().sequence(), OptionalLong.empty(), false));
+      assertThat(b.log.events()).isEmpty();
+      get(b.session().renew());
+      b.awaitEvents(Event.Revoked.class, 1);
+    }
+  }
+
+  private static void handOff(Peer a, Peer b) throws Exception {
+    a.request(waiting("r1", "n"));
+    assertThat(b.request(waiting("r2", "n"))).isInstanceOf(Queued.class);
+    assertThat(a.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
+  }
+
+  @Test
+  void everyScript_toleratesTheErrors_alsoInItsShardedForm() {
+    for (Script script : Script.OWN) {
+      assertThat(script.text()).as(script.file()).doesNotContain("redis.call('PUB");
+      assertThat(script.form(true).text())
+          .as(script.file())
+          .doesNotContain("call('PUBLISH'", "'NUMSUB'");
+    }
+  }
+}
