@@ -14,7 +14,10 @@ public enum RedisVersion {
   /** Redis 6.2, the oldest that is supported, out of a jar. */
   EMBEDDED_6_2,
 
-  /** The {@code redis-server} on the PATH, as the distribution has it (7.0 on Debian 12). */
+  /**
+   * The {@code redis-server} on the PATH, as the distribution has it (7.0 on Debian 12). The
+   * variable {@code HOLDFAST_TEST_REDIS_SERVER} names a program to use instead.
+   */
   DISTRIBUTION;
 
   /**
@@ -25,7 +28,7 @@ public enum RedisVersion {
   public Optional<Path> executable() {
     return switch (this) {
       case EMBEDDED_6_2 -> Optional.of(RedisBinary.locate());
-      case DISTRIBUTION -> onPath();
+      case DISTRIBUTION -> fromVariable("HOLDFAST_TEST_REDIS_SERVER").or(RedisVersion::onPath);
     };
   }
 
@@ -39,6 +42,19 @@ public enum RedisVersion {
         executable().isPresent(),
         "skipped: no redis-server on the PATH (on Debian: apt-get install redis-server)");
     return this;
+  }
+
+  /** A wrong path is an error: falling back would report results of another server. */
+  static Optional<Path> fromVariable(String name) {
+    String value = System.getenv().getOrDefault(name, "");
+    if (value.isEmpty()) {
+      return Optional.empty();
+    }
+    Path program = Path.of(value).toAbsolutePath();
+    if (!Files.isRegularFile(program) || !Files.isExecutable(program)) {
+      throw new IllegalStateException(name + " is not an executable file: " + program);
+    }
+    return Optional.of(program);
   }
 
   private static Optional<Path> onPath() {

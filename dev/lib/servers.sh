@@ -1,0 +1,43 @@
+# shellcheck shell=sh
+# Current Redis-compatible servers from conda-forge, for tests. Source it after ensure.sh.
+#
+#   ensure_valkey   exports HOLDFAST_TEST_VALKEY, the path of valkey-server
+#   ensure_redis8   exports HOLDFAST_TEST_REDIS8, the path of a redis-server of version 8
+#
+# A variable that is already set is kept. Otherwise the server is installed once with micromamba,
+# into the user's cache folder. On failure, both print the reason and return 1.
+
+ensure_valkey() {
+  HOLDFAST_TEST_VALKEY=$(_conda_server valkey-server 9.1.0 "${HOLDFAST_TEST_VALKEY:-}") &&
+    export HOLDFAST_TEST_VALKEY
+}
+
+ensure_redis8() {
+  HOLDFAST_TEST_REDIS8=$(_conda_server redis-server 8.8.0 "${HOLDFAST_TEST_REDIS8:-}") &&
+    export HOLDFAST_TEST_REDIS8
+}
+
+# Prints the absolute path of a server program.
+# $1: the package, which is also the program's name; $2: its version; $3: a path to use instead.
+_conda_server() {
+  _prefix=${XDG_CACHE_HOME:-$HOME/.cache}/holdfast/test-servers/$1-$2
+  _program=${3:-$_prefix/bin/$1}
+  if [ -z "$3" ] && ! "$_program" --version >/dev/null 2>&1; then
+    if ! command -v micromamba >/dev/null 2>&1; then
+      say "installing $1 $2 needs micromamba, which is not in PATH."
+      return 1
+    fi
+    say "installing $1 $2 from conda-forge into $_prefix"
+    # An interrupted installation leaves a folder that micromamba rejects.
+    rm -rf "$_prefix"
+    if ! micromamba create -q -y -p "$_prefix" --override-channels -c conda-forge "$1=$2" >&2; then
+      say "could not install $1 $2; the lines above say why."
+      return 1
+    fi
+  fi
+  if ! [ -f "$_program" ] || ! [ -x "$_program" ]; then
+    say "$_program is not the path of an executable file."
+    return 1
+  fi
+  readlink -f "$_program"
+}
