@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 /** Locks kept in Redis: in a single server, behind sentinels, or in a Cluster. */
 final class RedisStore implements LockStore {
 
-  /** The time to live of records in the scripts. */
+  /** The TTL that older clients may put on our records; refreshing a record removes it. */
   private static final Duration RECORD_TTL = Duration.ofDays(1);
 
   /** Shards far apart, which in a Cluster of three primaries or more others keep. */
@@ -90,6 +90,11 @@ final class RedisStore implements LockStore {
   @Override
   public boolean isMoving(HoldfastException failure) {
     return RedisErrors.isHalfMoved(failure);
+  }
+
+  @Override
+  public List<String> warnings() {
+    return network.warnings();
   }
 
   @Override

@@ -18,9 +18,10 @@ import java.util.Set;
  *
  * <p>Options: {@code timeout} (of a command, 2s), {@code connectTimeout} (of an attempt to connect,
  * 5s), {@code prefix} (of all keys, hf), {@code protocol} (auto or resp2), {@code db} (the
- * database, not in a Cluster); for sentinels {@code sentinelUser} and {@code sentinelPassword};
- * with TLS {@code ca} (a PEM file with the issuers to trust), {@code cert} and {@code key} (PEM
- * files of the client), {@code verify} (full, ca or none).
+ * database, not in a Cluster), {@code eviction} (warn, refuse or ignore, for a server that may
+ * evict held locks); for sentinels {@code sentinelUser} and {@code sentinelPassword}; with TLS
+ * {@code ca} (a PEM file with the issuers to trust), {@code cert} and {@code key} (PEM files of the
+ * client), {@code verify} (full, ca or none).
  */
 public final class RedisStoreProvider implements LockStoreProvider {
 
@@ -35,6 +36,6 @@ public final class RedisStoreProvider implements LockStoreProvider {
 
   @Override
   public LockStore create(StoreAddress address, StoreContext context) {
-    return new RedisStore(RedisOptions.of(address), context);
+    return new RedisStore(RedisOptions.of(address, context), context);
   }
 }

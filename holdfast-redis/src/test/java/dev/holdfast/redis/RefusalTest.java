@@ -275,23 +275,6 @@ class RefusalTest {
   }
 
   @Test
-  void policyThatEvicts_isWarnedOf() throws Exception {
-    try (Logged log = Logged.by("dev.holdfast.redis.connection.ServerCheck");
-        RedisServer server =
-            RedisServer.builder()
-                .version(version.assumeAvailable())
-                .config("maxmemory 100mb")
-                .config("maxmemory-policy volatile-ttl")
-                .start()) {
-      Peer.connect(server.uri(), "a").close();
-      assertThat(log.warnings())
-          .singleElement()
-          .asString()
-          .contains("volatile-ttl", "may throw away locks that are held", "noeviction");
-    }
-  }
-
-  @Test
   void clientName_isShownToOperators() throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         Peer peer = Peer.connect(server.uri(), "name with späces");

@@ -48,8 +48,9 @@ final class Attempt {
    * Begins; completes with a link that is up, or with the reason why there is none.
    *
    * @param max how long it may take
+   * @param warm when that time starts at the earliest: see {@link Dialer#warm}
    */
-  CompletionStage<Link> begin(Duration max, Maker maker) {
+  CompletionStage<Link> begin(Duration max, CompletionStage<Void> warm, Maker maker) {
     primaries
         .find(shard)
         .whenComplete(
@@ -60,11 +61,15 @@ final class Attempt {
                 go(server, maker);
               }
             });
-    // Behind the first call, which loads the classes of the driver: that is not the server's fault.
+    warm.thenRun(() -> failAfter(max));
+    return end;
+  }
+
+  private void failAfter(Duration max) {
     Scheduler.Timer limit =
         scheduler.schedule(
             () -> end.completeExceptionally(there.of(errors.noAnswer(), "")), max.toNanos());
-    return end.whenComplete((link, failure) -> limit.cancel());
+    var unused = end.whenComplete((link, failure) -> limit.cancel());
   }
 
   private void go(Endpoint server, Maker maker) {

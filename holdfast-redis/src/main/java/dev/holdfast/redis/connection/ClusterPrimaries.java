@@ -3,6 +3,7 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import io.lettuce.core.api.async.RedisAsyncCommands;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -24,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterPrimaries implements Primaries {
 
+  private static final Duration STAGGER = Duration.ofMillis(300);
+
   private final Questions questions;
-  private final Driver driver;
   private final RedisErrors errors;
   private final Scheduler scheduler;
   private final List<Endpoint> named;
@@ -41,13 +43,9 @@ final class ClusterPrimaries implements Primaries {
   private volatile Set<Endpoint> known = Set.of();
 
   ClusterPrimaries(
-      Questions questions,
-      Driver driver,
-      RedisErrors errors,
-      Scheduler scheduler,
-      List<Endpoint> named) {
+      Questions questions, RedisErrors errors, Scheduler scheduler, List<Endpoint> named) {
+
     this.questions = questions;
-    this.driver = driver;
     this.errors = errors;
     this.scheduler = scheduler;
     this.named = named;
@@ -94,7 +92,7 @@ final class ClusterPrimaries implements Primaries {
     CompletableFuture<SlotMap> present =
         inquiry.updateAndGet(before -> before != null && !before.isDone() ? before : fresh);
     if (present == fresh) {
-      new SlotInquiry(candidates(), this::ask, scheduler)
+      new StaggeredRace<>(candidates(), this::ask, late -> {}, failure -> false, scheduler, STAGGER)
           .begin()
           .whenComplete(
               (map, failure) -> {
@@ -120,7 +118,7 @@ final class ClusterPrimaries implements Primaries {
   }
 
   private CompletionStage<SlotMap> ask(Endpoint server) {
-    return questions.ask(driver.uri(server), commands -> slots(commands, server));
+    return questions.ask(server, Dialer.Role.DATA, commands -> slots(commands, server));
   }
 
   private static CompletionStage<SlotMap> slots(

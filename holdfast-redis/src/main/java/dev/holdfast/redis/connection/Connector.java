@@ -31,6 +31,7 @@ final class Connector {
   private final StoreContext context;
   private final ServerCheck check;
   private final ClientResources resources;
+  private final Dialer dialer;
 
   // The driver keeps the protocol version in its client, so that there is one for each.
   private final RedisClient resp3;
@@ -42,6 +43,7 @@ final class Connector {
     this.context = context;
     this.check = new ServerCheck(options, errors);
     this.resources = driver.resources();
+    this.dialer = new Dialer(options, context, errors, driver, resources);
     this.resp3 = client(ProtocolVersion.RESP3);
     this.resp2 = client(ProtocolVersion.RESP2);
   }
@@ -54,40 +56,50 @@ final class Connector {
 
   /** Makes a wire. It is usable when the stage completes. */
   CompletionStage<Wire> connect(Endpoint server) {
+    return dialer.dial(
+        server,
+        Dialer.Role.DATA,
+        options.connectTimeout(),
+        uri -> connect(server, uri),
+        late -> late.fail(new LinkDownException("another address answered first")));
+  }
+
+  /** All connections of a wire go to the same address. */
+  private CompletionStage<Wire> connect(Endpoint server, ResolvedUri uri) {
     CompletionStage<Wire> made =
         options.protocol() == RedisOptions.Protocol.RESP2
-            ? connectResp2(server)
-            : connectResp3(server)
+            ? connectResp2(server, uri)
+            : connectResp3(server, uri)
                 .exceptionallyCompose(
                     failure ->
                         refusesHello(failure)
-                            ? connectResp2(server)
+                            ? connectResp2(server, uri)
                             : CompletableFuture.failedFuture(failure));
     return made.thenCompose(this::verify);
   }
 
   // The driver's own type of future never completes a stage of a method that came after Java 8, so
   // that each is turned into the plain one at once.
-  private CompletionStage<Wire> connectResp3(Endpoint server) {
+  private CompletionStage<Wire> connectResp3(Endpoint server, ResolvedUri uri) {
     return resp3
-        .connectPubSubAsync(TextCodec.INSTANCE, driver.uri(server))
+        .connectPubSubAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
-        .thenApply(connection -> wire(server, connection, connection));
+        .thenApply(connection -> wire(server, uri, connection, connection));
   }
 
-  private CompletionStage<Wire> connectResp2(Endpoint server) {
+  private CompletionStage<Wire> connectResp2(Endpoint server, ResolvedUri uri) {
     return resp2
-        .connectPubSubAsync(TextCodec.INSTANCE, driver.uri(server))
+        .connectPubSubAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
-        .thenCompose(messages -> addCommands(server, messages));
+        .thenCompose(messages -> addCommands(server, uri, messages));
   }
 
   private CompletionStage<Wire> addCommands(
-      Endpoint server, StatefulRedisPubSubConnection<String, String> messages) {
+      Endpoint server, ResolvedUri uri, StatefulRedisPubSubConnection<String, String> messages) {
     return resp2
-        .connectAsync(TextCodec.INSTANCE, driver.uri(server))
+        .connectAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
-        .thenApply(commands -> wire(server, messages, commands))
+        .thenApply(commands -> wire(server, uri, messages, commands))
         .whenComplete(
             (wire, failure) -> {
               if (failure != null) {
@@ -98,27 +110,31 @@ final class Connector {
 
   private Wire wire(
       Endpoint server,
+      ResolvedUri uri,
       StatefulRedisPubSubConnection<String, String> messages,
       StatefulRedisConnection<String, String> commands) {
     Wire wire = new Wire(server, messages, commands, context, options.timeout());
     if (options.minReplicas() > 0) {
-      wire.confirmedBy(new Replicas(options, context.time(), () -> waitLine(wire)));
+      wire.confirmedBy(new Replicas(options, context.time(), () -> waitLine(wire, uri)));
+    }
+    if (options.topology() != RedisOptions.Topology.INDEPENDENT) {
+      wire.onFirstSubscription(channel -> ScriptProbe.checkMessaging(wire, channel));
     }
     wire.start();
     return wire;
   }
 
   /** A connection to the process that a wire leads to, for the waiting alone. */
-  private CompletionStage<WaitLine> waitLine(Wire wire) {
+  private CompletionStage<WaitLine> waitLine(Wire wire, ResolvedUri uri) {
     Duration silenceMax = options.timeout().plus(options.minReplicasTimeout());
-    return resp2
-        .connectAsync(TextCodec.INSTANCE, driver.uri(wire.server()))
-        .toCompletableFuture()
+    return dialer
+        .refresh(uri)
+        .thenCompose(fresh -> resp2.connectAsync(TextCodec.INSTANCE, fresh).toCompletableFuture())
         .thenCompose(
             connection -> {
               WaitLine line =
                   new WaitLine(connection, context, silenceMax, wire.isSharded(), wire::fail);
-              return line.verify(wire.process())
+              return line.verify(wire.facts().process())
                   .whenComplete(
                       (verified, failure) -> {
                         if (failure != null) {
@@ -145,8 +161,8 @@ final class Connector {
         .thenApply(
             info -> {
               ServerFacts facts = ServerFacts.parse(info);
-              check.at(wire.server()).check(facts, wire.isShared());
-              wire.verified(facts, context.time().nanos());
+              List<String> warnings = check.at(wire.server()).check(facts, wire.isShared());
+              wire.verified(facts, warnings, context.time().nanos());
               return wire;
             })
         .thenCompose(this::loadScripts)
@@ -179,12 +195,13 @@ final class Connector {
     return resp2;
   }
 
-  Driver driver() {
-    return driver;
+  Dialer dialer() {
+    return dialer;
   }
 
   /** Frees threads, sockets and timers. */
   CompletionStage<Void> close() {
+    dialer.close();
     return CompletableFuture.allOf(shutdown(resp3), shutdown(resp2))
         .exceptionally(failure -> null)
         .thenCompose(closed -> shutdownResources());

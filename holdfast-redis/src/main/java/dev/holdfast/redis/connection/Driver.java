@@ -1,17 +1,17 @@
 package dev.holdfast.redis.connection;
 
-import dev.holdfast.spi.Endpoint;
+import dev.holdfast.Credentials;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TlsManagers;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisChannelHandler;
-import io.lettuce.core.RedisURI;
 import io.lettuce.core.SocketOptions;
 import io.lettuce.core.SocketOptions.KeepAliveOptions;
 import io.lettuce.core.SocketOptions.TcpUserTimeoutOptions;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.SslVerifyMode;
+import io.lettuce.core.StaticCredentialsProvider;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.metrics.CommandLatencyRecorder;
@@ -24,6 +24,7 @@ import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.channel.Channel;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.concurrent.Future;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +65,7 @@ final class Driver {
         .eventLoopGroupProvider(loops)
         .computationThreadPoolSize(THREADS)
         .commandLatencyRecorder(CommandLatencyRecorder.disabled())
+        .socketAddressResolver(ResolvedUri.RESOLVER)
         .nettyCustomizer(new JoinedWrites())
         .build();
   }
@@ -81,47 +83,29 @@ final class Driver {
     }
   }
 
-  /** How a server that keeps locks is reached. */
-  RedisURI uri(Endpoint server) {
-    return uri(server, options.user(), options.password(), options.database());
-  }
-
-  /** How a sentinel is reached, which has users of its own and no databases. */
-  RedisURI sentinelUri(Endpoint sentinel) {
-    return uri(sentinel, options.sentinelUser(), options.sentinelPassword(), 0);
-  }
-
-  private RedisURI uri(Endpoint server, String user, Optional<String> password, int database) {
-    RedisURI.Builder uri =
-        RedisURI.builder()
-            .withHost(server.host())
-            .withPort(server.port())
-            .withDatabase(database)
-            .withTimeout(options.connectTimeout())
-            .withClientName(clientNameForRedis())
-            .withSsl(options.tls());
-    if (options.tls()) {
-      uri.withVerifyPeer(
-          switch (options.verify()) {
-            case FULL -> SslVerifyMode.FULL;
-            case CA -> SslVerifyMode.CA;
-            case NONE -> SslVerifyMode.NONE;
-          });
-    }
-    password.ifPresent(
-        word -> {
-          if (user.isEmpty()) {
-            uri.withPassword(word.toCharArray());
-          } else {
-            uri.withAuthentication(user, word.toCharArray());
-          }
+  /** How one address of a server is reached. */
+  ResolvedUri uri(InetSocketAddress address, Optional<Credentials> login, int database) {
+    ResolvedUri uri = new ResolvedUri(address, options.connectTimeout());
+    uri.setDatabase(database);
+    uri.setClientName(clientNameForRedis());
+    uri.setSsl(options.tls());
+    uri.setVerifyPeer(
+        switch (options.verify()) {
+          case FULL -> SslVerifyMode.FULL;
+          case CA -> SslVerifyMode.CA;
+          case NONE -> SslVerifyMode.NONE;
         });
-    RedisURI built = uri.build();
+    login.ifPresent(
+        given ->
+            uri.setCredentialsProvider(
+                new StaticCredentialsProvider(
+                    given.username().isEmpty() ? null : given.username(),
+                    given.password().toCharArray())));
     // Otherwise the driver sends its own name and version, which few servers know of and which a
     // user with few rights may not.
-    built.setLibraryName("");
-    built.setLibraryVersion("");
-    return built;
+    uri.setLibraryName("");
+    uri.setLibraryVersion("");
+    return uri;
   }
 
   /** Redis takes only printable ASCII without spaces as the name of a connection. */
@@ -130,7 +114,7 @@ final class Driver {
   }
 
   ClientOptions clientOptions(ProtocolVersion protocol) {
-    return ClientOptions.builder()
+    return withoutMaintenanceNotifications(ClientOptions.builder())
         .autoReconnect(false)
         .disconnectedBehavior(DisconnectedBehavior.REJECT_COMMANDS)
         .pingBeforeActivateConnection(false)
@@ -140,6 +124,23 @@ final class Driver {
         .socketOptions(socketOptions())
         .sslOptions(sslOptions())
         .build();
+  }
+
+  /**
+   * Lettuce 7 requests them on each connection, which most servers count as an error, and acts on
+   * them only with auto-reconnect. Reflection, because this is compiled against Lettuce 6.
+   */
+  private static ClientOptions.Builder withoutMaintenanceNotifications(
+      ClientOptions.Builder builder) {
+    try {
+      Class<?> config = Class.forName("io.lettuce.core.MaintNotificationsConfig");
+      ClientOptions.Builder.class
+          .getMethod("maintNotificationsConfig", config)
+          .invoke(builder, config.getMethod("disabled").invoke(null));
+    } catch (ReflectiveOperationException absent) {
+      // This version of the driver has no such setting.
+    }
+    return builder;
   }
 
   /** Closes a connection unless it is closed: the driver logs a warning for each further time. */
@@ -168,6 +169,7 @@ final class Driver {
     return socket.build();
   }
 
+  /** The driver reads the files again for each connection. */
   private SslOptions sslOptions() {
     SslOptions.Builder ssl =
         SslOptions.builder().jdkSslProvider().handshakeTimeout(options.connectTimeout());

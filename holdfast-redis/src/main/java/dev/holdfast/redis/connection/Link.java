@@ -96,7 +96,16 @@ public final class Link implements ScriptRunner {
 
   /** Tells the server process from others, whatever data it has. */
   public String run() {
-    return wire.run();
+    return wire.facts().run();
+  }
+
+  /** Whether the server reports the ids that reveal a restart or failover. */
+  public boolean isIdentified() {
+    return wire.facts().identified();
+  }
+
+  Wire wire() {
+    return wire;
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.holdfast.redis.connection;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
@@ -240,8 +241,12 @@ public final class LinkKeeper {
     HoldfastException why = errors.of(failure, "");
     State waiting = connecting.waiting(connecting.failures() + 1, why);
     if (state.compareAndSet(connecting, waiting)) {
+      boolean newlyRefused =
+          why instanceof StoreRefusedException
+              && !(connecting.failure() instanceof StoreRefusedException);
       // Of a single failure the caller is told, or nobody needs to know.
-      if (waiting.failures() == TOLD_FAILURES) {
+      if (waiting.failures() == TOLD_FAILURES
+          || (waiting.failures() > TOLD_FAILURES && newlyRefused)) {
         LOGGER.log(Level.WARNING, "{0}. Trying again until it works.", why.getMessage());
       }
       waitThenConnect(

@@ -17,6 +17,7 @@ public final class Network {
   private final Connector connector;
   private final Wires wires;
   private final Primaries primaries;
+  private final ServerWarnings warnings = new ServerWarnings();
   private final List<LinkKeeper> keepers = new CopyOnWriteArrayList<>();
 
   /** Sets up the driver. Does not connect. */
@@ -30,23 +31,22 @@ public final class Network {
         switch (options.topology()) {
           case SENTINEL -> sentinels();
           case CLUSTER ->
-              new ClusterPrimaries(
-                  questions(), connector.driver(), errors, context.scheduler(), options.servers());
+              new ClusterPrimaries(questions(), errors, context.scheduler(), options.servers());
           case SINGLE -> Primaries.of(options.servers().get(0));
           case INDEPENDENT -> Primaries.each(options.servers());
         };
   }
 
   private Questions questions() {
-    return new Questions(connector.plainClient(), context.scheduler(), options.timeout());
+    return new Questions(
+        connector.plainClient(), connector.dialer(), context.scheduler(), options.timeout());
   }
 
   private Primaries sentinels() {
-    Driver driver = connector.driver();
     return new SentinelPrimaries(
-        new Sentinels(questions(), driver, errors, options),
+        new Sentinels(questions(), errors, options),
         connector.plainClient(),
-        driver,
+        connector.dialer(),
         options,
         context.scheduler(),
         primary -> keepers.forEach(keeper -> keeper.primaryIs(primary)));
@@ -69,10 +69,16 @@ public final class Network {
                 new Attempt(primaries, shard, context.scheduler(), errors)
                     .begin(
                         options.connectTimeout(),
+                        connector.dialer().warm(),
                         server ->
                             wires
                                 .link(server, epoch, events, redirects)
-                                .thenCompose(link -> verify(link, layoutKey, layoutVersion))),
+                                .thenCompose(link -> verify(link, layoutKey, layoutVersion)))
+                    .thenApply(
+                        link -> {
+                          warnings.update(shard, link.wire().warnings());
+                          return link;
+                        }),
             context,
             options.topology() == RedisOptions.Topology.INDEPENDENT
                 ? errors.at(options.servers().get(shard))
@@ -83,6 +89,10 @@ public final class Network {
   }
 
   private CompletionStage<Link> verify(Link link, String layoutKey, String layoutVersion) {
+    CompletionStage<Void> probe =
+        options.topology() == RedisOptions.Topology.INDEPENDENT
+            ? CompletableFuture.completedFuture(null)
+            : ScriptProbe.requireTime(link.wire(), layoutKey, errors);
     return link.begin(layoutKey)
         .thenApply(
             (@Nullable String layout) -> {
@@ -91,12 +101,18 @@ public final class Network {
               }
               return link;
             })
+        .thenCombine(probe, (verified, allowed) -> verified)
         .whenComplete(
             (verified, failure) -> {
               if (failure != null) {
                 link.fail(failure);
               }
             });
+  }
+
+  /** Unsafe settings of the servers in use, as of the last connection to each. */
+  public List<String> warnings() {
+    return warnings.current();
   }
 
   /** Where links of a shard are sent to. */

@@ -1,6 +1,7 @@
 package dev.holdfast.redis.connection;
 
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -15,22 +16,31 @@ import java.util.function.Function;
 final class Questions {
 
   private final RedisClient client;
+  private final Dialer dialer;
   private final Scheduler scheduler;
   private final Duration answerMax;
 
   /**
    * Sends nothing yet.
    *
-   * @param answerMax how long a server may take, the connection included
+   * @param answerMax how long each address of a server may take, the connection included
    */
-  Questions(RedisClient client, Scheduler scheduler, Duration answerMax) {
+  Questions(RedisClient client, Dialer dialer, Scheduler scheduler, Duration answerMax) {
     this.client = client;
+    this.dialer = dialer;
     this.scheduler = scheduler;
     this.answerMax = answerMax;
   }
 
   /** Connects, asks and disconnects. */
   <T> CompletionStage<T> ask(
+      Endpoint server,
+      Dialer.Role role,
+      Function<RedisAsyncCommands<String, String>, CompletionStage<T>> question) {
+    return dialer.dial(server, role, answerMax, uri -> ask(uri, question), late -> {});
+  }
+
+  private <T> CompletionStage<T> ask(
       RedisURI uri, Function<RedisAsyncCommands<String, String>, CompletionStage<T>> question) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     Scheduler.Timer limit =

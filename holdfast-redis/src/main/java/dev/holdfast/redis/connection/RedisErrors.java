@@ -36,8 +36,7 @@ public final class RedisErrors {
 
   private static final Set<String> REPLICA = Set.of("READONLY", "MASTERDOWN");
 
-  private static final String RIGHTS =
-      "; give the user the rights that docs/protocol/redis.md lists";
+  static final String RIGHTS = "; give the user the rights that docs/protocol/redis.md lists";
 
   /** While a slot moves, a key that a script has deleted counts as one that is elsewhere. */
   private static final String NOT_THERE = "attempted to access a non local key";
@@ -124,10 +123,17 @@ public final class RedisErrors {
   private HoldfastException ofServer(String error, String keys, Throwable cause, String lockName) {
     String code = code(error);
     String told = error + Script.place(error).map(line -> " (" + line + ")").orElse("");
-    if (PASSING.contains(code) || error.contains(NOT_THERE)) {
+    if (isTemporary(error)) {
       return unavailable("can't serve now: " + told, lockName, cause);
     }
     return refused(told + advice(code, error, keys), lockName, cause);
+  }
+
+  /** Whether a server's error can go away without anybody changing a setting. */
+  static boolean isTemporary(String error) {
+    return PASSING.contains(code(error))
+        || error.contains(NOT_THERE)
+        || error.startsWith("ERR max number of clients");
   }
 
   /** What is stored under our keys has another layout. */
@@ -164,11 +170,14 @@ public final class RedisErrors {
     return first;
   }
 
-  private static String advice(String code, String error, String keys) {
+  private String advice(String code, String error, String keys) {
     return switch (code) {
       case "OOM" -> "; give it more memory, or remove other data. What is held stays held";
       case "NOPERM" -> RIGHTS;
-      case "WRONGPASS", "NOAUTH" -> "; check user and password of the address";
+      case "WRONGPASS", "NOAUTH" ->
+          options.credentialsSupplied()
+              ? "; check the user, and the password from the credentials supplier or password file"
+              : "; check user and password of the address";
       case "DENIED" -> "; it accepts no connections from elsewhere without a password";
       case "MISCONF" -> "; it refuses to write until it can save its data again";
       case "WRONGTYPE" ->
@@ -184,6 +193,13 @@ public final class RedisErrors {
     }
     if (error.contains("cluster support disabled")) {
       return "; a single server is named by redis://";
+    }
+    if (error.contains("allowed in this context")) {
+      return "; it runs no commands on a subscribed connection: add protocol=resp2 to the address";
+    }
+    if (error.matches("(?is)ERR unknown command .info\\b.*")) {
+      return "; INFO is needed to detect restarts and replicas: enable it, and connect without a"
+          + " proxy such as twemproxy";
     }
     return error.contains("DB index") ? "; check the database number of the address" : "";
   }
@@ -226,7 +242,9 @@ public final class RedisErrors {
 
   /** An attempt to connect had no answer in its time. */
   LinkDownException noAnswer() {
-    return new LinkDownException(unreachable.noAnswer());
+    return new LinkDownException(
+        unreachable.noAnswer()
+            + (options.credentialsSupplied() ? "; the credentials supplier may be slow, too" : ""));
   }
 
   /** The error text of the server, wherever the driver has put it. */

@@ -3,6 +3,7 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.spi.AddressOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,6 +47,13 @@ public final class RedisOptions {
     NONE
   }
 
+  /** What to do about a server that may evict held locks. */
+  enum Eviction {
+    WARN,
+    REFUSE,
+    IGNORE
+  }
+
   private static final String MIN_REPLICAS = "minReplicas";
   private static final String MIN_REPLICAS_TIMEOUT = "minReplicasTimeout";
   private static final List<String> KNOWN =
@@ -63,7 +71,8 @@ public final class RedisOptions {
           "sentinelUser",
           "sentinelPassword",
           "minReplicas",
-          "minReplicasTimeout");
+          "minReplicasTimeout",
+          "eviction");
   private static final List<String> SENTINEL_ONLY = List.of("sentinelUser", "sentinelPassword");
   private static final Duration REPLICAS_TIMEOUT = Duration.ofSeconds(1);
   private static final int PORT = 6379;
@@ -80,10 +89,13 @@ public final class RedisOptions {
   private final String prefix;
   private final Protocol protocol;
   private final Verify verify;
+  private final Eviction eviction;
+  private final boolean credentialsSupplied;
   private final int minReplicas;
   private final Duration minReplicasTimeout;
 
-  private RedisOptions(StoreAddress address) {
+  private RedisOptions(StoreAddress address, boolean credentialsSupplied) {
+    this.credentialsSupplied = credentialsSupplied;
     this.address = address;
     this.topology = topologyOf(address.scheme());
     this.options = AddressOptions.of(address, tls(), "Redis", KNOWN);
@@ -106,6 +118,13 @@ public final class RedisOptions {
           case "none" -> Verify.NONE;
           default -> throw choice("verify", "full, ca, none");
         };
+    this.eviction =
+        switch (options.text("eviction").orElse("warn")) {
+          case "warn" -> Eviction.WARN;
+          case "refuse" -> Eviction.REFUSE;
+          case "ignore" -> Eviction.IGNORE;
+          default -> throw choice("eviction", "warn, refuse, ignore");
+        };
     this.minReplicas = minReplicas(options.text(MIN_REPLICAS).orElse("0"));
     this.minReplicasTimeout = options.timeout(MIN_REPLICAS_TIMEOUT, REPLICAS_TIMEOUT);
     if (options.text(MIN_REPLICAS).isEmpty() && options.text(MIN_REPLICAS_TIMEOUT).isPresent()) {
@@ -113,7 +132,7 @@ public final class RedisOptions {
           "minReplicasTimeout is about the replicas that minReplicas asks for: write"
               + " ?minReplicas=1&minReplicasTimeout=1s");
     }
-    if (!address.user().isEmpty() && address.password().isEmpty()) {
+    if (!address.user().isEmpty() && address.password().isEmpty() && !credentialsSupplied) {
       // It is not shown: it may be the password.
       throw new IllegalArgumentException(
           "The address names a user without a password: write USER:PASSWORD@HOST, USER:@HOST for"
@@ -130,7 +149,12 @@ public final class RedisOptions {
    * @throws IllegalArgumentException if it can't be that of a Redis; the message has no password
    */
   public static RedisOptions of(StoreAddress address) {
-    return new RedisOptions(address);
+    return new RedisOptions(address, false);
+  }
+
+  /** As {@link #of(StoreAddress)}; with a credentials supplier, the address needs no password. */
+  public static RedisOptions of(StoreAddress address, StoreContext context) {
+    return new RedisOptions(address, context.credentials().isPresent());
   }
 
   private void checkSentinelOptions() {
@@ -273,6 +297,18 @@ public final class RedisOptions {
 
   Optional<String> password() {
     return address.password();
+  }
+
+  boolean credentialsSupplied() {
+    return credentialsSupplied;
+  }
+
+  boolean isRedlock() {
+    return address.scheme().startsWith("redlock");
+  }
+
+  Eviction eviction() {
+    return eviction;
   }
 
   int database() {

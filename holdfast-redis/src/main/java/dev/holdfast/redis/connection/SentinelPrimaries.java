@@ -3,8 +3,10 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,7 +29,7 @@ final class SentinelPrimaries implements Primaries {
   SentinelPrimaries(
       Sentinels sentinels,
       RedisClient client,
-      Driver driver,
+      Dialer dialer,
       RedisOptions options,
       Scheduler scheduler,
       Consumer<Endpoint> onPrimary) {
@@ -38,12 +40,23 @@ final class SentinelPrimaries implements Primaries {
             .map(
                 sentinel ->
                     new SentinelWatch(
-                        client,
-                        driver.sentinelUri(sentinel),
+                        () -> connect(client, dialer, sentinel, options.connectTimeout()),
                         options.master(),
                         scheduler,
                         this::lookAgain))
             .toList();
+  }
+
+  private static CompletionStage<StatefulRedisPubSubConnection<String, String>> connect(
+      RedisClient client, Dialer dialer, Endpoint sentinel, Duration timeout) {
+    return dialer.dial(
+        sentinel,
+        Dialer.Role.SENTINEL,
+        timeout,
+        uri -> client.connectPubSubAsync(TextCodec.INSTANCE, uri).toCompletableFuture(),
+        late -> {
+          var unused = Driver.close(late);
+        });
   }
 
   @Override

@@ -2,17 +2,17 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.spi.Scheduler;
 import io.lettuce.core.RedisChannelHandler;
-import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisConnectionStateListener;
-import io.lettuce.core.RedisURI;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +28,7 @@ final class SentinelWatch {
   private static final String CHANNEL = "+switch-master";
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
-  private final RedisClient client;
-  private final RedisURI sentinel;
+  private final Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> sentinel;
   private final String master;
   private final Scheduler scheduler;
   private final Runnable onNews;
@@ -41,11 +40,14 @@ final class SentinelWatch {
   /**
    * Does not connect yet.
    *
+   * @param sentinel opens a connection
    * @param onNews called when the primary may be another one by now
    */
   SentinelWatch(
-      RedisClient client, RedisURI sentinel, String master, Scheduler scheduler, Runnable onNews) {
-    this.client = client;
+      Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> sentinel,
+      String master,
+      Scheduler scheduler,
+      Runnable onNews) {
     this.sentinel = sentinel;
     this.master = master;
     this.scheduler = scheduler;
@@ -63,19 +65,17 @@ final class SentinelWatch {
     if (closed) {
       return;
     }
-    CompletableFuture<?> unused =
-        client
-            .connectPubSubAsync(TextCodec.INSTANCE, sentinel)
-            .toCompletableFuture()
-            .whenComplete(
-                (connection, failure) -> {
-                  if (failure != null) {
-                    LOGGER.log(Level.DEBUG, "A sentinel can''t be listened to", failure);
-                    connectLater();
-                  } else {
-                    listen(connection);
-                  }
-                });
+    sentinel
+        .get()
+        .whenComplete(
+            (connection, failure) -> {
+              if (failure != null) {
+                LOGGER.log(Level.DEBUG, "A sentinel can''t be listened to", failure);
+                connectLater();
+              } else {
+                listen(connection);
+              }
+            });
   }
 
   private void connectLater() {

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class Sentinels {
 
   private final Questions questions;
-  private final Driver driver;
   private final RedisErrors errors;
   private final List<Endpoint> sentinels;
   private final String master;
@@ -57,9 +56,8 @@ final class Sentinels {
     }
   }
 
-  Sentinels(Questions questions, Driver driver, RedisErrors errors, RedisOptions options) {
+  Sentinels(Questions questions, RedisErrors errors, RedisOptions options) {
     this.questions = questions;
-    this.driver = driver;
     this.errors = errors;
     this.sentinels = options.servers();
     this.master = options.master();
@@ -71,7 +69,7 @@ final class Sentinels {
     AtomicReference<Tally> tally = new AtomicReference<>(new Tally(0, 0, null, null));
     for (Endpoint sentinel : sentinels) {
       questions
-          .ask(driver.sentinelUri(sentinel), this::question)
+          .ask(sentinel, Dialer.Role.SENTINEL, this::question)
           .whenComplete(
               (answer, failure) -> {
                 Tally now =
@@ -104,7 +102,7 @@ final class Sentinels {
           failure);
     }
     Optional<String> error = RedisErrors.serverError(failure);
-    return error.isPresent()
+    return error.isPresent() && !RedisErrors.isTemporary(error.get())
         ? errors.refused(
             "its sentinels answer "
                 + error.get()

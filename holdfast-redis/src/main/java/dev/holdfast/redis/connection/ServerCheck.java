@@ -2,13 +2,12 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.connection.RedisOptions.Topology;
 import dev.holdfast.spi.Endpoint;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 
 /** Looks whether a server can hold locks, and is one of those that the address is about. */
 final class ServerCheck {
-
-  private static final Logger LOGGER = System.getLogger(ServerCheck.class.getName());
 
   private final RedisOptions options;
   private final RedisErrors errors;
@@ -27,8 +26,9 @@ final class ServerCheck {
    * Throws what is wrong with a server.
    *
    * @param shared whether commands and messages share one connection
+   * @return warnings about settings that are tolerated but unsafe
    */
-  void check(ServerFacts facts, boolean shared) {
+  List<String> check(ServerFacts facts, boolean shared) {
     if (!facts.isAtLeast(6, 2)) {
       throw errors.refused(
           "it is version " + facts.version() + "; Redis 6.2 or later is needed, or Valkey",
@@ -52,21 +52,47 @@ final class ServerCheck {
           "",
           null);
     }
-    if (facts.mayEvict()) {
-      LOGGER.log(
-          Level.WARNING,
-          "Redis at {0} has a memory limit of {1} bytes and the policy {2}: it may throw away locks"
-              + " that are held. Set maxmemory-policy to noeviction, or use a server of its own.",
-          errors.hostAndPort(),
-          Long.toString(facts.memoryMax()),
-          facts.evictionPolicy());
+    List<String> warnings = new ArrayList<>();
+    checkEviction(facts).ifPresent(warnings::add);
+    if (options.isRedlock() && !facts.identified()) {
+      warnings.add(
+          "does not report run_id and master_replid, so a restart just before this client started"
+              + " may go unnoticed; use Redlock nodes that are not behind a proxy");
     }
+    return warnings.stream().map(text -> "Redis at " + errors.hostAndPort() + " " + text).toList();
+  }
+
+  private Optional<String> checkEviction(ServerFacts facts) {
+    // A plain lock expires by its key's TTL, which exposes it to the volatile-* policies too.
+    boolean plain = options.topology() == Topology.INDEPENDENT;
+    boolean unsafe = plain ? facts.mayEvict() : facts.mayEvictPersistentKeys();
+    if (!unsafe) {
+      return Optional.empty();
+    }
+    String risk =
+        "may evict held locks, which allows two holders: "
+            + (facts.evictionPolicy().isEmpty()
+                ? "it does not report its maxmemory-policy"
+                : "its maxmemory-policy is " + facts.evictionPolicy())
+            + ". Use noeviction"
+            + (plain ? "" : " or a volatile-* policy");
+    return switch (options.eviction()) {
+      case WARN -> Optional.of(risk + "; eviction=ignore in the address silences this warning");
+      case REFUSE ->
+          throw errors.refused("the address has eviction=refuse, and the server " + risk, "", null);
+      case IGNORE -> Optional.empty();
+    };
   }
 
   private void checkMode(String mode) {
     String needed = options.topology() == Topology.CLUSTER ? "cluster" : "standalone";
     if (mode.equals(needed)) {
       return;
+    }
+    if (options.topology() == Topology.INDEPENDENT) {
+      // No other scheme shares locks with programs that use the plain format.
+      throw errors.refused(
+          "it runs as a " + mode + "; plain locks and Redlock need standalone servers", "", null);
     }
     String scheme =
         switch (mode) {

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
  * @param mode {@code standalone}, {@code cluster} or {@code sentinel}
  * @param replica whether it only follows another server
  * @param replicas how many servers follow it, have its data, and take what is added
- * @param memoryMax the limit of its memory in bytes; 0 for none
- * @param evictionPolicy what it does at the limit
+ * @param unlimitedMemory whether it reports that it has no memory limit
+ * @param evictionPolicy what it does at the limit; empty if it does not report that
  */
 record ServerFacts(
     String version,
@@ -29,7 +29,7 @@ record ServerFacts(
     String mode,
     boolean replica,
     int replicas,
-    long memoryMax,
+    boolean unlimitedMemory,
     String evictionPolicy) {
 
   private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
@@ -54,11 +54,18 @@ record ServerFacts(
         run,
         dataSet,
         number(fields.getOrDefault("uptime_in_seconds", "0")),
-        fields.getOrDefault("redis_mode", "standalone"),
+        mode(fields),
         fields.getOrDefault("role", "master").equals("slave"),
         (int) fields.entrySet().stream().filter(ServerFacts::isReadyReplica).count(),
-        number(fields.getOrDefault("maxmemory", "0")),
-        fields.getOrDefault("maxmemory_policy", "noeviction"));
+        fields.getOrDefault("maxmemory", "").equals("0"),
+        fields.getOrDefault("maxmemory_policy", ""));
+  }
+
+  /** Valkey 8 renamed the field, and a proxy may omit it. */
+  private static String mode(Map<String, String> fields) {
+    String implied =
+        fields.getOrDefault("cluster_enabled", "0").equals("1") ? "cluster" : "standalone";
+    return fields.getOrDefault("redis_mode", fields.getOrDefault("server_mode", implied));
   }
 
   /** Such as {@code slave0:ip=10.0.0.7,port=6379,state=online,offset=4711,lag=0}. */
@@ -85,8 +92,18 @@ record ServerFacts(
     return mode.equals("cluster") && isAtLeast(7, 0);
   }
 
-  /** Whether it may throw away keys that have a time to live when its memory is full. */
+  /** Whether {@link #process} can be trusted to change with the process and its data. */
+  boolean identified() {
+    return !run.isEmpty() && !dataSet.isEmpty();
+  }
+
+  /** Whether it may evict keys that have a TTL. An unknown policy or limit counts as evicting. */
   boolean mayEvict() {
-    return memoryMax > 0 && !evictionPolicy.equals("noeviction");
+    return evictionPolicy.isEmpty() || !(unlimitedMemory || evictionPolicy.equals("noeviction"));
+  }
+
+  /** Whether it may also evict keys that have no TTL. */
+  boolean mayEvictPersistentKeys() {
+    return mayEvict() && !evictionPolicy.startsWith("volatile-");
   }
 }

@@ -7,6 +7,7 @@ import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanCursor;
+import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
@@ -18,9 +19,11 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,13 +53,16 @@ final class Wire {
   private final Lane commandLane;
   private final AtomicReference<@Nullable Throwable> down = new AtomicReference<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final AtomicReference<@Nullable Consumer<String>> firstSubscription =
+      new AtomicReference<>();
 
   /** Immutable; null from the end on, so that nobody joins who would not be told of it. */
   private final AtomicReference<@Nullable Set<Link>> links = new AtomicReference<>(Set.of());
 
   // Written once by the connector before the wire is handed out.
   private volatile String process = "";
-  private volatile String run = "";
+  private volatile ServerFacts facts = ServerFacts.parse("");
+  private volatile List<String> warnings = List.of();
   private volatile long startedNanos;
   private volatile boolean sharded;
   private volatile @Nullable Replicas replicas;
@@ -127,9 +133,14 @@ final class Wire {
     return sharded;
   }
 
-  /** Tells server processes apart, whatever data they have. */
-  String run() {
-    return run;
+  /** What the server reported when the wire was made. */
+  ServerFacts facts() {
+    return facts;
+  }
+
+  /** The unsafe settings that it had then. */
+  List<String> warnings() {
+    return warnings;
   }
 
   /** The latest moment at which the server can have started, but for the rounding of a second. */
@@ -137,9 +148,11 @@ final class Wire {
     return startedNanos;
   }
 
-  void verified(ServerFacts facts, long nowNanos) {
-    process = facts.process();
-    run = facts.run();
+  void verified(ServerFacts facts, List<String> warnings, long nowNanos) {
+    this.facts = facts;
+    this.warnings = warnings;
+    // Without ids, any reconnect may have reached another process.
+    process = facts.identified() ? facts.process() : UUID.randomUUID().toString();
     startedNanos = nowNanos - TimeUnit.SECONDS.toNanos(facts.uptimeSeconds());
     sharded = facts.sharded();
   }
@@ -147,6 +160,11 @@ final class Wire {
   /** What is written is to be confirmed by replicas. */
   void confirmedBy(Replicas those) {
     replicas = those;
+  }
+
+  /** Runs an action once, with the first channel that is subscribed to. */
+  void onFirstSubscription(Consumer<String> action) {
+    firstSubscription.set(action);
   }
 
   /** Whether commands and messages share one connection. */
@@ -218,6 +236,17 @@ final class Wire {
         answer, () -> call.byDigest(commands, sharded), () -> call.byText(commands, sharded));
   }
 
+  /** Runs a one-off script that returns a string. */
+  CompletableFuture<String> evaluate(String script, String key, List<String> arguments) {
+    return commandLane.call(
+        () ->
+            commands.eval(
+                script,
+                ScriptOutputType.VALUE,
+                new String[] {key},
+                arguments.toArray(String[]::new)));
+  }
+
   /** Runs a script on keys of a slot that is about to be moved to this server. */
   <T> void evaluateAsking(ScriptCall<T> call, Lane.Answer<T> answer) {
     commandLane.call(
@@ -264,6 +293,10 @@ final class Wire {
 
   /** Listens to a channel from the completion on. */
   CompletableFuture<Void> subscribe(String channel) {
+    Consumer<String> first = firstSubscription.getAndSet(null);
+    if (first != null) {
+      first.accept(channel);
+    }
     return messageLane.call(
         () -> sharded ? subscriptions.ssubscribe(channel) : subscriptions.subscribe(channel));
   }

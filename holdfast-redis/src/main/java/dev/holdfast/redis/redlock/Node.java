@@ -107,9 +107,10 @@ final class Node implements LinkKeeper.Listener {
     if (parts.isTwin(this)) {
       return name + " is the same server as another node, and has no vote";
     }
-    return "%s was restarted less than longestTtl=%s ago and may have forgotten locks; it has no vote for %s more"
+    return "%s %s restarted less than longestTtl=%s ago and may have forgotten locks; it has no vote for %s more"
         .formatted(
             name,
+            link.isIdentified() ? "was" : "may have been",
             DurationText.of(parts.options().longestTtl()),
             DurationText.of(Duration.ofNanos(silencedFor(link))));
   }
@@ -130,14 +131,19 @@ final class Node implements LinkKeeper.Listener {
   public void onUp(Link link) {
     Life before = life;
     long started = link.startedNanos();
-    if (before != null) {
+    if (before != null && !link.isIdentified()) {
+      // The uptime may be a proxy's, and the server behind it may just have restarted.
+      started = parts.now();
+    } else if (before != null) {
       // The server's clock may have been stepped meanwhile; what we have seen ourselves has not.
       boolean same = before.process().equals(link.process());
       long known = same ? before.startedNanos() : answeredNanos;
       started = same == known - started < 0 ? known : started;
     }
     life = new Life(link.process(), link.run(), started);
-    parts.tellTwins(this);
+    if (!link.run().isEmpty()) {
+      parts.tellTwins(this);
+    }
     answered();
     for (String channel : channels) {
       // What was freed in between was told to nobody.

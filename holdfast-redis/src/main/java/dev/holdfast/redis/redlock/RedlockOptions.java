@@ -3,6 +3,7 @@ package dev.holdfast.redis.redlock;
 import dev.holdfast.redis.connection.RedisOptions;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -18,7 +19,17 @@ final class RedlockOptions {
   private static final String LONGEST_TTL = "longestTtl";
   private static final List<String> OWN = List.of(PREFIX, NODE_TIMEOUT, LONGEST_TTL);
   private static final List<String> SHARED =
-      List.of("ttl", "timeout", "connectTimeout", "protocol", "db", "ca", "cert", "key", "verify");
+      List.of(
+          "ttl",
+          "timeout",
+          "connectTimeout",
+          "protocol",
+          "db",
+          "ca",
+          "cert",
+          "key",
+          "verify",
+          "eviction");
   private static final Duration NODE_TIMEOUT_DEFAULT = Duration.ofMillis(200);
   private static final Duration NODE_TIMEOUT_MIN = Duration.ofMillis(10);
   private static final Duration NODE_TIMEOUT_MAX = Duration.ofSeconds(10);
@@ -30,7 +41,7 @@ final class RedlockOptions {
   private final Duration nodeTimeout;
   private final Duration longestTtl;
 
-  private RedlockOptions(StoreAddress address) {
+  private RedlockOptions(StoreAddress address, StoreContext context) {
     this.address = address;
     Map<String, String> shared = new LinkedHashMap<>(address.options());
     for (String name : address.options().keySet()) {
@@ -50,7 +61,8 @@ final class RedlockOptions {
                 address.password(),
                 address.hosts(),
                 address.path(),
-                shared));
+                shared),
+            context);
     this.prefix = option(PREFIX).orElse("");
     this.nodeTimeout =
         option(NODE_TIMEOUT)
@@ -69,8 +81,8 @@ final class RedlockOptions {
    *
    * @throws IllegalArgumentException if something is wrong with it; the message has no password
    */
-  static RedlockOptions of(StoreAddress address) {
-    return new RedlockOptions(address);
+  static RedlockOptions of(StoreAddress address, StoreContext context) {
+    return new RedlockOptions(address, context);
   }
 
   /** Where there are no others, nothing can be decided without it. */

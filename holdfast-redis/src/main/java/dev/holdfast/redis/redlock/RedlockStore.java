@@ -93,6 +93,11 @@ final class RedlockStore implements LockStore {
   }
 
   @Override
+  public List<String> warnings() {
+    return network.warnings();
+  }
+
+  @Override
   public boolean sharesUnits() {
     return false;
   }

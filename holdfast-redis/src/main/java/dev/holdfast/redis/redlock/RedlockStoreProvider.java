@@ -26,6 +26,6 @@ public final class RedlockStoreProvider implements LockStoreProvider {
 
   @Override
   public LockStore create(StoreAddress address, StoreContext context) {
-    return new RedlockStore(RedlockOptions.of(address), context);
+    return new RedlockStore(RedlockOptions.of(address, context), context);
   }
 }

@@ -38,6 +38,18 @@ class ServerFactsTest {
     assertThat(ServerFacts.parse(info).mayEvict()).isEqualTo(mayEvict);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "redis_mode:cluster, cluster",
+    "server_mode:cluster, cluster",
+    "server_mode:sentinel, sentinel",
+    "cluster_enabled:1, cluster",
+    "cluster_enabled:0, standalone"
+  })
+  void mode_isReadFromAnyFieldThatHasIt(String info, String mode) {
+    assertThat(ServerFacts.parse(info).mode()).isEqualTo(mode);
+  }
+
   @Test
   void process_isAnotherOne_afterARestartAndAfterAFullCopyOfAnotherServersData() {
     String first = ServerFacts.parse("run_id:a\r\nmaster_replid:x\r\n").process();

@@ -1,0 +1,120 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.Clients.PATIENCE;
+import static dev.holdfast.redis.Clients.assertLocks;
+import static dev.holdfast.redis.Clients.at;
+import static dev.holdfast.redis.Clients.command;
+import static dev.holdfast.redis.Clients.patient;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.server.RedisSentinel;
+import dev.holdfast.testing.server.RedisServer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Servers that may evict held locks are reported or refused. */
+class EvictionWarningTest {
+
+  private static RedisServer server(String limit, String policy) {
+    return RedisServer.builder()
+        .config("maxmemory " + limit)
+        .config("maxmemory-policy " + policy)
+        .start();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "redis, 100mb, allkeys-lru, nothing, allkeys-lru",
+    "redis, 0, allkeys-lfu, maxmemory, allkeys-lfu",
+    "redis, 0, noeviction, maxmemory_policy, does not report",
+    "redis-plain, 100mb, volatile-lru, nothing, volatile-lru",
+    "redlock, 0, volatile-ttl, maxmemory, volatile-ttl"
+  })
+  void unsafeServer_isReported_refused_orIgnored(
+      String scheme, String limit, String policy, String hidden, String reason) throws Exception {
+    try (RedisServer server = server(limit, policy);
+        RewritingProxy proxy = RewritingProxy.hiding(server, hidden);
+        Logged log = Logged.by("dev.holdfast.redis.connection")) {
+      String uri = scheme + "://" + proxy.address();
+      try (LockClient warned = patient(uri).connect();
+          LockClient ignoring = patient(uri + "?eviction=ignore").connect()) {
+        assertThat(warned.storeWarnings())
+            .singleElement()
+            .asString()
+            .contains(proxy.address(), reason, "noeviction");
+        assertThat(ignoring.storeWarnings()).isEmpty();
+        command(server, "CLIENT", "KILL", "USER", "default");
+        assertLocks(warned);
+        assertThat(log.warnings()).containsOnlyOnceElementsOf(warned.storeWarnings());
+      }
+      assertThatThrownBy(() -> patient(uri + "?eviction=refuse").connect())
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContainingAll(reason, "eviction=refuse");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "redis, 100mb, volatile-lru",
+    "redis, 0, allkeys-lru",
+    "redis-plain, 100mb, noeviction"
+  })
+  void safeServer_isAccepted(String scheme, String limit, String policy) {
+    try (RedisServer server = server(limit, policy);
+        LockClient client = patient(scheme + "://" + at(server) + "?eviction=refuse").connect()) {
+      assertThat(client.storeWarnings()).isEmpty();
+    }
+  }
+
+  @Test
+  void unknownChoice_isRejected() {
+    try (RedisServer server = RedisServer.start()) {
+      assertThatThrownBy(() -> LockClient.connect(server.uri() + "?eviction=yes"))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContaining("warn, refuse, ignore");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void failover_appliesThePolicyOfTheNewPrimary() throws Exception {
+    try (RedisSentinel group =
+        RedisSentinel.builder().servers(server -> server.config("maxmemory 100mb")).start()) {
+      command(group.primary(), "CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+      group
+          .replicas()
+          .forEach(replica -> command(replica, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru"));
+      try (LockClient warned = patient(group.uri()).connect();
+          LockClient strict = patient(group.uri() + "?eviction=refuse").connect()) {
+        assertThat(warned.storeWarnings()).isEmpty();
+
+        RedisServer promoted = group.failOver();
+        await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () -> {
+                  assertThat(warned.storeWarnings())
+                      .singleElement()
+                      .asString()
+                      .contains(at(promoted));
+                  assertThatThrownBy(() -> strict.list("*").toList())
+                      .hasMessageContaining("eviction=refuse");
+                });
+
+        command(promoted, "CONFIG", "SET", "maxmemory-policy", "noeviction");
+        command(promoted, "CLIENT", "KILL", "USER", "default");
+        await().atMost(PATIENCE).until(() -> warned.storeWarnings().isEmpty());
+        await()
+            .atMost(PATIENCE)
+            .ignoreExceptionsInstanceOf(StoreRefusedException.class)
+            .untilAsserted(() -> assertLocks(strict));
+      }
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.Clients.PATIENCE;
+import static dev.holdfast.redis.Clients.assertLocks;
+import static dev.holdfast.redis.Clients.at;
+import static dev.holdfast.redis.Clients.command;
+import static dev.holdfast.redis.Clients.patient;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Restrictions of managed services, imitated with ACLs, settings and a proxy. */
+class RestrictedServerTest {
+
+  private static RedisServer without(String command, RedisVersion version) {
+    return RedisServer.builder()
+        .version(version.assumeAvailable())
+        .user("default", "on nopass ~* &* +@all -" + command)
+        .start();
+  }
+
+  @ParameterizedTest
+  @EnumSource(RedisVersion.class)
+  void forbiddenTime_isRefusedAtConnect(RedisVersion version) {
+    try (RedisServer server = without("time", version)) {
+      assertThatThrownBy(() -> patient(server.uri()).connect())
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("forbids TIME in scripts");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PUBSUB, EMBEDDED_6_2", "PUBSUB, DISTRIBUTION", "PUBLISH, DISTRIBUTION"})
+  void forbiddenMessaging_isLoggedBeforeAnyContention(String command, RedisVersion version)
+      throws Exception {
+    try (RedisServer server = without(command, version);
+        Logged log = Logged.by("dev.holdfast.redis.connection");
+        LockClient client = patient(server.uri()).connect()) {
+      assertLocks(client);
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(log.warnings())
+                      .filteredOn(warning -> warning.contains(at(server)))
+                      .singleElement()
+                      .asString()
+                      .contains("forbids " + command));
+    }
+  }
+
+  @Test
+  void forbiddenProbe_doesNotPreventLocking() throws Exception {
+    try (RedisServer server = without("eval", RedisVersion.EMBEDDED_6_2);
+        LockClient client = patient(server.uri()).connect()) {
+      assertLocks(client);
+    }
+  }
+
+  @Test
+  void clientLimit_isTemporary() {
+    try (RedisServer server = RedisServer.start();
+        RawRedis raw = server.raw()) {
+      raw.command("CONFIG", "SET", "maxclients", "1");
+      assertThatThrownBy(() -> patient(server.uri()).connect())
+          .isInstanceOf(StoreUnavailableException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "redis_version:, ERR unknown command 'INFO', twemproxy",
+    "opened, ERR Can't execute 'evalsha': only PING / QUIT are allowed in this context, protocol=resp2"
+  })
+  void errorOfAProxy_comesWithAdvice(String replaced, String error, String advice)
+      throws Exception {
+    try (RedisServer server = RedisServer.start();
+        RewritingProxy proxy =
+            new RewritingProxy(
+                server, reply -> reply.contains("\n" + replaced) ? "-" + error + "\r\n" : reply)) {
+      assertThatThrownBy(
+              () -> {
+                try (LockClient client = patient("redis://" + proxy.address()).connect()) {
+                  assertLocks(client);
+                }
+              })
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining(advice);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"run_id", "master_replid"})
+  void withoutServerIds_everyReconnectVerifiesHeldLocks(String field) throws Exception {
+    try (RedisServer server = RedisServer.start();
+        RewritingProxy proxy = RewritingProxy.hiding(server, field);
+        Peer peer = Peer.connect("redis://" + proxy.address(), "a")) {
+      for (String name : List.of("kept", "lost")) {
+        peer.request(Peer.waiting(name, name));
+        peer.log.claim(new Known(new RequestId(name), Peer.lock(name), true));
+      }
+      // What a failover to a lagging replica looks like behind a proxy.
+      command(server, "DEL", "{hf:0}:l:lost");
+      command(server, "CLIENT", "KILL", "USER", "default");
+      peer.awaitEvents(Event.Attached.class, 1);
+      assertThat(peer.log.events())
+          .filteredOn(Event.Attached.class::isInstance)
+          .first()
+          .satisfies(
+              event ->
+                  assertThat(((Event.Attached) event).missing())
+                      .containsExactly(new RequestId("lost")));
+    }
+  }
+
+  @Test
+  void withoutServerIds_aRedlockNodeHasNoVoteAfterAReconnect() throws Exception {
+    String info =
+        "redis_version:7.2.0\r\nuptime_in_seconds:99999999\r\nmaxmemory_policy:noeviction";
+    String constant = "$" + info.length() + "\r\n" + info + "\r\n";
+    try (RedisServer server = RedisServer.start();
+        RewritingProxy proxy =
+            new RewritingProxy(
+                server, reply -> reply.contains("redis_version:") ? constant : reply);
+        LockClient client = patient("redlock://" + proxy.address() + "?longestTtl=10m").connect()) {
+      assertLocks(client);
+      command(server, "CLIENT", "KILL", "USER", "default");
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.lock("n").tryLock())
+                      .hasMessageContaining("has no vote"));
+      assertThat(client.storeWarnings()).singleElement().asString().contains("run_id");
+    }
+  }
+}
