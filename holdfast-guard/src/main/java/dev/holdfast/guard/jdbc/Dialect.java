@@ -83,6 +83,7 @@ enum Dialect {
 
   private static final int TRIES_MAX = 3;
   private static final String SERIALIZATION_FAILURE = "40001";
+  private static final int MARIADB_RECORD_CHANGED = 1020;
 
   private final String file;
   private final String locking;
@@ -160,6 +161,15 @@ enum Dialect {
                 + " WHERE g.token <= excluded.token",
             1);
     return changed == 1 ? row.token() : row.read().orElseThrow(Dialect::vanished);
+  }
+
+  /** Gives MariaDB's snapshot conflict the SQLState that callers retry on; other errors pass. */
+  static SQLException translate(SQLException error) {
+    if (error.getErrorCode() == MARIADB_RECORD_CHANGED && "HY000".equals(error.getSQLState())) {
+      return new SQLTransactionRollbackException(
+          error.getMessage(), SERIALIZATION_FAILURE, error.getErrorCode(), error);
+    }
+    return error;
   }
 
   /** Only a transaction that can't see what others have committed meanwhile comes here. */

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * inside a transaction it is committed or rolled back with it. At READ COMMITTED and above, two
  * writers at once are put in order by the row's own lock.
  *
+ * <p>The first call also looks up the column's type, so keep the instance. A token that the column
+ * cannot store exactly is refused with a {@link java.sql.SQLDataException}.
+ *
  * <p>Where the new value depends on the old one, call {@link #check} in the same transaction before
  * reading: otherwise a late write of the holder before may come between reading and writing.
  *
@@ -40,11 +43,13 @@ public final class FencedTable {
   private final String table;
   private final String keyColumn;
   private final String fenceColumn;
+  private final TokenColumn tokens;
 
   private FencedTable(String table, String keyColumn, String fenceColumn) {
     this.table = table;
     this.keyColumn = keyColumn;
     this.fenceColumn = fenceColumn;
+    this.tokens = new TokenColumn(table, fenceColumn);
   }
 
   /**
@@ -153,6 +158,7 @@ public final class FencedTable {
       Connection connection, Object key, long token, String sql, List<@Nullable Object> parameters)
       throws SQLException {
     FencingTokens.requireToken(token);
+    tokens.requireFits(connection, token);
     for (int tries = 0; tries < TRIES_MAX; tries++) {
       int rows = execute(connection, sql, parameters);
       if (rows > 1) {
@@ -185,6 +191,8 @@ public final class FencedTable {
         statement.setObject(i + 1, parameters.get(i));
       }
       return statement.executeUpdate();
+    } catch (SQLException e) {
+      throw Dialect.translate(e);
     }
   }
 
@@ -204,6 +212,8 @@ public final class FencedTable {
         }
         return OptionalLong.of(fence);
       }
+    } catch (SQLException e) {
+      throw Dialect.translate(e);
     }
   }
 

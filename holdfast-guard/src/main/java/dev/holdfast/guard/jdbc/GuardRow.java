@@ -33,6 +33,8 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
         statement.setLong(2 + i, token);
       }
       return statement.executeUpdate();
+    } catch (SQLException e) {
+      throw Dialect.translate(e);
     }
   }
 
@@ -66,6 +68,8 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
       try (ResultSet rows = statement.executeQuery()) {
         return rows.next() ? OptionalLong.of(rows.getLong(1)) : OptionalLong.empty();
       }
+    } catch (SQLException e) {
+      throw Dialect.translate(e);
     }
   }
 }

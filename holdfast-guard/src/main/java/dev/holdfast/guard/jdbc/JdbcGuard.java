@@ -37,7 +37,11 @@ import java.util.OptionalLong;
  * the transaction is rolled back, so is what the check has done; also if it is rolled back to a
  * savepoint that was set before the check. The guard never commits, rolls back, or tries again;
  * errors of the database come through as {@link SQLException}, and a deadlock or serialization
- * failure (SQLState class 40) means, as ever, that the caller runs its transaction again.
+ * failure (SQLState class 40) means, as ever, that the caller runs its transaction again. MariaDB's
+ * error 1020 is reported as SQLState 40001.
+ *
+ * <p>The first check also looks up the type of the token column, so keep the instance. A token that
+ * the column cannot store exactly is refused with a {@link java.sql.SQLDataException}.
  *
  * <p>Databases: PostgreSQL, MariaDB, MySQL, H2, SQLite. Immutable; safe for use by many threads,
  * each with a connection of its own.
@@ -50,9 +54,11 @@ public final class JdbcGuard {
   private static final long NO_TOKEN = 0;
 
   private final String table;
+  private final TokenColumn tokens;
 
   private JdbcGuard(String table) {
     this.table = table;
+    this.tokens = new TokenColumn(table, "token");
   }
 
   /**
@@ -149,6 +155,7 @@ public final class JdbcGuard {
               + "' was asked outside of a transaction: it protects what is written in the same"
               + " transaction, so begin one (auto-commit off) before the check");
     }
+    tokens.requireFits(connection, token);
     long accepted = row(connection, resource, raised).raise();
     if (accepted > token) {
       throw new StaleTokenException(resource, "table " + table, token, accepted);

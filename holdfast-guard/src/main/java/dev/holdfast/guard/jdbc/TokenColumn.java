@@ -1,0 +1,109 @@
+package dev.holdfast.guard.jdbc;
+
+import java.math.BigInteger;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLDataException;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses tokens that a column cannot store exactly, because a clamped or rounded token lets stale
+ * ones pass. MySQL and MariaDB clamp silently outside strict mode; floating point rounds anywhere.
+ */
+final class TokenColumn {
+
+  private static final String OUT_OF_RANGE = "22003";
+  private static final int LONG_DIGITS = 19;
+  private static final long FLOAT_MAX = 1L << 24;
+  private static final long DOUBLE_MAX = 1L << 53;
+
+  private record Capacity(@Nullable String url, String type, long max) {}
+
+  private final String table;
+  private final String column;
+
+  /** For the database that was used last. Threads that race merely repeat the lookup. */
+  private volatile @Nullable Capacity cached;
+
+  TokenColumn(String table, String column) {
+    this.table = table;
+    this.column = column;
+  }
+
+  /** Call before writing: with auto-commit a write cannot be undone. */
+  void requireFits(Connection connection, long token) throws SQLException {
+    String url = connection.getMetaData().getURL();
+    Capacity capacity = cached;
+    // A refusal is never cached, so widening the column needs no restart.
+    if (capacity == null || !Objects.equals(capacity.url(), url) || token > capacity.max()) {
+      capacity = lookUp(connection, url);
+      cached = capacity;
+    }
+    if (token > capacity.max()) {
+      throw new SQLDataException(
+          "Column %s.%s of type %s cannot store and compare fencing token %s exactly: make it BIGINT"
+              .formatted(table, column, capacity.type(), token),
+          OUT_OF_RANGE);
+    }
+  }
+
+  private Capacity lookUp(Connection connection, @Nullable String url) throws SQLException {
+    String sql = "SELECT " + column + " FROM " + table + " WHERE 1 = 0";
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      if ("SQLite".equals(connection.getMetaData().getDatabaseProductName())) {
+        // Not executed: after a read, SQLite fails a transaction instead of waiting for a writer.
+        String type = typeName(statement.getMetaData());
+        return new Capacity(url, type, maxInSqlite(type));
+      }
+      try (ResultSet none = statement.executeQuery()) {
+        ResultSetMetaData columns = none.getMetaData();
+        return new Capacity(url, typeName(columns), max(columns));
+      }
+    }
+  }
+
+  private static String typeName(ResultSetMetaData columns) throws SQLException {
+    return columns.getColumnTypeName(1).toUpperCase(Locale.ROOT);
+  }
+
+  /** All of SQLite's integers have 64 bits, and all of its floating-point numbers too. */
+  private static long maxInSqlite(String type) {
+    if (isText(type)) {
+      return 0;
+    }
+    return type.matches(".*(REAL|FLOA|DOUB).*") ? DOUBLE_MAX : Long.MAX_VALUE;
+  }
+
+  /** Goes by name: drivers report the next wider JDBC type for unsigned and 24-bit integers. */
+  private static long max(ResultSetMetaData columns) throws SQLException {
+    String type = typeName(columns);
+    int sign = type.contains("UNSIGNED") ? 0 : 1;
+    return switch (type.split(" ", 2)[0]) {
+      case "BIT", "BOOLEAN" -> 1;
+      case "TINYINT" -> 0xFFL >> sign;
+      case "SMALLINT", "INT2" -> 0xFFFFL >> sign;
+      case "MEDIUMINT" -> 0xFF_FFFFL >> sign;
+      case "INT", "INTEGER", "INT4" -> 0xFFFF_FFFFL >> sign;
+      case "FLOAT", "FLOAT4", "REAL" -> FLOAT_MAX;
+      case "DOUBLE", "FLOAT8" -> DOUBLE_MAX;
+      case "DECIMAL", "NUMERIC" -> maxDecimal(columns.getPrecision(1), columns.getScale(1));
+      default -> isText(type) ? 0 : Long.MAX_VALUE;
+    };
+  }
+
+  private static long maxDecimal(int precision, int scale) {
+    int digits = Math.max(0, precision - scale);
+    boolean unlimited = precision == 0 || digits >= LONG_DIGITS;
+    return unlimited ? Long.MAX_VALUE : BigInteger.TEN.pow(digits).longValueExact() - 1;
+  }
+
+  /** Text is compared alphabetically or as floating point, depending on the database. */
+  private static boolean isText(String type) {
+    return type.matches(".*(CHAR|CLOB|TEXT).*");
+  }
+}
