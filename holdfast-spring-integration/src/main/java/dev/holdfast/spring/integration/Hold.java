@@ -14,80 +14,124 @@ final class Hold {
 
   private final Lease lease;
   private final long sinceNanos = System.nanoTime();
-  private int count = 1;
   // Written by the owner.
-  private volatile @Nullable Duration ttl;
+  private volatile boolean timed;
+  private Duration ttl = Expiry.NEVER;
+  private long ttlSinceNanos = sinceNanos;
+  private long count = 1;
+  private boolean lossObserved;
 
-  /**
-   * Begins.
-   *
-   * @param ttl after which time the lock ends; null if only by its unlocking
-   */
-  Hold(Lease lease, @Nullable Duration ttl) {
+  /** A retired hold that the thread has not unlocked; it is current again after this one. */
+  private @Nullable Hold previous;
+
+  private boolean retired;
+  private @Nullable LockLostException loss;
+
+  Hold(Lease lease, Duration ttl, @Nullable Hold previous) {
     this.lease = lease;
-    if (ttl != null) {
-      // A lease that is over already is told when it is unlocked.
-      boolean unused = lease.closeAfter(ttl);
-      this.ttl = ttl;
-    }
-  }
-
-  boolean held() {
-    return lease.isHeld();
+    this.previous = previous;
+    // A lease that is over already is reported when it is unlocked.
+    boolean unused = expireAfter(ttl);
   }
 
   /** Whether it can't be held again; after a suspension of the machine that may be unknown. */
   boolean over() {
-    return lease.lossReason().isPresent() || (ttl != null && !lease.isHeld());
+    return lease.lossReason().isPresent() || (timed && !lease.isHeld());
   }
 
   long ageNanos() {
     return System.nanoTime() - sinceNanos;
   }
 
-  void reenter() {
-    count = Math.incrementExact(count);
+  Duration ttl() {
+    return ttl;
   }
 
-  void renew() {
-    Duration again = ttl;
-    if (again != null) {
-      renew(again);
-    } else if (!lease.isHeld()) {
-      throw lost();
-    }
-  }
-
-  void renew(Duration forTime) {
-    if (!lease.closeAfter(forTime)) {
-      throw lost();
-    }
-    ttl = forTime;
-  }
-
-  private IllegalStateException lost() {
-    return new IllegalStateException(
-        "The lock '" + lease.name() + "' can't be renewed: it has expired or was lost");
-  }
-
-  /** Counts down; true for the last time, when the lock is to be given back. */
-  boolean leave() {
-    count--;
-    return count == 0;
+  @Nullable Hold previous() {
+    return previous;
   }
 
   /**
-   * Gives the lock back.
+   * Locks again for at least this TTL. It never shortens the time that the outer caller relies on.
    *
-   * @throws ConcurrentModificationException if it was over before
+   * @return false if the lock is no longer held
    */
-  void giveBack() {
+  boolean reenter(Duration atLeast) {
+    if (!lease.isHeld() || (atLeast.compareTo(remaining()) > 0 && !expireAfter(atLeast))) {
+      return false;
+    }
+    count++;
+    return true;
+  }
+
+  void renew(Duration newTtl) {
+    if (!expireAfter(newTtl)) {
+      observeLoss();
+      throw new IllegalStateException(
+          "The lock '" + lease.name() + "' can't be renewed: it has expired or was lost");
+    }
+  }
+
+  private boolean expireAfter(Duration newTtl) {
+    if (!timed && newTtl.equals(Expiry.NEVER)) {
+      return lease.isHeld();
+    }
+    long nowNanos = System.nanoTime();
+    if (!lease.closeAfter(newTtl)) {
+      return false;
+    }
+    timed = true;
+    ttl = newTtl;
+    ttlSinceNanos = nowNanos;
+    return true;
+  }
+
+  private Duration remaining() {
+    return ttl.minusNanos(System.nanoTime() - ttlSinceNanos);
+  }
+
+  /** Call when throwing to the owner. A lease that is only in doubt may still be lost later. */
+  void observeLoss() {
+    lossObserved = lease.lossReason().isPresent();
+  }
+
+  /** Whether the owner was notified of the loss, or the TTL that it chose has run out. */
+  boolean ownerKnowsItEnded() {
+    return lossObserved || remaining().isNegative();
+  }
+
+  /**
+   * Makes way for a new hold; each outstanding unlock of this one will throw. Merges older holds,
+   * so that a thread that never unlocks its timed locks does not accumulate them.
+   */
+  void retire() {
+    retired = true;
+    if (previous != null) {
+      count += previous.count;
+      previous = null;
+    }
+    closeLease();
+  }
+
+  boolean isLastUnlock() {
+    return count == 1;
+  }
+
+  /**
+   * Counts down, and releases the lock at zero.
+   *
+   * @throws ConcurrentModificationException if it had expired or was lost
+   */
+  void unlock() {
+    count--;
+    if (count > 0 && !retired) {
+      return;
+    }
     // Stops the clock first: close() would not tell that the time had come.
-    boolean expired = ttl != null && !lease.closeAfter(WHILE_CLOSING);
-    try {
-      lease.close();
-    } catch (LockLostException lost) {
-      throw new ConcurrentModificationException(lost.getMessage(), lost);
+    boolean expired = timed && !lease.closeAfter(WHILE_CLOSING);
+    closeLease();
+    if (loss != null) {
+      throw new ConcurrentModificationException(loss.getMessage(), loss);
     }
     if (expired) {
       throw new ConcurrentModificationException(
@@ -96,6 +140,14 @@ final class Hold {
               + "' has expired before it was unlocked, after "
               + ttl
               + ": others may have changed what it protects. Give it more time, or renew it.");
+    }
+  }
+
+  private void closeLease() {
+    try {
+      lease.close();
+    } catch (LockLostException lost) {
+      loss = lost;
     }
   }
 }

@@ -4,8 +4,10 @@ import dev.holdfast.LockClient;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
+import org.jspecify.annotations.Nullable;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -19,13 +21,15 @@ import org.springframework.util.ClassUtils;
  * <p><b>Locks</b> belong to the thread that locked them and are reentrant. Two registries are two
  * owners, as with Spring's own, even on one client. A lock is held until it is unlocked, however
  * long that takes, and ends within the client's session TTL when the process dies: there is no time
- * after which a lock expires under a thread that works, unless one was given for it. Then:
+ * after which a lock expires under a thread that works, unless one was given for it or for the
+ * registry and no {@linkplain #setRenewalTaskScheduler renewal scheduler} is set. Failures:
  *
  * <ul>
  *   <li>{@code unlock()} throws {@link java.util.ConcurrentModificationException} if the lock was
  *       lost or has expired, and {@link IllegalStateException} if the thread does not own it;
  *   <li>locking methods throw {@code org.springframework.dao.CannotAcquireLockException} when the
- *       store can't be reached, and when the thread has lost the lock and not unlocked it yet.
+ *       store can't be reached, and on the first re-entry after a loss that the thread was not
+ *       notified of.
  * </ul>
  *
  * <p>Thread-safe. The client remains the caller's, who closes it after all that uses this.
@@ -41,6 +45,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   private final LockClient client;
   private final String prefix;
   private final Holds holds = new Holds();
+  private final Expiry expiry;
 
   /**
    * A registry whose locks have a prefix, to tell registries apart that share a store.
@@ -50,6 +55,19 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    *     same one exclude each other
    */
   public HoldfastLockRegistry(LockClient client, String registryKey) {
+    this(client, registryKey, Expiry.NEVER);
+  }
+
+  /**
+   * A registry whose locks expire, so that a thread that hangs does not keep its lock.
+   *
+   * @param client where the locks are
+   * @param registryKey the prefix of the lock names
+   * @param expireAfter the time to live of locks that are acquired without one
+   * @throws IllegalArgumentException if {@code expireAfter} is not positive
+   */
+  public HoldfastLockRegistry(LockClient client, String registryKey, Duration expireAfter) {
+    this.expiry = new Expiry(expireAfter);
     this.client = Objects.requireNonNull(client, "client");
     this.prefix = Objects.requireNonNull(registryKey, "registryKey") + ":";
   }
@@ -65,7 +83,9 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   @Override
   public Lock obtain(Object lockKey) {
     dev.holdfast.DistributedLock lock = client.lock(name(lockKey));
-    return TIMED_LOCKS_ARE_KNOWN ? TimedLock.of(lock, holds) : new RegistryLock(lock, holds);
+    return TIMED_LOCKS_ARE_KNOWN
+        ? TimedLock.of(lock, holds, expiry)
+        : new RegistryLock(lock, holds, expiry);
   }
 
   private String name(Object lockKey) {
@@ -98,7 +118,8 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void renewLock(Object lockKey) {
-    holds.owned(name(lockKey)).renew();
+    Hold hold = holds.owned(name(lockKey));
+    hold.renew(expiry.effective(hold.ttl()));
   }
 
   /**
@@ -110,7 +131,18 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void renewLock(Object lockKey, Duration ttl) {
-    holds.owned(name(lockKey)).renew(ttl);
+    holds.owned(name(lockKey)).renew(expiry.effective(ttl));
+  }
+
+  /**
+   * Turns on automatic renewal: locks acquired or renewed from now on are held until they are
+   * unlocked, whatever their time to live. The client renews them; no task is scheduled.
+   *
+   * @param renewalTaskScheduler any scheduler; null turns automatic renewal off
+   */
+  @Override
+  public void setRenewalTaskScheduler(@Nullable TaskScheduler renewalTaskScheduler) {
+    expiry.setRenewing(renewalTaskScheduler != null);
   }
 
   @Override

@@ -37,7 +37,7 @@ final class Holds {
   }
 
   void end(String name) {
-    holds.remove(caller(name));
+    holds.computeIfPresent(caller(name), (owner, hold) -> hold.previous());
   }
 
   void forgetOver(long ageMillis) {

@@ -22,70 +22,77 @@ class RegistryLock implements Lock {
 
   private final DistributedLock lock;
   private final Holds holds;
+  private final Expiry expiry;
 
-  RegistryLock(DistributedLock lock, Holds holds) {
+  RegistryLock(DistributedLock lock, Holds holds, Expiry expiry) {
     this.lock = lock;
     this.holds = holds;
+    this.expiry = expiry;
   }
 
   @Override
   public final void lock() {
-    lockFor(null);
+    lockFor(expiry.defaultTtl());
   }
 
   /**
    * Waits for the lock without limit.
    *
-   * @param ttl after which time it ends; null if only by its unlocking. Ignored if the thread owns
-   *     it already
+   * @param ttl after which time it ends
    */
-  final void lockFor(@Nullable Duration ttl) {
-    boolean unused = reentered() || own(uninterruptibly(FOREVER), ttl);
+  final void lockFor(Duration ttl) {
+    boolean unused = reentered(ttl) || own(uninterruptibly(FOREVER), ttl);
   }
 
   @Override
   public final void lockInterruptibly() throws InterruptedException {
-    boolean unused = tryLockFor(FOREVER, null);
+    boolean unused = tryLockFor(FOREVER, expiry.defaultTtl());
   }
 
   @Override
   public final boolean tryLock() {
-    return reentered() || own(uninterruptibly(Duration.ZERO), null);
+    Duration ttl = expiry.defaultTtl();
+    return reentered(ttl) || own(uninterruptibly(Duration.ZERO), ttl);
   }
 
   @Override
   public final boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-    return tryLockFor(Duration.ofNanos(Math.max(0, unit.toNanos(time))), null);
+    return tryLockFor(Duration.ofNanos(unit.toNanos(time)), expiry.defaultTtl());
   }
 
   /** As {@link #lockFor}, but waits at most so long. */
-  final boolean tryLockFor(Duration wait, @Nullable Duration ttl) throws InterruptedException {
+  final boolean tryLockFor(Duration wait, Duration ttl) throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before asking for '" + lock.name() + "'");
     }
-    return reentered() || own(acquire(wait), ttl);
+    return reentered(ttl) || own(acquire(wait.isNegative() ? Duration.ZERO : wait), ttl);
   }
 
-  private boolean reentered() {
+  private boolean reentered(Duration ttl) {
     Hold hold = holds.find(lock.name());
     if (hold == null) {
       return false;
     }
-    if (!hold.held()) {
-      throw new CannotAcquireLockException(
-          "Thread "
-              + Thread.currentThread().getName()
-              + " had the lock '"
-              + lock.name()
-              + "' and has lost it: what it does is no longer protected. It must unlock before it"
-              + " can lock again.");
+    if (hold.reenter(expiry.effective(ttl))) {
+      return true;
     }
-    hold.reenter();
-    return true;
+    if (hold.ownerKnowsItEnded()) {
+      hold.retire();
+      return false;
+    }
+    hold.observeLoss();
+    throw new CannotAcquireLockException(
+        "Thread "
+            + Thread.currentThread().getName()
+            + " had the lock '"
+            + lock.name()
+            + "' and has lost it: what it does is no longer protected.");
   }
 
-  private boolean own(Optional<Lease> lease, @Nullable Duration ttl) {
-    lease.ifPresent(given -> holds.begin(lock.name(), new Hold(given, ttl)));
+  private boolean own(Optional<Lease> lease, Duration ttl) {
+    String name = lock.name();
+    lease.ifPresent(
+        given -> holds.begin(name, new Hold(given, expiry.effective(ttl), holds.find(name))));
     return lease.isPresent();
   }
 
@@ -118,15 +125,28 @@ class RegistryLock implements Lock {
   @Override
   public final void unlock() {
     Hold hold = holds.owned(lock.name());
-    if (hold.leave()) {
+    if (hold.isLastUnlock()) {
       holds.end(lock.name());
-      hold.giveBack();
     }
+    hold.unlock();
   }
 
   @Override
   public final Condition newCondition() {
     return lock.newCondition();
+  }
+
+  /** Locks of the same registry and key are interchangeable. */
+  @Override
+  public final boolean equals(@Nullable Object other) {
+    return other instanceof RegistryLock that
+        && holds.equals(that.holds)
+        && lock.name().equals(that.lock.name());
+  }
+
+  @Override
+  public final int hashCode() {
+    return 31 * holds.hashCode() + lock.name().hashCode();
   }
 
   @Override

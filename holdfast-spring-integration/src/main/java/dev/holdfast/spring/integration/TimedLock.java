@@ -10,29 +10,22 @@ import org.springframework.integration.support.locks.DistributedLock;
  */
 final class TimedLock extends RegistryLock implements DistributedLock {
 
-  private TimedLock(dev.holdfast.DistributedLock lock, Holds holds) {
-    super(lock, holds);
+  private TimedLock(dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry) {
+    super(lock, holds, expiry);
   }
 
   /** As a plain lock, so that callers can be loaded without this class. */
-  static Lock of(dev.holdfast.DistributedLock lock, Holds holds) {
-    return new TimedLock(lock, holds);
+  static Lock of(dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry) {
+    return new TimedLock(lock, holds, expiry);
   }
 
   @Override
   public void lock(Duration ttl) {
-    lockFor(checked(ttl));
+    lockFor(Expiry.requirePositive(ttl));
   }
 
   @Override
   public boolean tryLock(Duration waitTime, Duration ttl) throws InterruptedException {
-    return tryLockFor(waitTime, checked(ttl));
-  }
-
-  private static Duration checked(Duration ttl) {
-    if (ttl.isNegative() || ttl.isZero()) {
-      throw new IllegalArgumentException("A time to live must be positive: " + ttl);
-    }
-    return ttl;
+    return tryLockFor(waitTime, Expiry.requirePositive(ttl));
   }
 }

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /** What users of Spring Integration's registries rely on, between two clients of one Redis. */
 // Tests lock and unlock where it matters to them.
@@ -85,15 +86,91 @@ class HoldfastLockRegistryTest {
     assertThatThrownBy(lock::unlock).isInstanceOf(IllegalStateException.class);
   }
 
-  @Test
-  void unlock_ofALostLock_throws_andUntilThenNothingIsLockedAgain() throws Exception {
-    lock.lock();
-    lock.lock();
+  private void revoke() throws InterruptedException {
     LockView.Holder holder = PROCESSES.other.lock("test:" + key).inspect().holders().get(0);
     var unused =
         PROCESSES.other.revoke(
             "test:" + key, holder.fencingToken(), RevokeMode.FORCE, Duration.ofSeconds(1));
     await("the loss").until(() -> PROCESSES.one.status().held().isEmpty());
+  }
+
+  @Test
+  void observedLoss_letsTheThreadLockAgain_andTheOldUnlocksStillThrow() throws Exception {
+    lock.lock();
+    revoke();
+    assertThatThrownBy(lock::lock).isInstanceOf(CannotAcquireLockException.class);
+    lock.lock();
+    revoke();
+    assertThatThrownBy(() -> registry.renewLock(key)).isInstanceOf(IllegalStateException.class);
+
+    lock.lock();
+    assertThat(elsewhere.tryLock()).isFalse();
+    lock.unlock();
+    assertThat(elsewhere.tryLock()).isTrue();
+    elsewhere.unlock();
+    assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+    assertThatThrownBy(lock::unlock).hasCauseInstanceOf(LockLostException.class);
+    assertThatThrownBy(lock::unlock).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void expiredTtl_letsTheThreadLockAgain_andAFailedAttemptHoldsNothing() {
+    lock.lock();
+    registry.renewLock(key, SHORT);
+    elsewhere.lock();
+    assertThat(lock.tryLock()).isFalse();
+    elsewhere.unlock();
+
+    lock.lock();
+    lock.unlock();
+    assertThat(elsewhere.tryLock()).isTrue();
+    elsewhere.unlock();
+    assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+  }
+
+  @Test
+  void expireAfter_endsLocks_unlessARenewalSchedulerIsSet() throws Exception {
+    HoldfastLockRegistry expiring = new HoldfastLockRegistry(PROCESSES.one, "test", SHORT);
+    Lock timed = expiring.obtain(key);
+    timed.lock();
+    assertThat(elsewhere.tryLock(20, TimeUnit.SECONDS)).isTrue();
+    elsewhere.unlock();
+    assertThatThrownBy(timed::unlock).isInstanceOf(ConcurrentModificationException.class);
+
+    expiring.setRenewalTaskScheduler(new ThreadPoolTaskScheduler());
+    timed.lock();
+    expiring.renewLock(key, SHORT);
+    assertThat(elsewhere.tryLock(3 * SHORT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
+    timed.unlock();
+
+    assertThatThrownBy(() -> new HoldfastLockRegistry(PROCESSES.one, "test", Duration.ZERO))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void reentryWithoutATtl_keepsATimedLockUntilItIsUnlocked() throws Exception {
+    lock.lock();
+    registry.renewLock(key, Duration.ofSeconds(1));
+    lock.lock();
+    assertThat(elsewhere.tryLock(1_100, TimeUnit.MILLISECONDS)).isFalse();
+    lock.unlock();
+    lock.unlock();
+  }
+
+  @Test
+  void locks_areEqualByRegistryAndKey() {
+    assertThat(registry.obtain(key))
+        .isEqualTo(lock)
+        .hasSameHashCodeAs(lock)
+        .isNotEqualTo(registry.obtain("another"))
+        .isNotEqualTo(new HoldfastLockRegistry(PROCESSES.one, "test").obtain(key));
+  }
+
+  @Test
+  void unlock_ofALostLock_throws_andSoDoesTheFirstReentry() throws Exception {
+    lock.lock();
+    lock.lock();
+    revoke();
 
     assertThatThrownBy(lock::tryLock).isInstanceOf(CannotAcquireLockException.class);
     lock.unlock();
@@ -136,8 +213,9 @@ class HoldfastLockRegistryTest {
     elsewhere.lock();
 
     registry.expireUnusedOlderThan(Duration.ofHours(1).toMillis());
-    assertThatThrownBy(lock::tryLock).isInstanceOf(CannotAcquireLockException.class);
+    assertThatThrownBy(() -> registry.renewLock(key)).hasMessageContaining("has expired");
     registry.expireUnusedOlderThan(0);
+    assertThatThrownBy(() -> registry.renewLock(key)).hasMessageContaining("does not own");
     assertThat(lock.tryLock()).isFalse();
     elsewhere.unlock();
   }

@@ -13,6 +13,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /** What Spring Integration 7 has beyond 6.5: a time for each lock, and registries with a type. */
 class TimedLockTest {
@@ -42,6 +43,39 @@ class TimedLockTest {
   }
 
   record Worker(LockRegistry<DistributedLock> locks) {}
+
+  @Test
+  void renewalScheduler_keepsTimedLocks() throws Exception {
+    try (LockClient client = LockClient.connect("memory:")) {
+      HoldfastLockRegistry registry = new HoldfastLockRegistry(client, "test");
+      registry.setRenewalTaskScheduler(new ThreadPoolTaskScheduler());
+      DistributedLock lock = (DistributedLock) registry.obtain("a");
+      assertThat(lock.tryLock(LONG, SHORT)).isTrue();
+      assertThat(client.lock("test:a").tryAcquire(SHORT.multipliedBy(3))).isEmpty();
+      lock.unlock();
+    }
+  }
+
+  @Test
+  void reentry_extendsTheTtl_andNeverShortensIt() throws Exception {
+    Duration second = Duration.ofSeconds(1);
+    try (LockClient client = LockClient.connect("memory:")) {
+      DistributedLock lock = (DistributedLock) new HoldfastLockRegistry(client, "test").obtain("a");
+      assertThat(lock.tryLock(LONG, second)).isTrue();
+      assertThat(lock.tryLock(LONG, LONG)).isTrue();
+      assertThat(lock.tryLock(LONG, SHORT)).isTrue();
+      assertThat(client.lock("test:a").tryAcquire(second.plus(SHORT))).isEmpty();
+    }
+  }
+
+  @Test
+  void negativeWait_meansNoWait() throws Exception {
+    try (LockClient client = LockClient.connect("memory:")) {
+      DistributedLock lock = (DistributedLock) new HoldfastLockRegistry(client, "test").obtain("a");
+      assertThat(lock.tryLock(LONG.negated(), LONG)).isTrue();
+      lock.unlock();
+    }
+  }
 
   @Test
   void aLockForATime_endsByItself_inAnApplication() throws Exception {

@@ -1,0 +1,42 @@
+package dev.holdfast.spring.integration;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+
+/** Decides when the locks of one registry expire. Thread-safe. */
+final class Expiry {
+
+  /** The TTL of a lock that is held until it is unlocked. */
+  static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
+
+  private final Duration defaultTtl;
+  private volatile boolean renewing;
+
+  Expiry(Duration defaultTtl) {
+    this.defaultTtl = requirePositive(defaultTtl);
+  }
+
+  static Duration requirePositive(Duration ttl) {
+    if (Objects.requireNonNull(ttl, "ttl").isNegative() || ttl.isZero()) {
+      throw new IllegalArgumentException("A time to live must be positive: " + ttl);
+    }
+    return ttl;
+  }
+
+  void setRenewing(boolean renewing) {
+    this.renewing = renewing;
+  }
+
+  Duration defaultTtl() {
+    return defaultTtl;
+  }
+
+  /** The TTL that applies to a lock whose owner asks for this one. */
+  Duration effective(Duration ttl) {
+    if (ttl.isNegative()) {
+      throw new IllegalArgumentException("A time to live must not be negative: " + ttl);
+    }
+    return renewing ? NEVER : ttl;
+  }
+}
