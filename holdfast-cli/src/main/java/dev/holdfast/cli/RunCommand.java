@@ -61,9 +61,9 @@ import picocli.CommandLine.Spec;
       "  126  COMMAND can't be executed        127  COMMAND was not found",
       "  130  stopped by Ctrl-C while waiting  143  stopped by TERM while waiting",
       "",
-      "When holdfast itself is killed, COMMAND dies with it on Linux. Not covered:",
-      "what COMMAND has started in turn, programs that switch to another user such as",
-      "sudo, and other systems. The lock is free after the TTL at the latest.",
+      "A lost lock, TERM, or the death of holdfast ends COMMAND and all processes it",
+      "has started (on Linux), except those that your user may not signal. A normal",
+      "exit kills nothing. If holdfast dies, the lock is free after the TTL.",
       "",
       "Examples:",
       "  holdfast run backup -- pg_dump -f /backup/db.sql app",
@@ -137,13 +137,13 @@ final class RunCommand implements Callable<Integer> {
       names = "--kill-after",
       paramLabel = "D",
       description =
-          "When the lock is lost: time between TERM and KILL; never longer than the lock could"
-              + " still be ours. Default: 5s.")
+          "Time between TERM and KILL when the lock is lost, limited by the rest of the lease. Also"
+              + " how long children may outlive a COMMAND that was stopped. Default: 5s.")
   private Duration killAfter = Duration.ofSeconds(5);
 
   @Option(
       names = "--no-pdeathsig",
-      description = "Let COMMAND live on when holdfast itself is killed.")
+      description = "Let COMMAND and its children live on when holdfast itself is killed.")
   private boolean noPdeathsig;
 
   @Option(

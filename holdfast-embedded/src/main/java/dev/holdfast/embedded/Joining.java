@@ -113,7 +113,7 @@ final class Joining {
       Files.createFile(user);
       Endpoint endpoint = awaitServer(presence);
       joined = true;
-      return new SharedRedis(endpoint, startedHere, presence, user);
+      return new SharedRedis(endpoint, startedHere, presence, user, folder.presence());
     } catch (NoSuchFileException e) {
       return null; // Sealed.
     } finally {

@@ -22,12 +22,15 @@ public final class SharedRedis implements AutoCloseable {
   private final boolean startedHere;
   private final Presence presence;
   private final Path user;
+  private final Path presencePipe;
 
-  SharedRedis(Endpoint endpoint, boolean startedHere, Presence presence, Path user) {
+  SharedRedis(
+      Endpoint endpoint, boolean startedHere, Presence presence, Path user, Path presencePipe) {
     this.endpoint = endpoint;
     this.startedHere = startedHere;
     this.presence = presence;
     this.user = user;
+    this.presencePipe = presencePipe;
   }
 
   /**
@@ -121,6 +124,16 @@ public final class SharedRedis implements AutoCloseable {
    */
   public boolean startedHere() {
     return startedHere;
+  }
+
+  /**
+   * A named pipe that keeps the server running while any process has it open for writing. Lets a
+   * child process extend this use beyond the death of the JVM.
+   *
+   * @return the pipe; do not read from it or write to it
+   */
+  public Path presencePipe() {
+    return presencePipe;
   }
 
   /**

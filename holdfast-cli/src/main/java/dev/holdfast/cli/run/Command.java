@@ -1,9 +1,9 @@
 package dev.holdfast.cli.run;
 
+import dev.holdfast.cli.tree.ProcessTree;
+import dev.holdfast.cli.tree.Watchdog;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -15,24 +15,13 @@ import java.util.function.Consumer;
 final class Command {
 
   private final Process process;
+  private final ProcessTree tree;
+  private final Watchdog watchdog;
 
-  private Command(Process process) {
+  Command(Process process, ProcessTree tree, Watchdog watchdog) {
     this.process = process;
-  }
-
-  /**
-   * Starts it. Must be called by the main thread, see {@link Tether}.
-   *
-   * @throws IOException if the system can't execute it
-   */
-  static Command start(
-      List<String> tether, List<String> words, Consumer<Map<String, String>> learns)
-      throws IOException {
-    List<String> all = new ArrayList<>(tether);
-    all.addAll(words);
-    ProcessBuilder builder = new ProcessBuilder(all).inheritIO();
-    learns.accept(builder.environment());
-    return new Command(builder.start());
+    this.tree = tree;
+    this.watchdog = watchdog;
   }
 
   /** Calls back from a thread of its own when the command has ended. */
@@ -51,22 +40,43 @@ final class Command {
     thread.start();
   }
 
-  /** Asks it to end. */
+  /** Records its current descendants, while their parents still link them to it. */
+  void track() {
+    tree.scan();
+    watchdog.watch(tree);
+  }
+
+  /** Its processes as of the last {@link #track}. */
+  List<Long> pids() {
+    return tree.pids();
+  }
+
+  boolean treeHasEnded() {
+    return tree.hasEnded();
+  }
+
+  /** Sends TERM to it and its descendants. */
   void terminate() {
+    track();
     process.destroy();
+    tree.terminateExcept(process.pid());
   }
 
-  /** Ends it. */
+  /** Sends KILL to it and its descendants; repeat it for any that were forking. */
   void kill() {
+    tree.scan();
     process.destroyForcibly();
+    tree.kill();
   }
 
-  /** Hands a signal on. Java can send but two itself; the shell's own kill is on every system. */
+  /** Kills it and its descendants, and waits until they have ended. */
+  void abort() throws InterruptedException {
+    process.destroyForcibly();
+    tree.killAndAwait();
+  }
+
+  /** Forwards a signal to the command alone. Java itself can only send TERM and KILL. */
   void signal(ReceivedSignal signal) {
-    if (signal == ReceivedSignal.TERM) {
-      terminate();
-      return;
-    }
     if (!process.isAlive()) {
       return; // Its number may belong to another process by now.
     }

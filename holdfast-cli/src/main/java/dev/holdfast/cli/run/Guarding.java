@@ -5,9 +5,12 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Notices;
+import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The second half of a run: from the start of the command to the release of the lock, which comes
@@ -20,52 +23,100 @@ import java.util.concurrent.TimeUnit;
  *   any --HUP, USR1, USR2, WINCH: passed on; INT, CONT: nothing is sent--> same
  * </pre>
  *
+ * <p>TERM and KILL go to the command's whole process tree. Once either was sent, or a signal has
+ * ended the command, the release waits for the whole tree. A normal exit leaves the tree alone.
+ *
  * <p>All is decided by the main thread, which takes one event after the other. Whatever wakes it,
  * the lease is looked at first: after a pause (a signal CONT, a suspended machine) nothing else may
  * come before that.
  */
 final class Guarding {
 
+  /** The exit codes for HUP, INT, QUIT, KILL and TERM. */
+  private static final Set<Integer> ENDED_BY_SIGNAL = Set.of(129, 130, 131, 137, 143);
+
+  /** A TERM to our process group can end the command before our own handler has run. */
+  private static final Duration SIGNAL_DELAY = Duration.ofMillis(200);
+
+  private static final Duration SURVIVOR_WARNING = Duration.ofSeconds(5);
+  private static final Duration SLOW_SCAN = Duration.ofSeconds(1);
+  private static final Duration FAST_SCAN = Duration.ofMillis(20);
+
   private final Lease lease;
   private final Command command;
   private final LeaseWatch watch;
   private final BlockingQueue<Event> events;
   private final Notices notices;
+  private final Duration killAfter;
   private boolean told;
+  private boolean stopping;
   private boolean killed;
+  private long killedNanos;
+  private boolean warned;
+  private Event.@Nullable CommandEnded ended;
+  private long endedNanos;
 
   Guarding(
       Lease lease,
       Command command,
       LeaseWatch watch,
       BlockingQueue<Event> events,
-      Notices notices) {
+      Notices notices,
+      Duration killAfter) {
     this.lease = lease;
     this.command = command;
     this.watch = watch;
     this.events = events;
     this.notices = notices;
+    this.killAfter = killAfter;
   }
 
   /** Runs to the end of the command and gives the lock back. */
   int untilEnd() throws InterruptedException {
     CountDownLatch commandEnd = new CountDownLatch(1);
     lease.onLost(() -> tellAndWait(commandEnd));
-    command.onEnd(
-        code -> {
-          commandEnd.countDown();
-          events.add(new Event.CommandEnded(code));
-        });
+    command.onEnd(code -> events.add(new Event.CommandEnded(code)));
+    int exitCode;
+    try {
+      exitCode = supervise();
+    } catch (InterruptedException | RuntimeException | Error failure) {
+      command.abort(); // The caller closes the client, which releases the lock.
+      throw failure;
+    } finally {
+      commandEnd.countDown();
+    }
+    notices.commandEnded(lease.name(), exitCode);
+    return release(exitCode);
+  }
+
+  private int supervise() throws InterruptedException {
     while (true) {
       Event event = next();
       obeyLease();
-      if (event instanceof Event.CommandEnded ended) {
-        notices.commandEnded(lease.name(), ended.exitCode());
-        return release(ended.exitCode());
+      if (event instanceof Event.CommandEnded end) {
+        ended = end;
+        endedNanos = System.nanoTime();
+        if (ENDED_BY_SIGNAL.contains(end.exitCode())) {
+          terminate();
+        }
       } else if (event instanceof Event.Signalled signalled) {
         obey(signalled.signal());
       }
+      if (killed || (stopping && ended != null && hasPassed(killAfter, endedNanos))) {
+        kill();
+      }
+      command.track();
+      if (ended != null && mayRelease()) {
+        return ended.exitCode();
+      }
     }
+  }
+
+  private boolean mayRelease() {
+    if (stopping) {
+      return command.treeHasEnded();
+    }
+    return command.pids().isEmpty() || (hasPassed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
   }
 
   /** A lease that an operator has taken away passes on when this returns. */
@@ -78,10 +129,12 @@ final class Guarding {
     }
   }
 
-  private Event next() throws InterruptedException {
-    return killed
-        ? events.take()
-        : events.poll(watch.nanosUntilNextLook(System.nanoTime()), TimeUnit.NANOSECONDS);
+  private @Nullable Event next() throws InterruptedException {
+    long nanos = ((ended != null || killed) && !warned ? FAST_SCAN : SLOW_SCAN).toNanos();
+    if (!killed) {
+      nanos = Math.min(nanos, watch.nanosUntilNextLook(System.nanoTime()));
+    }
+    return events.poll(nanos, TimeUnit.NANOSECONDS);
   }
 
   private void obeyLease() {
@@ -91,8 +144,9 @@ final class Guarding {
     long nowNanos = System.nanoTime();
     switch (watch.look(nowNanos)) {
       case TERMINATE -> {
-        command.terminate();
+        terminate();
         notices.losing(lease.name(), watch.reason(), watch.untilKill(nowNanos));
+        obeyLease(); // KILL may be due at once.
       }
       case KILL -> kill();
       case SAFE, ENDING -> {}
@@ -105,16 +159,35 @@ final class Guarding {
         kill();
       } else {
         told = true;
-        command.terminate();
+        terminate();
       }
     } else if (signal.passedOn()) {
       command.signal(signal);
     }
   }
 
+  private void terminate() {
+    if (!stopping) {
+      stopping = true;
+      command.terminate();
+    }
+  }
+
   private void kill() {
-    killed = true;
     command.kill();
+    if (!killed) {
+      killed = true;
+      killedNanos = System.nanoTime();
+    } else if (!warned && hasPassed(SURVIVOR_WARNING, killedNanos)) {
+      warned = true;
+      notices.log(
+          System.Logger.Level.WARNING,
+          "waiting for processes of the command that KILL did not end: " + command.pids());
+    }
+  }
+
+  private static boolean hasPassed(Duration time, long sinceNanos) {
+    return System.nanoTime() - sinceNanos >= time.toNanos();
   }
 
   private int release(int commandCode) {

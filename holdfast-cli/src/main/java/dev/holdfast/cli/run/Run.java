@@ -10,7 +10,6 @@ import dev.holdfast.cli.report.Notices;
 import dev.holdfast.embedded.EmbeddedRedisException;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -43,15 +42,18 @@ public final class Run {
       return fail(new Failure(problem.get().code(), problem.get().message()));
     }
     try (StoreUse store = StoreUse.open(options.url(), notices);
-        LockClient client = connect(store)) {
-      return waitAndGuard(client);
+        LockClient client = connect(store);
+        Launcher launcher = new Launcher(options, environment, store)) {
+      return waitAndGuard(client, launcher);
     } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
       return fail(Failure.of(e));
     }
   }
 
   private LockClient connect(StoreUse store) {
-    LockClientBuilder builder = LockClient.builder(store.uri()).clientName(CLIENT_NAME);
+    // We handle signals ourselves, and close the client only after the command has ended.
+    LockClientBuilder builder =
+        LockClient.builder(store.uri()).clientName(CLIENT_NAME).shutdownHook(false);
     options.ttl().ifPresent(builder::sessionTtl);
     options.waitMax().ifPresent(wait -> builder.connectWait(connectWait(wait)));
     return builder.connect();
@@ -61,12 +63,12 @@ public final class Run {
     return wait.compareTo(CONNECT_WAIT_MIN) > 0 ? wait : CONNECT_WAIT_MIN;
   }
 
-  private int waitAndGuard(LockClient client) throws InterruptedException {
+  private int waitAndGuard(LockClient client, Launcher launcher) throws InterruptedException {
     DistributedLock lock = lock(client);
     try (Signals signals = Signals.route(events)) {
       Waiting.End end = new Waiting(events, notices).await(lock, options, client.store());
       if (end instanceof Waiting.Granted granted) {
-        return guard(granted.lease(), client);
+        return guard(granted.lease(), client, launcher);
       } else if (end instanceof Waiting.Stopped stopped) {
         return stopped.exitCode();
       }
@@ -85,15 +87,12 @@ public final class Run {
     return options.note().isPresent() ? lock.note(options.note().get()) : lock;
   }
 
-  private int guard(Lease lease, LockClient client) throws InterruptedException {
-    List<String> tether = options.tethered() ? Tether.words(environment) : List.of();
+  private int guard(Lease lease, LockClient client, Launcher launcher) throws InterruptedException {
     Optional<Duration> expiresIn = expiresIn(lease, client);
     Command command;
     try {
       command =
-          Command.start(
-              tether,
-              options.command(),
+          launcher.start(
               learns -> CommandEnvironment.put(learns, lease, client.store(), expiresIn));
     } catch (IOException e) {
       CommandCheck.Problem problem = CommandCheck.refused(options.command().get(0), e);
@@ -102,7 +101,7 @@ public final class Run {
     Duration ttl = client.sessionTtl();
     Duration lasts = options.leaseTime().filter(time -> time.compareTo(ttl) < 0).orElse(ttl);
     LeaseWatch watch = new LeaseWatch(lease, options.killAfter(), lasts);
-    return new Guarding(lease, command, watch, events, notices).untilEnd();
+    return new Guarding(lease, command, watch, events, notices, options.killAfter()).untilEnd();
   }
 
   /**

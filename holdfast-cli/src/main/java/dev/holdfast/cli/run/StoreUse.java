@@ -2,6 +2,7 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.cli.report.Notices;
 import dev.holdfast.embedded.SharedRedis;
+import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,10 @@ final class StoreUse implements AutoCloseable {
 
   String uri() {
     return uri;
+  }
+
+  Optional<Path> presencePipe() {
+    return Optional.ofNullable(embedded).map(SharedRedis::presencePipe);
   }
 
   @Override

@@ -46,6 +46,7 @@ final class Holdfast {
     private final List<String> arguments;
     private final Map<String, String> environment = new HashMap<>();
     private String input = "";
+    private List<String> wrapper = List.of();
     private Supplier<List<String>> jvm = ClassArchive::options;
 
     private Builder(Path folder, List<String> arguments) {
@@ -66,6 +67,12 @@ final class Holdfast {
       return this;
     }
 
+    /** Runs a shell script, in which {@code "$@"} is the command. */
+    Builder inScript(String script) {
+      wrapper = List.of("bash", "-c", script, "bash");
+      return this;
+    }
+
     Builder input(String text) {
       input = text;
       return this;
@@ -76,9 +83,8 @@ final class Holdfast {
       Path in = Files.writeString(run.resolve("in"), input);
       List<String> command =
           new ArrayList<>(List.of("setsid", "env", "--default-signal=HUP,INT,QUIT"));
-      command.addAll(java());
-      command.addAll(jvm.get());
-      command.addAll(List.of("-cp", ClassArchive.classPath(), "dev.holdfast.cli.Holdfast"));
+      command.addAll(wrapper);
+      command.addAll(program(jvm.get()));
       command.addAll(arguments);
       ProcessBuilder builder =
           new ProcessBuilder(command)
@@ -96,6 +102,14 @@ final class Holdfast {
     Ended run() throws IOException {
       return start().awaitEnd();
     }
+  }
+
+  /** The words that start the command. */
+  static List<String> program(List<String> jvmOptions) {
+    List<String> words = new ArrayList<>(java());
+    words.addAll(jvmOptions);
+    words.addAll(List.of("-cp", ClassArchive.classPath(), "dev.holdfast.cli.Holdfast"));
+    return words;
   }
 
   /** A JVM with the options of a short life. */

@@ -17,7 +17,7 @@ class SignalTest {
   /** A command that tells of every signal and goes on until it is told to end by USR2. */
   private static final String TELLS =
       "for s in TERM HUP INT USR1 WINCH; do trap \"echo got-$s\" $s; done;"
-          + " trap 'exit 9' USR2; echo ready; while :; do sleep 0.01; done";
+          + " trap 'exit 9' USR2; echo ready; while :; do sleep 0.01; done 2>/dev/null";
 
   private Holdfast start(String script, String... options) throws IOException {
     String[] head = {"run", "x", "--url", "memory:"};

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoreFaultTest {
 
   private static final String TELLS_OF_TERM =
-      "trap 'echo got-TERM' TERM; echo ready $$; while :; do sleep 0.01; done";
+      "trap 'echo got-TERM' TERM; echo ready $$; while :; do sleep 0.01; done 2>/dev/null";
 
   @TempDir Path folder;
 

@@ -1,0 +1,84 @@
+package dev.holdfast.cli.tree;
+
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A live process in {@code /proc}.
+ *
+ * @param started clock ticks since boot; distinguishes processes that reuse a pid
+ */
+record Proc(long pid, long started, long parent) {
+
+  // Fields of /proc/PID/stat, counted from the one after the program name.
+  private static final int STATE = 0;
+  private static final int PARENT = 1;
+  private static final int THREADS = 17;
+  private static final int STARTED = 19;
+
+  /** False without {@code /proc}, or if it shows another pid namespace than the one we signal. */
+  private static final boolean AVAILABLE =
+      readFile("/proc/self/stat").startsWith(ProcessHandle.current().pid() + " ");
+
+  static Set<Long> pids() {
+    Set<Long> pids = new HashSet<>();
+    String[] names = AVAILABLE ? new File("/proc").list() : new String[0];
+    if (names == null) {
+      throw new IllegalStateException("Cannot list /proc");
+    }
+    for (String name : names) {
+      if (Character.isDigit(name.charAt(0))) {
+        pids.add(Long.parseLong(name));
+      }
+    }
+    return pids;
+  }
+
+  /** Empty for a zombie too: in a container without an init process nobody reaps orphans. */
+  static Optional<Proc> of(long pid) {
+    String stat = AVAILABLE ? readFile("/proc/" + pid + "/stat") : "";
+    if (stat.isEmpty()) {
+      return Optional.empty();
+    }
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+    // The state is that of the main thread, which may exit before the others.
+    if ("ZX".contains(fields[STATE]) && Long.parseLong(fields[THREADS]) <= 1) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Proc(pid, Long.parseLong(fields[STARTED]), Long.parseLong(fields[PARENT])));
+  }
+
+  boolean isAlive() {
+    Optional<Proc> now = of(pid);
+    return now.isPresent() && now.get().started == started;
+  }
+
+  /** A handle for signals; empty if the process has ended, even if its pid is in use again. */
+  Optional<ProcessHandle> handle() {
+    return ProcessHandle.of(pid).filter(handle -> isAlive());
+  }
+
+  boolean has(String file) {
+    return new File("/proc/" + pid, file).exists();
+  }
+
+  /** Empty if the process has ended or the file is not ours to read. */
+  String read(String file) {
+    return readFile("/proc/" + pid + "/" + file);
+  }
+
+  private static String readFile(String path) {
+    try (InputStream in = new FileInputStream(path)) {
+      return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
+    } catch (IOException endedOrDenied) {
+      return "";
+    }
+  }
+}

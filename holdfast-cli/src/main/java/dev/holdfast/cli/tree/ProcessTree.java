@@ -1,0 +1,224 @@
+package dev.holdfast.cli.tree;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The processes of one command: those with its {@link Marker}, their descendants, and any that an
+ * earlier scan found to be either. Process groups are not used, so the command stays in the
+ * terminal's foreground job, which it may share with the rest of a pipeline.
+ *
+ * <p>Used by the main thread only.
+ */
+public final class ProcessTree {
+
+  /** Bounds a scan on a machine where short-lived processes never stop appearing. */
+  private static final int PASSES_MAX = 100;
+
+  private static final long PAUSE_MAX_MILLIS = 1_000;
+
+  /** Children inherit their parent's role. */
+  private enum Role {
+    /** Signalled and awaited. */
+    COMMAND,
+    /** The watchdog of a nested run: only awaited, because it has a tree of its own to kill. */
+    WATCHDOG,
+    /** An embedded Redis that a nested run started: left alone, because others share it. */
+    SERVER
+  }
+
+  private record Member(Proc process, Role role) {}
+
+  private final Marker marker;
+
+  /** By pid, parents first: a shell must be signalled before it sees its child end and goes on. */
+  private Map<Long, Member> members = new LinkedHashMap<>();
+
+  /** The previous listing; a scan skips those of its pids that are not members. */
+  private Set<Long> examined;
+
+  /** An empty tree; create it just before starting the command. */
+  public ProcessTree(Marker marker) {
+    this.marker = marker;
+    this.examined = Proc.pids();
+  }
+
+  /** Restores a {@link #snapshot} in another process. */
+  static ProcessTree restore(Marker marker, List<String> snapshot) {
+    ProcessTree tree = new ProcessTree(marker);
+    for (int i = 0; i < snapshot.size(); i += 2) {
+      tree.add(new Proc(Long.parseLong(snapshot.get(i)), Long.parseLong(snapshot.get(i + 1)), 0));
+    }
+    tree.rescan();
+    return tree;
+  }
+
+  /** The pid and start time of each process, separated by spaces. */
+  String snapshot() {
+    StringJoiner words = new StringJoiner(" ");
+    for (Proc process : awaited()) {
+      words.add(process.pid() + " " + process.started());
+    }
+    return words.toString();
+  }
+
+  /** Adds the command itself. */
+  public void addRoot(Process root) {
+    Proc.of(root.pid()).filter(process -> root.isAlive()).ifPresent(this::add);
+  }
+
+  private void add(Proc process) {
+    members.put(process.pid(), new Member(process, Role.COMMAND));
+  }
+
+  /** The processes that were running at the last scan. */
+  public List<Long> pids() {
+    return awaited().stream().map(Proc::pid).toList();
+  }
+
+  private List<Proc> awaited() {
+    List<Proc> processes = new ArrayList<>();
+    for (Member member : members.values()) {
+      if (member.role() != Role.SERVER) {
+        processes.add(member.process());
+      }
+    }
+    return processes;
+  }
+
+  /**
+   * Sends TERM to the processes of the last scan. The descendants of a nested run get it from that
+   * run instead: many programs treat a second TERM as an order to skip their cleanup.
+   */
+  public void terminateExcept(long alreadySignalled) {
+    Set<Long> forwarding = new HashSet<>();
+    for (Member member : members.values()) {
+      if (member.role() == Role.WATCHDOG && members.containsKey(member.process().parent())) {
+        forwarding.add(member.process().parent());
+      }
+    }
+    for (Member member : members.values()) {
+      Proc process = member.process();
+      if (forwarding.contains(process.parent())) {
+        forwarding.add(process.pid());
+      } else if (member.role() == Role.COMMAND && process.pid() != alreadySignalled) {
+        process.handle().ifPresent(ProcessHandle::destroy);
+      }
+    }
+  }
+
+  /** Sends KILL to the processes of the last scan. */
+  public void kill() {
+    for (Member member : members.values()) {
+      if (member.role() == Role.COMMAND) {
+        member.process().handle().ifPresent(ProcessHandle::destroyForcibly);
+      }
+    }
+  }
+
+  /** Kills and scans until no process is left, including any that we may not signal. */
+  public void killAndAwait() throws InterruptedException {
+    for (long pauseMillis = 0; !hasEnded(); pauseMillis++) {
+      kill();
+      Thread.sleep(Math.min(pauseMillis, PAUSE_MAX_MILLIS));
+      scan();
+    }
+  }
+
+  /** Whether the last scan found nothing, and a scan that allows for reused pids confirms it. */
+  public boolean hasEnded() {
+    if (awaited().isEmpty()) {
+      rescan();
+    }
+    return awaited().isEmpty();
+  }
+
+  private void rescan() {
+    examined = Set.of();
+    scan();
+  }
+
+  /** Adds the processes that have started since the last scan, and drops those that have ended. */
+  public void scan() {
+    boolean complete = false;
+    for (int pass = 0; pass < PASSES_MAX && !complete; pass++) {
+      complete = new Pass().run();
+    }
+  }
+
+  /** One listing of {@code /proc}. */
+  private final class Pass {
+
+    private final Map<Long, Proc> pending = new HashMap<>();
+    private final Map<Long, Member> found = new LinkedHashMap<>();
+    private boolean complete = true;
+
+    /** False if a process ended unexamined: it may have left a child that was not listed yet. */
+    boolean run() {
+      Set<Long> listed = Proc.pids();
+      Set<Long> candidates = new HashSet<>(listed);
+      candidates.removeAll(examined);
+      candidates.addAll(members.keySet());
+      for (long pid : candidates) {
+        Optional<Proc> process = Proc.of(pid);
+        if (process.isEmpty()) {
+          complete = false;
+        } else if (process.get().started() >= marker.since()) {
+          pending.put(pid, process.get());
+        }
+      }
+      for (long pid : candidates) {
+        classify(pid);
+      }
+      members = found;
+      examined = listed;
+      return complete;
+    }
+
+    private void classify(long pid) {
+      Proc process = pending.remove(pid);
+      if (process == null) {
+        return;
+      }
+      classify(process.parent());
+      Role role = roleOf(process);
+      if (role != null) {
+        found.put(pid, new Member(process, role == Role.COMMAND ? byProgram(process) : role));
+      } else if (!process.isAlive()) {
+        complete = false;
+      }
+    }
+
+    private @Nullable Role roleOf(Proc process) {
+      Member known = members.get(process.pid());
+      Role role =
+          known != null && known.process().started() == process.started() ? known.role() : null;
+      if (role != null && role != Role.COMMAND) {
+        return role;
+      }
+      Member parent = found.get(process.parent());
+      if (parent != null && parent.process().started() <= process.started()) {
+        return parent.role();
+      }
+      return role != null || marker.isOn(process) ? Role.COMMAND : null;
+    }
+  }
+
+  private static Role byProgram(Proc process) {
+    String commandLine = process.read("cmdline");
+    if (commandLine.startsWith(String.join("\0", Watchdog.COMMAND))) {
+      return Role.WATCHDOG;
+    }
+    boolean supervisor =
+        commandLine.startsWith("/bin/sh\0./supervise.sh\0") && process.has("cwd/redis.conf");
+    return supervisor ? Role.SERVER : Role.COMMAND;
+  }
+}

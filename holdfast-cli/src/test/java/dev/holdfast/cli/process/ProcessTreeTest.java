@@ -1,0 +1,205 @@
+package dev.holdfast.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.embedded.SharedRedis;
+import dev.holdfast.testing.process.Waiting;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The command's descendants end before the lock passes on. They all inherit one file lock, so the
+ * kernel reports whether any of them is left.
+ */
+@Tag("slow")
+class ProcessTreeTest {
+
+  private static final String PRELUDE =
+      """
+      exec 9>alive 2>/dev/null; flock 9
+      echo $PPID >cli
+      echo 'trap "" TERM; touch $1; while [ -e alive ]; do sleep 0.2 & wait; done' >work
+      started() { for f; do until [ -e $f ]; do sleep 0.05; done; done; echo ready; }
+      """;
+
+  /** Each worker ignores TERM and keeps forking; the relay also keeps changing its pid. */
+  private static final String TREE =
+      """
+      sh work child &
+      (setsid sh work daemon &)
+      (env -i setsid sh work no-environment &)
+      (prlimit --locks=unlimited: sh work no-limit &)
+      echo 'trap "" TERM; sleep 0.05; [ -e alive ] && sh relay &' >relay; sh relay
+      started child daemon no-environment no-limit; wait
+      """;
+
+  @TempDir Path folder;
+
+  @AfterEach
+  void endAll() throws IOException {
+    Files.deleteIfExists(folder.resolve("alive"));
+    Holdfast.endAllIn(folder);
+  }
+
+  private Holdfast.Builder run(String script, String... options) {
+    return Holdfast.command(folder, arguments(script, options).toArray(String[]::new));
+  }
+
+  private static List<String> arguments(String script, String... options) {
+    List<String> words = new ArrayList<>(List.of("run", "job"));
+    words.addAll(List.of(options));
+    words.addAll(List.of("--", "sh", "-c", PRELUDE + script));
+    return words;
+  }
+
+  private static Holdfast ready(Holdfast.Builder builder) throws IOException {
+    Holdfast run = builder.start();
+    run.awaitOut("ready");
+    return run;
+  }
+
+  private int shell(String script) throws Exception {
+    return new ProcessBuilder("sh", "-c", script).directory(folder.toFile()).start().waitFor();
+  }
+
+  private boolean treeIsAlive() throws Exception {
+    return shell("flock -n alive true") != 0;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"revoke", "TERM", "Ctrl-C", "KILL", "KILL to the group"})
+  void treeEnds_beforeTheNextHolderAcquires(String cause) throws Exception {
+    try (SharedRedis redis = SharedRedis.join(folder.resolve("state"));
+        LockClient next = LockClient.connect(redis.uriWithPassword())) {
+      Holdfast run = ready(run(TREE, "--ttl", "6s", "--kill-after", "200ms"));
+      assertThat(treeIsAlive()).isTrue();
+      int exitCode = 137;
+      switch (cause) {
+        case "revoke" -> {
+          long token = next.lock("job").inspect().holders().get(0).fencingToken();
+          var unused = next.revoke("job", token, RevokeMode.LEASE, Duration.ZERO);
+          exitCode = 79;
+        }
+        case "TERM" -> {
+          run.signal("TERM");
+          exitCode = 143;
+        }
+        case "Ctrl-C" -> {
+          run.pressCtrlC();
+          exitCode = 130;
+        }
+        case "KILL" -> run.signal("KILL");
+        default -> assertThat(shell("kill -s KILL -- -" + run.pid())).isZero();
+      }
+      try (Lease lease = next.lock("job").tryAcquire(Holdfast.SOON).orElseThrow()) {
+        assertThat(treeIsAlive()).isFalse();
+      }
+      run.awaitEnd().expect(exitCode);
+    }
+  }
+
+  @Test
+  void leaseTimeEnds_treeIsKilled() throws Exception {
+    ready(run(TREE, "--url", "memory:", "--lease", "4s")).awaitEnd().expect(79);
+    assertThat(treeIsAlive()).isFalse();
+  }
+
+  /** A new embedded server would grant the lock at once. */
+  @Test
+  void killOfItsOnlyUser_embeddedServerOutlivesTheTree() throws Exception {
+    ready(run(TREE)).signal("KILL");
+    Waiting.until(
+        Holdfast.SOON,
+        () -> !Files.exists(folder.resolve("state/run/users")),
+        () -> "the embedded server to end");
+    assertThat(treeIsAlive()).isFalse();
+  }
+
+  /** As after {@code su -}, which resets both the environment and the limits. */
+  @Test
+  void unmarkedChild_isKilledAfterTermHasOrphanedIt() throws Exception {
+    String script =
+        "trap 'echo leaving; exit' TERM;"
+            + " env -i prlimit --locks=unlimited: sh work bare & started bare; wait";
+    Holdfast run = ready(run(script, "--url", "memory:", "--kill-after", "1h"));
+    run.signal("TERM");
+    run.awaitOut("leaving");
+    run.signal("KILL");
+    assertThat(shell("flock -w 30 alive true")).isZero();
+  }
+
+  @Test
+  void normalExit_killsNothing() throws Exception {
+    run("sh work child & started child; exit 3").run().expect(3);
+    // The server ends only after the watchdog.
+    Waiting.until(
+        Holdfast.SOON, () -> !Files.exists(folder.resolve("state/run")), () -> "the server to end");
+    assertThat(treeIsAlive()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TERM", "KILL"})
+  void restOfThePipeline_isNotSignalled(String signal) throws Exception {
+    Holdfast pipeline =
+        ready(
+            run(TREE, "--url", "memory:", "--kill-after", "0")
+                .inScript("\"$@\" | { read -r line; (echo $line; exec cat) && echo survived; }"));
+    assertThat(shell("kill -s " + signal + " $(cat cli)")).isZero();
+    assertThat(pipeline.awaitEnd().expect(0).out()).isEqualTo("ready\nsurvived\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TERM", "KILL"})
+  void nestedRun_isEnded_butNotTheServerItStarted(String secondSignal) throws Exception {
+    List<String> words = new ArrayList<>(List.of("run", "outer", "--url", "memory:", "--"));
+    words.addAll(Holdfast.program(ClassArchive.options()));
+    words.addAll(arguments("trap 'echo got-TERM' TERM\n" + TREE + "wait; wait"));
+    Holdfast outer = ready(Holdfast.command(folder, words.toArray(String[]::new)));
+    try (SharedRedis redis = SharedRedis.join(folder.resolve("state"))) {
+      ProcessHandle server =
+          ProcessHandle.of(outer.pid())
+              .orElseThrow()
+              .descendants()
+              .filter(process -> process.info().command().orElse("").contains("redis-server"))
+              .findFirst()
+              .orElseThrow();
+      outer.signal("TERM");
+      outer.awaitOut("got-TERM");
+      outer.signal(secondSignal);
+      assertThat(outer.awaitEnd().expect(137).out()).isEqualTo("ready\ngot-TERM\n");
+      assertThat(shell("flock -w %d alive true".formatted(secondSignal.equals("KILL") ? 30 : 0)))
+          .isZero();
+      try (LockClient client = LockClient.connect(redis.uriWithPassword())) {
+        assertThat(client.lock("other").tryAcquire(Duration.ZERO)).isPresent();
+      }
+      assertThat(server.isAlive()).isTrue();
+    }
+  }
+
+  @Test
+  void interactiveCommand_readsItsTerminal_andGetsCtrlC() throws Exception {
+    String command =
+        "trap 'exit 7' INT; read -r word </dev/tty; echo got-$word >/dev/tty; touch asked;"
+            + " while :; do sleep 0.05; done";
+    String terminal =
+        """
+        { echo hello; until [ -e asked ]; do sleep 0.05; done; printf '\\003'; } |
+          SHELL=$BASH script -qec "exec ${*@Q}" /dev/null
+        """;
+    assertThat(run(command, "--url", "memory:").inScript(terminal).run().expect(7).out())
+        .contains("got-hello");
+  }
+}
