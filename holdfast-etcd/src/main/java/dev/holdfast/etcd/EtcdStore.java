@@ -85,7 +85,7 @@ final class EtcdStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    return explained("", parts.cluster::check);
+    return explained("", () -> parts.cluster.check(parts.keys.session(0)));
   }
 
   @Override

@@ -28,6 +28,6 @@ public final class EtcdStoreProvider implements LockStoreProvider {
 
   @Override
   public LockStore create(StoreAddress address, StoreContext context) {
-    return new EtcdStore(EtcdOptions.of(address), context);
+    return new EtcdStore(EtcdOptions.of(address, context.credentials().isPresent()), context);
   }
 }

@@ -51,7 +51,7 @@ class FenceTest {
     StoreContext context = new StoreContext("fence", "host", 1, new SystemTime(), timer);
     parts = new Parts(new Keys("hf"), errors, context, new Cluster(options, errors, context));
     // The first call takes long on a busy machine.
-    Visitor.await(parts.cluster.check());
+    Visitor.await(parts.cluster.check("hf/"));
     session = Visitor.await(new Opening(parts, Duration.ofSeconds(30), new SessionLog()).open());
   }
 

@@ -65,7 +65,7 @@ class SilenceTest {
             });
     parts = new Parts(new Keys("hf"), errors, context, new Cluster(options, errors, context));
     // The first call takes long on a busy machine.
-    Visitor.await(parts.cluster.check());
+    Visitor.await(parts.cluster.check("hf/"));
     raw.put(KEY, "", 0);
     long created = raw.keys(KEY).get(0).createRevision();
     mirror = new Mirror(LOCK, parts.keys.requests(LOCK));

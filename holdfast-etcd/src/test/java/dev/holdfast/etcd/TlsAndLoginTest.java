@@ -2,13 +2,16 @@ package dev.holdfast.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.TestCertificates;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +28,7 @@ class TlsAndLoginTest {
         Lease lease = a.lock("n").acquire(WAIT)) {
       assertThat(lease.isHeld()).isTrue();
       assertThat(b.lock("n").tryLock()).isFalse();
+      assertThat(b.lock("n").inspect().holders()).hasSize(1);
     }
   }
 
@@ -47,6 +51,35 @@ class TlsAndLoginTest {
   }
 
   @Test
+  void certificatesRotate_refusalIsLogged_andTheLeaseSurvives(@TempDir Path own) throws Exception {
+    Duration patience = Duration.ofSeconds(30);
+    TestCertificates certificates = TestCertificates.create(folder);
+    Path ca = Files.copy(certificates.authority(), own.resolve("ca"));
+    Path cert = Files.copy(certificates.clientCertificate(), own.resolve("cert"));
+    Path key = Files.copy(certificates.clientKey(), own.resolve("key"));
+    String options = "?ttl=2m&connectTimeout=30s&ca=" + ca + "&cert=" + cert + "&key=" + key;
+    try (EtcdServer server = EtcdServer.start(certificates);
+        Warnings warnings = new Warnings(server.port());
+        LockClient client = LockClient.connect(server.uri() + options);
+        Lease lease = client.lock("n").acquire(patience)) {
+      server.kill();
+      Files.writeString(key, "half written");
+      warnings.awaitOne("previous certificates");
+      Files.copy(certificates.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);
+
+      TestCertificates renewed = TestCertificates.create(folder);
+      Files.copy(renewed.authority(), ca, StandardCopyOption.REPLACE_EXISTING);
+      server.restart();
+      warnings.awaitOne("_ALERT_");
+
+      Files.copy(renewed.clientCertificate(), cert, StandardCopyOption.REPLACE_EXISTING);
+      Files.copy(renewed.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);
+      await().atMost(patience).ignoreExceptions().until(() -> client.lock("n").inspect().inUse());
+      assertThat(lease.isHeld()).isTrue();
+    }
+  }
+
+  @Test
   void userAndPassword() throws Exception {
     try (EtcdServer server = EtcdServer.start()) {
       server.raw().enableLogin("s3cret");
@@ -56,11 +89,10 @@ class TlsAndLoginTest {
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("check user and password")
           .hasMessageNotContaining("wrong");
-      try (LockClient nobody = LockClient.connect(server.uri())) {
-        assertThatThrownBy(() -> nobody.lock("n").acquire(WAIT))
-            .isInstanceOf(StoreRefusedException.class)
-            .hasMessageContaining("user");
-      }
+      // Depending on the release, either connecting or the first acquisition is refused.
+      assertThatThrownBy(() -> assertWorks(server.uri()))
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("user");
     }
   }
 
@@ -86,11 +118,9 @@ class TlsAndLoginTest {
       server.raw().enableLogin("s3cret");
       String uri = "etcd://locks:pw@" + server.hostAndPort();
       assertWorks(uri);
-      try (LockClient other = LockClient.connect(uri + "?prefix=other")) {
-        assertThatThrownBy(() -> other.lock("n").acquire(WAIT))
-            .isInstanceOf(StoreRefusedException.class)
-            .hasMessageContaining("docs/protocol/etcd.md");
-      }
+      assertThatThrownBy(() -> assertWorks(uri + "?prefix=other"))
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("docs/protocol/etcd.md");
     }
   }
 }

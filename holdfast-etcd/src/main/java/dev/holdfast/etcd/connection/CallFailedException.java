@@ -64,6 +64,12 @@ public final class CallFailedException extends RuntimeException {
         && failed.description().contains("lease not found");
   }
 
+  /** Whether the user lacks a permission. */
+  static boolean saysDenied(Throwable failure) {
+    CallFailedException failed = in(failure);
+    return failed != null && failed.description().contains("permission denied");
+  }
+
   /** Whether the user has to be logged in anew: tokens end, and rights change. */
   static boolean wantsLogin(Throwable failure) {
     CallFailedException failed = in(failure);
@@ -71,6 +77,6 @@ public final class CallFailedException extends RuntimeException {
         && (failed.status.getCode() == Status.Code.UNAUTHENTICATED
             || failed.description().contains("invalid auth token")
             || failed.description().contains("revision of auth store is old")
-            || failed.description().contains("auth revision in header is old"));
+            || failed.description().contains("revision in header is old"));
   }
 }

@@ -1,35 +1,27 @@
 package dev.holdfast.etcd.connection;
 
 import dev.holdfast.etcd.wire.Rpc;
-import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
-import io.grpc.Metadata;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Makes calls to a cluster, each bounded: by a limit for each attempt, so that one member that
  * hangs leaves time for another, and by one for all of them.
  *
- * <p>Stages complete on the thread of the connections, or on the caller's; exceptionally with a
- * {@link CallFailedException}.
+ * <p>Stages complete on the thread of the connections or the caller's, and while connecting or
+ * logging in also on that of the resolver, the timer or the credentials supplier. A failed call is
+ * a {@link CallFailedException}.
  */
 public final class Calls {
-
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   private final EtcdOptions options;
   private final StoreContext context;
   private final Members members;
+  private final Login login;
 
-  /** The login that is in force or on its way; null before the first. */
-  private final AtomicReference<CompletableFuture<String>> login = new AtomicReference<>();
-
-  Calls(EtcdOptions options, StoreContext context, Members members) {
+  Calls(EtcdOptions options, StoreContext context, Members members, Login login) {
+    this.login = login;
     this.options = options;
     this.context = context;
     this.members = members;
@@ -59,7 +51,7 @@ public final class Calls {
     return members.size() == 1 ? all.toNanos() : all.toNanos() / 2;
   }
 
-  private long attemptNanos() {
+  long attemptNanos() {
     return attemptNanos(options.timeout());
   }
 
@@ -126,21 +118,22 @@ public final class Calls {
   private <T> CompletableFuture<T> at(
       Member member, Rpc<T> rpc, long limitNanos, boolean loginAgain) {
     long deadlineNanos = context.time().nanos() + limitNanos;
-    CompletableFuture<String> token = token(member, limitNanos);
+    CompletableFuture<String> token = login.token(member, limitNanos);
     CompletableFuture<T> done = new CompletableFuture<>();
     var unused =
         token
             .thenCompose(
-                text -> member.call(rpc, headers(text), Math.max(1, remaining(deadlineNanos))))
+                text ->
+                    member.call(rpc, Login.headers(text), Math.max(1, remaining(deadlineNanos))))
             .whenComplete(
                 (answer, failure) -> {
                   if (failure == null) {
                     member.answered();
                     done.complete(answer);
                   } else if (loginAgain
-                      && !loggedOut()
+                      && !login.isAnonymous()
                       && CallFailedException.wantsLogin(failure)) {
-                    login.compareAndSet(token, null);
+                    var unusedForget = token.thenAccept(login::forget);
                     Futures.pass(
                         () -> at(member, rpc, Math.max(1, remaining(deadlineNanos)), false), done);
                   } else {
@@ -151,54 +144,5 @@ public final class Calls {
                   }
                 });
     return done;
-  }
-
-  private boolean loggedOut() {
-    return options.user().isEmpty();
-  }
-
-  /** The headers for a stream to a member. */
-  CompletionStage<Metadata> headers(Member member) {
-    return token(member, attemptNanos()).thenApply(Calls::headers);
-  }
-
-  private static Metadata headers(String token) {
-    Metadata headers = new Metadata();
-    if (!token.isEmpty()) {
-      headers.put(TOKEN, token);
-    }
-    return headers;
-  }
-
-  /** The user's token; empty when nobody is to be logged in. */
-  private CompletableFuture<String> token(Member member, long limitNanos) {
-    if (loggedOut()) {
-      return CompletableFuture.completedFuture("");
-    }
-    CompletableFuture<String> fresh = new CompletableFuture<>();
-    CompletableFuture<String> present = login.compareAndExchange(null, fresh);
-    if (present != null) {
-      return present;
-    }
-    var unused =
-        member
-            .call(Rpcs.authenticate(options.user(), options.password()), new Metadata(), limitNanos)
-            .whenComplete(
-                (token, failure) -> {
-                  if (failure == null) {
-                    fresh.complete(token);
-                  } else {
-                    login.compareAndSet(fresh, null);
-                    fresh.completeExceptionally(failure);
-                  }
-                });
-    return fresh;
-  }
-
-  /** A stream has ended so: perhaps because of its token. */
-  void forgetLoginAfter(Status status) {
-    if (CallFailedException.wantsLogin(new CallFailedException(status))) {
-      login.set(null);
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.etcd.connection;
 
+import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
 import java.util.concurrent.CompletableFuture;
@@ -23,8 +24,9 @@ public final class Cluster {
   public Cluster(EtcdOptions options, EtcdErrors errors, StoreContext context) {
     this.errors = errors;
     this.members = new Members(options, context);
-    this.calls = new Calls(options, context, members);
-    this.watches = new Watches(context, members, calls);
+    Login login = new Login(options, context);
+    this.calls = new Calls(options, context, members, login);
+    this.watches = new Watches(context, members, login, calls.attemptNanos());
   }
 
   /** The calls. */
@@ -45,11 +47,18 @@ public final class Cluster {
   /**
    * Looks whether the cluster can hold locks.
    *
+   * @param ownKey a key that the user must be able to read
    * @return fails as users are to hear it
    */
-  public CompletionStage<Void> check() {
+  public CompletionStage<Void> check(String ownKey) {
     return calls
         .first(Rpcs.status())
+        // Some releases allow Status to root only. All of those are recent enough.
+        .exceptionallyCompose(
+            failure ->
+                CallFailedException.saysDenied(failure)
+                    ? calls.first(Rpcs.read(Op.look(ownKey))).thenApply(answer -> "unknown")
+                    : CompletableFuture.failedFuture(failure))
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(errors.ofFirst(failure)))
         .thenAccept(
             version -> {

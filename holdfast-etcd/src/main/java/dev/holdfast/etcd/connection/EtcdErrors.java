@@ -9,6 +9,7 @@ import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,13 @@ public final class EtcdErrors {
         : of(failure, "");
   }
 
+  /** Why a TLS handshake failed; empty for any other failure. */
+  static Optional<String> tlsProblem(Throwable failure) {
+    return Optional.ofNullable(CallFailedException.in(failure))
+        .filter(failed -> has(failed, SSLException.class) && !speaksOtherwise(failed))
+        .map(EtcdErrors::text);
+  }
+
   private static String noAnswerIn(Duration limit) {
     return "no answer in "
         + DurationText.of(limit)
@@ -132,7 +140,7 @@ public final class EtcdErrors {
       return "; give the user the rights that docs/protocol/etcd.md lists";
     }
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
-      return "; check user and password of the address";
+      return "; check user and password of the address or the credentials supplier";
     }
     if (text.contains("authentication is not enabled")) {
       return "; leave user and password out of the address, or enable it";

@@ -26,14 +26,14 @@ public final class EtcdOptions {
   private final boolean shared;
   private final String prefix;
 
-  private EtcdOptions(StoreAddress address) {
+  private EtcdOptions(StoreAddress address, boolean hasSupplier) {
     this.address = address;
     this.options = AddressOptions.of(address, tls(), "etcd", KNOWN);
     if (!address.path().isEmpty()) {
       throw new IllegalArgumentException(
           "The address of an etcd has no path; to keep locks under other keys write ?prefix=NAME");
     }
-    if (address.user().isEmpty() != address.password().isEmpty()) {
+    if (!hasSupplier && address.user().isEmpty() != address.password().isEmpty()) {
       throw new IllegalArgumentException(
           "User and password belong together, as in etcd://user:password@host:2379");
     }
@@ -59,7 +59,12 @@ public final class EtcdOptions {
    * @throws IllegalArgumentException if it can't be that of an etcd; the message has no password
    */
   public static EtcdOptions of(StoreAddress address) {
-    return new EtcdOptions(address);
+    return of(address, false);
+  }
+
+  /** Checks an address, which needs no password if there is a credentials supplier. */
+  public static EtcdOptions of(StoreAddress address, boolean hasSupplier) {
+    return new EtcdOptions(address, hasSupplier);
   }
 
   /** In the shared layout it is the beginning of every lock's name, and so may be anything. */
@@ -96,7 +101,7 @@ public final class EtcdOptions {
     return endpoints;
   }
 
-  /** Empty when nobody is to be logged in. */
+  /** Empty if the address names none. */
   String user() {
     return address.user();
   }

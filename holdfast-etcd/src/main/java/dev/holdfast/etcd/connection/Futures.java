@@ -1,5 +1,6 @@
 package dev.holdfast.etcd.connection;
 
+import dev.holdfast.spi.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -31,6 +32,18 @@ public final class Futures {
             to.completeExceptionally(cause(failure));
           }
         });
+  }
+
+  /** Bounds the wait for a future, which itself keeps running. A timeout fails on the timer. */
+  static <T> CompletableFuture<T> within(
+      CompletableFuture<T> future, Scheduler scheduler, long nanos, Supplier<Throwable> onTimeout) {
+    if (future.isDone()) {
+      return future;
+    }
+    CompletableFuture<T> bounded = future.copy();
+    Scheduler.Timer timer =
+        scheduler.schedule(() -> bounded.completeExceptionally(onTimeout.get()), nanos);
+    return bounded.whenComplete((value, failure) -> timer.cancel());
   }
 
   /** What a stage failed with, without what stages wrap it in. */

@@ -1,10 +1,11 @@
 package dev.holdfast.etcd.connection;
 
 import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -20,16 +21,18 @@ final class Member {
   private static final long AVOIDED_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final String name;
-  private final ManagedChannel channel;
+  private final Connector connector;
+  private final Scheduler scheduler;
   private final TimeSource time;
   // Written whenever a call ends, by whichever thread; a stale value costs a failed attempt.
   private volatile boolean failed;
   private volatile long failedNanos;
 
-  Member(String name, ManagedChannel channel, TimeSource time) {
+  Member(String name, Connector connector, StoreContext context) {
     this.name = name;
-    this.channel = channel;
-    this.time = time;
+    this.connector = connector;
+    this.scheduler = context.scheduler();
+    this.time = context.time();
   }
 
   /** Its host and port. */
@@ -37,14 +40,13 @@ final class Member {
     return name;
   }
 
-  ManagedChannel channel() {
-    return channel;
+  Connector connector() {
+    return connector;
   }
 
   /** Whether it is to be asked only when there is no better one. */
   boolean avoided() {
-    return (failed && time.nanos() - failedNanos < AVOIDED_NANOS)
-        || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
+    return (failed && time.nanos() - failedNanos < AVOIDED_NANOS) || connector.isDown();
   }
 
   void answered() {
@@ -60,13 +62,35 @@ final class Member {
    * Makes a call, once.
    *
    * @return the answer, or fails with a {@link CallFailedException}, at the latest after the limit;
-   *     completes on the thread of the connections
+   *     completes on the thread of the connections, the resolver or the timer
    */
   <T> CompletableFuture<T> call(Rpc<T> rpc, Metadata headers, long limitNanos) {
-    // While it waits between attempts to connect, a call would fail without one.
-    if (channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE) {
-      channel.resetConnectBackoff();
+    ManagedChannel ready = connector.ready();
+    if (ready != null) {
+      return callOn(ready, rpc, headers, limitNanos);
     }
+    long deadlineNanos = time.nanos() + limitNanos;
+    return Futures.within(
+            connector.connect(),
+            scheduler,
+            limitNanos,
+            () -> new CallFailedException(Status.DEADLINE_EXCEEDED))
+        .thenCompose(channel -> callOn(channel, rpc, headers, deadlineNanos - time.nanos()));
+  }
+
+  private <T> CompletableFuture<T> callOn(
+      ManagedChannel channel, Rpc<T> rpc, Metadata headers, long limitNanos) {
+    return send(channel, rpc, headers, limitNanos)
+        .whenComplete(
+            (answer, failure) -> {
+              if (failure != null && CallFailedException.passes(failure)) {
+                connector.suspect(channel);
+              }
+            });
+  }
+
+  static <T> CompletableFuture<T> send(
+      ManagedChannel channel, Rpc<T> rpc, Metadata headers, long limitNanos) {
     ClientCall<byte[], byte[]> call =
         channel.newCall(
             Methods.of(rpc.method()),

@@ -2,20 +2,11 @@ package dev.holdfast.etcd.connection;
 
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.spi.TlsManagers;
-import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultEventExecutorGroup;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,7 +15,7 @@ import java.util.logging.Logger;
 
 /**
  * The members of a cluster, and which one to ask. All connections share one thread; a second one
- * looks up host names, which may take its time.
+ * resolves host names and reads certificates, which may block.
  */
 final class Members {
 
@@ -38,9 +29,6 @@ final class Members {
     }
   }
 
-  private static final int MESSAGE_BYTES_MAX = 64 << 20;
-  private static final long PING_SECONDS = 10;
-  private static final long PING_WAIT_SECONDS = 5;
   private static final long STOP_WAIT_MILLIS = 1_000;
 
   private final NioEventLoopGroup loop =
@@ -56,46 +44,10 @@ final class Members {
   private final AtomicInteger lastRenewed = new AtomicInteger();
 
   Members(EtcdOptions options, StoreContext context) {
-    ChannelCredentials credentials = credentials(options, context.tlsFor(options.tls()));
     for (Endpoint endpoint : options.endpoints()) {
-      NettyChannelBuilder builder =
-          NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials)
-              .eventLoopGroup(loop)
-              .channelType(NioSocketChannel.class)
-              .withOption(
-                  ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
-              .directExecutor()
-              .offloadExecutor(names.next())
-              .disableRetry()
-              .disableServiceConfigLookUp()
-              .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-              .keepAliveTimeout(PING_WAIT_SECONDS, TimeUnit.SECONDS)
-              .maxInboundMessageSize(MESSAGE_BYTES_MAX);
-      members.add(new Member(endpoint.toString(), builder.build(), context.time()));
-    }
-  }
-
-  private static ChannelCredentials credentials(
-      EtcdOptions options, Optional<TlsManagers> managers) {
-    if (!options.tls()) {
-      return InsecureChannelCredentials.create();
-    }
-    TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
-    try {
-      if (options.file("ca").isPresent()) {
-        tls.trustManager(options.file("ca").get().toFile());
-      }
-      if (options.file("cert").isPresent() && options.file("key").isPresent()) {
-        tls.keyManager(options.file("cert").get().toFile(), options.file("key").get().toFile());
-      }
-      managers
-          .flatMap(TlsManagers::issuers)
-          .ifPresent(it -> tls.trustManager(it.getTrustManagers()));
-      managers.flatMap(TlsManagers::keys).ifPresent(it -> tls.keyManager(it.getKeyManagers()));
-      return tls.build();
-    } catch (IOException | IllegalArgumentException e) {
-      throw new IllegalArgumentException(
-          "The files of ca=, cert= or key= are not PEM files: " + e.getMessage(), e);
+      Routes routes = new Routes(endpoint, options, context.tlsFor(options.tls()), loop, names);
+      Connector connector = new Connector(routes, options.connectTimeout(), context);
+      members.add(new Member(endpoint.toString(), connector, context));
     }
   }
 
@@ -142,7 +94,7 @@ final class Members {
    * @return completes when the threads have ended
    */
   CompletableFuture<Void> close() {
-    members.forEach(member -> member.channel().shutdownNow());
+    members.forEach(member -> member.connector().close());
     CompletableFuture<Void> closed = new CompletableFuture<>();
     loop.execute(() -> stop(closed, STOP_WAIT_MILLIS));
     return closed;
@@ -153,7 +105,7 @@ final class Members {
    * takes a tenth of a second.
    */
   private void stop(CompletableFuture<Void> closed, long patienceMillis) {
-    boolean used = members.stream().anyMatch(member -> !member.channel().isTerminated());
+    boolean used = members.stream().anyMatch(member -> !member.connector().isTerminated());
     if (used && patienceMillis > 0) {
       var unused = loop.schedule(() -> stop(closed, patienceMillis - 1), 1, TimeUnit.MILLISECONDS);
       return;

@@ -9,6 +9,7 @@ import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreContext;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.lang.System.Logger;
@@ -37,13 +38,19 @@ public final class Watches {
   private static final long PAUSE_NANOS_MIN = Duration.ofMillis(20).toNanos();
   private static final int PAUSE_DOUBLINGS_MAX = 5;
 
+  /** Up to ten seconds: each retry after a refusal costs the server a password check. */
+  private static final int REFUSAL_DOUBLINGS_MAX = 9;
+
+  private static final int REFUSALS_UNTIL_WARNING = 3;
+
   /** A member without a leader says so, instead of staying silent. */
   private static final Metadata.Key<String> LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   private final StoreContext context;
   private final Members members;
-  private final Calls calls;
+  private final Login login;
+  private final long loginNanos;
   private final Serial serial = new Serial();
 
   // All touched by tasks of the serial only.
@@ -51,12 +58,14 @@ public final class Watches {
   private long lastNumber;
   private @Nullable Stream stream;
   private int failures;
+  private int refusals;
   private boolean closed;
 
-  Watches(StoreContext context, Members members, Calls calls) {
+  Watches(StoreContext context, Members members, Login login, long loginNanos) {
     this.context = context;
     this.members = members;
-    this.calls = calls;
+    this.login = login;
+    this.loginNanos = loginNanos;
   }
 
   /** What a watch tells. */
@@ -109,7 +118,7 @@ public final class Watches {
         connect();
       }
     } else {
-      stream.send(WatchMessage.create(watch.number, watch.range));
+      stream.create(watch);
     }
   }
 
@@ -134,33 +143,41 @@ public final class Watches {
 
   private void connect() {
     Member member = members.choose();
-    calls
-        .headers(member)
-        .whenComplete(
-            (headers, failure) ->
-                serial.run(
-                    () -> {
-                      if (closed || stream != null || watches.isEmpty()) {
-                        return;
-                      }
-                      if (failure == null) {
-                        begin(member, headers);
-                      } else {
-                        again();
-                      }
-                    }));
+    var unused =
+        login
+            .token(member, loginNanos)
+            .thenCompose(
+                token ->
+                    member
+                        .connector()
+                        .connect()
+                        .thenApply(channel -> new Stream(member, channel, token)))
+            .whenComplete(
+                (fresh, failure) ->
+                    serial.run(
+                        () -> {
+                          if (closed || stream != null || watches.isEmpty()) {
+                            return;
+                          }
+                          if (failure == null) {
+                            begin(fresh);
+                          } else {
+                            if (CallFailedException.passes(failure)) {
+                              members.failed(member);
+                            }
+                            again();
+                          }
+                        }));
   }
 
-  private void begin(Member member, Metadata headers) {
-    Stream fresh = new Stream(member);
+  private void begin(Stream fresh) {
     stream = fresh;
-    headers.put(LEADER, "true");
-    fresh.start(headers);
+    fresh.start();
     List<Watch> all = List.copyOf(watches.values());
     watches.clear();
     for (Watch watch : all) {
       number(watch);
-      fresh.send(WatchMessage.create(watch.number, watch.range));
+      fresh.create(watch);
     }
   }
 
@@ -169,10 +186,49 @@ public final class Watches {
       return;
     }
     LOGGER.log(Level.DEBUG, "The watches at {0} ended: {1}", ended.member, status);
-    stream = null;
-    ended.end();
     members.failed(ended.member);
-    calls.forgetLoginAfter(status);
+    ended.member.connector().suspect(ended.channel);
+    if (CallFailedException.wantsLogin(new CallFailedException(status))) {
+      login.forget(ended.token);
+    }
+    replace(ended);
+  }
+
+  /**
+   * etcd checks each new watch against the token that opened the stream, and 3.4 reports an expired
+   * token as a missing permission. So any refusal needs a new token and stream. The other watches
+   * keep working during the back-off.
+   */
+  private void refused(Stream from, String reason) {
+    if (from.refused) {
+      return;
+    }
+    from.refused = true;
+    long pause = PAUSE_NANOS_MIN << Math.min(refusals, REFUSAL_DOUBLINGS_MAX);
+    refusals++;
+    LOGGER.log(
+        refusals == REFUSALS_UNTIL_WARNING ? Level.WARNING : Level.DEBUG,
+        "etcd at {0} refuses a watch, so waiters are notified late: {1}",
+        from.member,
+        reason);
+    var unused =
+        context
+            .scheduler()
+            .schedule(
+                () ->
+                    serial.run(
+                        () -> {
+                          if (stream == from) {
+                            login.forget(from.token);
+                            replace(from);
+                          }
+                        }),
+                pause);
+  }
+
+  private void replace(Stream old) {
+    stream = null;
+    old.end();
     for (Watch watch : List.copyOf(watches.values())) {
       watch.watcher.onBroken();
     }
@@ -205,6 +261,16 @@ public final class Watches {
     }
     failures = 0;
     from.member.answered();
+    if (message.created()) {
+      if (message.canceled()) {
+        refused(from, message.reason());
+        return;
+      }
+      from.unconfirmed--;
+      if (from.unconfirmed == 0) {
+        refusals = 0;
+      }
+    }
     Watch watch = watches.get(message.watch());
     if (watch == null) {
       return;
@@ -214,7 +280,7 @@ public final class Watches {
       watches.remove(watch.number);
       watch.watcher.onBroken();
       number(watch);
-      from.send(WatchMessage.create(watch.number, watch.range));
+      from.create(watch);
     } else if (message.created()) {
       watch.watcher.onBegun(message.revision());
     } else if (!message.events().isEmpty()) {
@@ -239,17 +305,25 @@ public final class Watches {
   private final class Stream extends ClientCall.Listener<byte[]> {
 
     private final Member member;
+    private final ManagedChannel channel;
+    private final String token;
     private final ClientCall<byte[], byte[]> call;
     private Scheduler.Timer timer = () -> {};
     private boolean heard;
     private boolean asked;
+    private boolean refused;
+    private int unconfirmed;
 
-    Stream(Member member) {
+    Stream(Member member, ManagedChannel channel, String token) {
       this.member = member;
-      this.call = member.channel().newCall(Methods.of(Rpcs.WATCH), CallOptions.DEFAULT);
+      this.channel = channel;
+      this.token = token;
+      this.call = channel.newCall(Methods.of(Rpcs.WATCH), CallOptions.DEFAULT);
     }
 
-    void start(Metadata headers) {
+    void start() {
+      Metadata headers = Login.headers(token);
+      headers.put(LEADER, "true");
       call.start(this, headers);
       call.request(1);
       listen();
@@ -274,6 +348,11 @@ public final class Watches {
       }
       heard = false;
       listen();
+    }
+
+    void create(Watch watch) {
+      unconfirmed++;
+      send(WatchMessage.create(watch.number, watch.range));
     }
 
     void send(byte[] message) {

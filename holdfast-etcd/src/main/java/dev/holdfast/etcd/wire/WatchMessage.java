@@ -10,10 +10,16 @@ import java.util.List;
  * @param revision the revision of the store
  * @param created whether the watch begins
  * @param canceled whether it has ended, and not by its own connection
+ * @param reason why it was canceled or refused; may be empty
  * @param events what has changed
  */
 public record WatchMessage(
-    long watch, long revision, boolean created, boolean canceled, List<Event> events) {
+    long watch,
+    long revision,
+    boolean created,
+    boolean canceled,
+    String reason,
+    List<Event> events) {
 
   /**
    * A change of one key.
@@ -65,6 +71,7 @@ public record WatchMessage(
     long revision = 0;
     boolean created = false;
     boolean canceled = false;
+    String reason = "";
     List<Event> events = new ArrayList<>();
     while (in.next()) {
       switch (in.field()) {
@@ -72,10 +79,11 @@ public record WatchMessage(
         case 2 -> watch = in.number();
         case 3 -> created = in.flag();
         case 4 -> canceled = in.flag();
+        case 6 -> reason = in.text();
         case 11 -> events.add(Event.read(in.message()));
         default -> {}
       }
     }
-    return new WatchMessage(watch, revision, created, canceled, List.copyOf(events));
+    return new WatchMessage(watch, revision, created, canceled, reason, List.copyOf(events));
   }
 }

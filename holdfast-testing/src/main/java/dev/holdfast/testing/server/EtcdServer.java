@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * A real etcd on free ports of the loopback interface, with a folder of its own: alone, or one
  * member of an {@link EtcdCluster}.
  *
+ * <p>The binary is the one in the system property {@code holdfast.test.etcd}, or else in the
+ * environment variable {@code HOLDFAST_TEST_ETCD}, or else {@code etcd} on the path.
+ *
  * <p>It dies with this JVM. Calls that start, stop or restart it belong to one thread at a time.
  */
 public final class EtcdServer implements AutoCloseable {
@@ -24,10 +27,15 @@ public final class EtcdServer implements AutoCloseable {
 
   private static final String FOLDER = "holdfast-etcd-";
 
+  private static final String BINARY =
+      System.getProperty(
+          "holdfast.test.etcd", System.getenv().getOrDefault("HOLDFAST_TEST_ETCD", "etcd"));
+
   private final String name;
   private final Path folder;
   private final List<String> options;
   private final @Nullable TestCertificates certificates;
+  private String extraClientUrls = "";
   private int port;
   private int peerPort;
   private ServerProcess process;
@@ -77,6 +85,20 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   /**
+   * Starts an etcd of one member with additional flags.
+   *
+   * @param flags such as {@code --max-txn-ops=16}
+   * @return the running server
+   */
+  public static EtcdServer startWith(String... flags) {
+    try {
+      return start(createFolder(), null, flags);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
    * Starts an etcd of one member that waits for the disk at each write, as in operation.
    *
    * @return the running server
@@ -89,10 +111,10 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  private static EtcdServer start(Path folder, @Nullable TestCertificates certificates)
-      throws IOException {
+  private static EtcdServer start(
+      Path folder, @Nullable TestCertificates certificates, String... flags) throws IOException {
     EtcdServer server =
-        new EtcdServer("alone", folder, Ports.free(), Ports.free(), List.of(), certificates);
+        new EtcdServer("alone", folder, Ports.free(), Ports.free(), List.of(flags), certificates);
     try {
       server.awaitFirstStart();
       return server;
@@ -118,10 +140,12 @@ public final class EtcdServer implements AutoCloseable {
 
   private ServerProcess launch() throws IOException {
     List<String> command = new ArrayList<>();
-    command.add("etcd");
+    command.add(BINARY);
     command.addAll(List.of("--name", name, "--data-dir", folder.resolve("data").toString()));
     String clients = scheme() + "://" + HOST + ":" + port;
-    command.addAll(List.of("--listen-client-urls", clients, "--advertise-client-urls", clients));
+    command.addAll(
+        List.of(
+            "--listen-client-urls", clients + extraClientUrls, "--advertise-client-urls", clients));
     command.addAll(List.of("--listen-peer-urls", peerUrl(peerPort)));
     command.addAll(List.of("--initial-advertise-peer-urls", peerUrl(peerPort)));
     command.addAll(List.of("--log-level", "warn", "--logger", "zap"));
@@ -213,6 +237,15 @@ public final class EtcdServer implements AutoCloseable {
   /** Kills the server (SIGKILL). */
   public void kill() {
     process.child().kill();
+  }
+
+  /**
+   * Adds an address for clients, from the next restart on.
+   *
+   * @param hostAndPort on the loopback interface
+   */
+  public void alsoListenOn(String hostAndPort) {
+    extraClientUrls += "," + scheme() + "://" + hostAndPort;
   }
 
   /** Starts a killed server again, on the same ports and with its data. Does not wait. */

@@ -59,9 +59,25 @@ public final class RawEtcd {
    * @throws UncheckedIOException if there is none, or an error
    */
   public String call(String path, String json) {
-    return send(
-        HttpRequest.newBuilder(URI.create(base + "/v3/" + path))
-            .POST(HttpRequest.BodyPublishers.ofString(json)));
+    return send(post(path, json));
+  }
+
+  /**
+   * Calls the server as {@code root}, after {@link #enableLogin}.
+   *
+   * @param password the password of {@code root}
+   * @param path behind {@code /v3/}
+   * @param json the request
+   */
+  public void callAsRoot(String password, String path, String json) {
+    String login =
+        call("auth/authenticate", "{\"name\":\"root\",\"password\":\"" + password + "\"}");
+    send(post(path, json).header("Authorization", field(login, "token")));
+  }
+
+  private HttpRequest.Builder post(String path, String json) {
+    return HttpRequest.newBuilder(URI.create(base + "/v3/" + path))
+        .POST(HttpRequest.BodyPublishers.ofString(json));
   }
 
   /**

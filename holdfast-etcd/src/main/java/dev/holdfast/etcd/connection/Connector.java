@@ -1,0 +1,279 @@
+package dev.holdfast.etcd.connection;
+
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.spi.StoreContext;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection to one endpoint. Each connection gets a new gRPC channel: one that reconnects by
+ * itself keeps its certificates, caches addresses, and never gets past an address that accepts TCP
+ * connections without answering.
+ *
+ * <p>Thread-safe. Only tasks of the serial write state.
+ */
+final class Connector {
+
+  private static final Logger LOGGER = System.getLogger(Connector.class.getName());
+
+  /** The head start of each address over the next. */
+  private static final long STAGGER_NANOS = Duration.ofMillis(250).toNanos();
+
+  /** For this long, calls share the failure of the last attempt. */
+  private static final long RETRY_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** The minimum pause before an attempt that no call waits for. */
+  private static final long BACKGROUND_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private final Routes routes;
+  private final Duration timeout;
+  private final StoreContext context;
+  private final Serial serial = new Serial();
+
+  // Read by any thread. A replaced channel stays open until its calls have finished.
+  private final Set<ManagedChannel> open = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable ManagedChannel current;
+  private volatile boolean failed;
+  private volatile boolean closed;
+
+  // Confined to the serial.
+  private @Nullable Attempt latest;
+  private long endedNanos;
+  private int firstRoute;
+  private final Set<String> warned = new HashSet<>();
+
+  Connector(Routes routes, Duration timeout, StoreContext context) {
+    this.routes = routes;
+    this.timeout = timeout;
+    this.context = context;
+  }
+
+  /** The channel, if it is connected. */
+  @Nullable ManagedChannel ready() {
+    ManagedChannel channel = current;
+    return channel != null && channel.getState(false) == ConnectivityState.READY ? channel : null;
+  }
+
+  /** Connects unless connected. Each caller gets a future of its own. */
+  CompletableFuture<ManagedChannel> connect() {
+    CompletableFuture<ManagedChannel> result = new CompletableFuture<>();
+    serial.run(
+        () -> {
+          ManagedChannel channel = ready();
+          if (channel != null) {
+            result.complete(channel);
+          } else {
+            Futures.pass(() -> attempt(failed ? RETRY_NANOS : 0).result, result);
+          }
+        });
+    return result;
+  }
+
+  /** Whether the endpoint was unreachable at the last attempt; if so, retries in the background. */
+  boolean isDown() {
+    boolean down = failed && ready() == null;
+    if (down) {
+      serial.run(() -> attempt(BACKGROUND_NANOS));
+    }
+    return down;
+  }
+
+  /** A call failed: tries the name's other addresses, and keeps the channel until one connects. */
+  void suspect(ManagedChannel channel) {
+    serial.run(
+        () -> {
+          if (channel == current && !routes.isFixed()) {
+            attempt(BACKGROUND_NANOS);
+          }
+        });
+  }
+
+  /** The attempt that is running or has ended within the pause, or else a new one. */
+  private Attempt attempt(long pauseNanos) {
+    if (latest != null
+        && (!latest.result.isDone() || context.time().nanos() - endedNanos < pauseNanos)) {
+      return latest;
+    }
+    open.removeIf(ManagedChannel::isTerminated);
+    Attempt attempt = new Attempt();
+    latest = attempt;
+    attempt.start();
+    return attempt;
+  }
+
+  void close() {
+    serial.run(
+        () -> {
+          closed = true;
+          open.forEach(ManagedChannel::shutdownNow);
+          if (latest != null) {
+            latest.abort();
+          }
+        });
+  }
+
+  boolean isTerminated() {
+    return closed && open.stream().allMatch(ManagedChannel::isTerminated);
+  }
+
+  /** Races the routes; the first to complete its handshakes wins. Confined to the serial. */
+  private final class Attempt {
+
+    private final CompletableFuture<ManagedChannel> result = new CompletableFuture<>();
+    private final List<ManagedChannel> started = new ArrayList<>();
+    private final List<NettyChannelBuilder> candidates = new ArrayList<>();
+    private Scheduler.Timer deadline = () -> {};
+    private Scheduler.Timer stagger = () -> {};
+    private int failures;
+    private @Nullable Throwable tlsFailure;
+
+    void start() {
+      if (closed) {
+        abort();
+        return;
+      }
+      // The deadline starts afterwards, so that lookups do not pile up behind a slow resolver.
+      var unused =
+          routes
+              .find()
+              .whenComplete(
+                  (found, failure) ->
+                      step(
+                          () -> {
+                            if (failure != null) {
+                              fail(failure);
+                              return;
+                            }
+                            candidates.addAll(found);
+                            Collections.rotate(candidates, -firstRoute);
+                            deadline =
+                                after(
+                                    timeout.toNanos(),
+                                    () -> fail(new CallFailedException(Status.DEADLINE_EXCEEDED)));
+                            startNext();
+                          }));
+    }
+
+    private void step(Runnable task) {
+      serial.run(
+          () -> {
+            try {
+              if (!result.isDone()) {
+                task.run();
+              }
+            } catch (RuntimeException e) {
+              fail(e);
+            }
+          });
+    }
+
+    private Scheduler.Timer after(long nanos, Runnable task) {
+      return context.scheduler().schedule(() -> step(task), nanos);
+    }
+
+    private void startNext() {
+      stagger.cancel();
+      if (started.size() < candidates.size()) {
+        ManagedChannel channel = candidates.get(started.size()).build();
+        open.add(channel);
+        started.add(channel);
+        stagger = after(STAGGER_NANOS, this::startNext);
+        observe(channel);
+      }
+    }
+
+    private void observe(ManagedChannel channel) {
+      ConnectivityState state = channel.getState(true);
+      if (state == ConnectivityState.READY) {
+        succeed(channel);
+      } else if (state == ConnectivityState.TRANSIENT_FAILURE) {
+        // A channel reveals why it failed only to a call.
+        var unused =
+            Member.send(channel, Rpcs.status(), new Metadata(), timeout.toNanos())
+                .whenComplete(
+                    (version, failure) ->
+                        step(
+                            () -> {
+                              if (failure == null) {
+                                succeed(channel);
+                              } else {
+                                routeFailed(channel, failure);
+                              }
+                            }));
+      } else {
+        channel.notifyWhenStateChanged(state, () -> step(() -> observe(channel)));
+      }
+    }
+
+    private void routeFailed(ManagedChannel channel, Throwable failure) {
+      channel.shutdownNow();
+      Optional<String> problem = EtcdErrors.tlsProblem(failure);
+      if (problem.isPresent()) {
+        tlsFailure = failure;
+        if (warned.add(problem.get())) {
+          LOGGER.log(
+              Level.WARNING,
+              "The TLS handshake with etcd at {0} failed: {1}",
+              routes.endpoint(),
+              problem.get());
+        }
+      }
+      failures++;
+      if (failures == candidates.size()) {
+        fail(failure);
+      } else {
+        startNext();
+      }
+    }
+
+    private void succeed(ManagedChannel channel) {
+      ManagedChannel replaced = current;
+      current = channel;
+      failed = false;
+      warned.clear();
+      if (replaced != null) {
+        replaced.shutdown();
+      }
+      // The next attempt means that this route has failed, so it goes last.
+      firstRoute += started.indexOf(channel) + 1;
+      started.remove(channel);
+      end();
+      result.complete(channel);
+    }
+
+    void abort() {
+      fail(new CallFailedException(Status.UNAVAILABLE.withDescription("the client was closed")));
+    }
+
+    private void fail(Throwable failure) {
+      failed = true;
+      firstRoute += started.size();
+      end();
+      result.completeExceptionally(tlsFailure == null ? failure : tlsFailure);
+    }
+
+    private void end() {
+      endedNanos = context.time().nanos();
+      deadline.cancel();
+      stagger.cancel();
+      started.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package dev.holdfast.etcd.connection;
+
+import dev.holdfast.Credentials;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.CredentialsSource;
+import dev.holdfast.spi.StoreContext;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The auth token that all calls share. Each login consults the credentials supplier, if there is
+ * one. Thread-safe; the only mutable state is atomic.
+ */
+final class Login {
+
+  private static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final EtcdOptions options;
+  private final StoreContext context;
+
+  /** The login that is in force or in progress. */
+  private final AtomicReference<@Nullable Attempt> current = new AtomicReference<>();
+
+  private record Attempt(
+      CompletableFuture<Credentials> credentials, CompletableFuture<String> token) {}
+
+  Login(EtcdOptions options, StoreContext context) {
+    this.options = options;
+    this.context = context;
+  }
+
+  static Metadata headers(String token) {
+    Metadata headers = new Metadata();
+    if (!token.isEmpty()) {
+      headers.put(TOKEN, token);
+    }
+    return headers;
+  }
+
+  boolean isAnonymous() {
+    return options.user().isEmpty() && context.credentials().isEmpty();
+  }
+
+  /** The token, empty if anonymous. Logs in at the member if necessary; ends within the limit. */
+  CompletableFuture<String> token(Member member, long limitNanos) {
+    if (isAnonymous()) {
+      return CompletableFuture.completedFuture("");
+    }
+    Attempt attempt = attempt(member, limitNanos);
+    return Futures.within(
+        attempt.token(), context.scheduler(), limitNanos, () -> timedOut(attempt));
+  }
+
+  /** etcd has rejected the token. A newer one is kept. */
+  void forget(String token) {
+    Attempt attempt = current.get();
+    if (attempt != null
+        && token.equals(attempt.token().exceptionally(failure -> null).getNow(null))) {
+      current.compareAndSet(attempt, null);
+    }
+  }
+
+  private Attempt attempt(Member member, long limitNanos) {
+    Attempt fresh = new Attempt(new CompletableFuture<>(), new CompletableFuture<>());
+    Attempt present = current.compareAndExchange(null, fresh);
+    if (present != null) {
+      return present;
+    }
+    Futures.pass(this::credentials, fresh.credentials());
+    var unused =
+        fresh
+            .credentials()
+            .thenCompose(
+                credentials -> member.call(request(credentials), new Metadata(), limitNanos))
+            .whenComplete(
+                (token, failure) -> {
+                  if (failure == null) {
+                    fresh.token().complete(token);
+                  } else {
+                    current.compareAndSet(fresh, null);
+                    fresh.token().completeExceptionally(failure);
+                  }
+                });
+    return fresh;
+  }
+
+  private CallFailedException timedOut(Attempt attempt) {
+    if (!attempt.credentials().isDone()) {
+      return new CallFailedException(
+          Status.UNAVAILABLE.withDescription("the credentials supplier has not returned yet"));
+    }
+    // A retry at another member must not join this login, but a late token is still useful.
+    if (current.compareAndSet(attempt, null)) {
+      var unused = attempt.token().thenRun(() -> current.compareAndSet(null, attempt));
+    }
+    return new CallFailedException(Status.DEADLINE_EXCEEDED);
+  }
+
+  private CompletionStage<Credentials> credentials() {
+    return context
+        .credentials()
+        .map(CredentialsSource::fetch)
+        .orElseGet(
+            () -> CompletableFuture.completedFuture(Credentials.ofPassword(options.password())));
+  }
+
+  private Rpc<String> request(Credentials credentials) {
+    String user = credentials.username().isEmpty() ? options.user() : credentials.username();
+    if (user.isEmpty()) {
+      throw new EtcdErrors(options)
+          .plainly(
+              "etcd has no default user; name one in the credentials or as etcd://USER@HOST", "");
+    }
+    return Rpcs.authenticate(user, credentials.password());
+  }
+}

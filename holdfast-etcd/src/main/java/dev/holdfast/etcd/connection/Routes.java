@@ -1,0 +1,167 @@
+package dev.holdfast.etcd.connection;
+
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.TlsManagers;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.Status;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.NetUtil;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Prepares one channel per current address of an endpoint, with the current certificate files. */
+final class Routes {
+
+  private static final Logger LOGGER = System.getLogger(Routes.class.getName());
+
+  private static final int MESSAGE_BYTES_MAX = 64 << 20;
+  private static final long PING_SECONDS = 10;
+  private static final long PING_WAIT_SECONDS = 5;
+
+  private final Endpoint endpoint;
+  private final EtcdOptions options;
+  private final Optional<TlsManagers> managers;
+  private final NioEventLoopGroup loop;
+  private final Executor blocking;
+
+  // After construction, confined to the single thread of the blocking executor.
+  private ChannelCredentials credentials;
+  private boolean unreadable;
+  private List<InetAddress> addresses = List.of();
+
+  /** Throws {@link IllegalArgumentException} if the certificate files are unusable. */
+  Routes(
+      Endpoint endpoint,
+      EtcdOptions options,
+      Optional<TlsManagers> managers,
+      NioEventLoopGroup loop,
+      Executor blocking) {
+    this.endpoint = endpoint;
+    this.options = options;
+    this.managers = managers;
+    this.loop = loop;
+    this.blocking = blocking;
+    this.credentials = readCredentials();
+  }
+
+  Endpoint endpoint() {
+    return endpoint;
+  }
+
+  /** Whether the endpoint is an IP address, so that every connection goes to the same place. */
+  boolean isFixed() {
+    return NetUtil.isValidIpV4Address(endpoint.host())
+        || NetUtil.isValidIpV6Address(endpoint.host());
+  }
+
+  /** At least one route, in the resolver's order. Completes on the blocking executor. */
+  CompletableFuture<List<NettyChannelBuilder>> find() {
+    return CompletableFuture.supplyAsync(this::findNow, blocking);
+  }
+
+  private List<NettyChannelBuilder> findNow() {
+    reloadCredentials();
+    if (isFixed() || isProxied()) {
+      return List.of(configure(byName(credentials)));
+    }
+    try {
+      addresses = List.of(InetAddress.getAllByName(endpoint.host()));
+    } catch (UnknownHostException e) {
+      // The last known addresses bridge a DNS outage.
+      if (addresses.isEmpty()) {
+        throw new CallFailedException(Status.UNAVAILABLE.withCause(e));
+      }
+    }
+    return addresses.stream()
+        .map(address -> new InetSocketAddress(address, endpoint.port()))
+        .map(address -> configure(NettyChannelBuilder.forAddress(address, credentials)))
+        .map(builder -> builder.overrideAuthority(endpoint.toString()))
+        .toList();
+  }
+
+  /** gRPC uses the JVM's HTTPS proxy, which resolves the name itself. */
+  private boolean isProxied() {
+    ProxySelector selector = ProxySelector.getDefault();
+    return selector != null
+        && selector.select(URI.create("https://" + endpoint)).stream()
+            .anyMatch(proxy -> proxy.type() != Proxy.Type.DIRECT);
+  }
+
+  private NettyChannelBuilder byName(ChannelCredentials with) {
+    return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), with);
+  }
+
+  private NettyChannelBuilder configure(NettyChannelBuilder builder) {
+    return builder
+        .eventLoopGroup(loop)
+        .channelType(NioSocketChannel.class)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
+        .directExecutor()
+        .offloadExecutor(blocking)
+        .disableRetry()
+        .disableServiceConfigLookUp()
+        .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(PING_WAIT_SECONDS, TimeUnit.SECONDS)
+        .maxInboundMessageSize(MESSAGE_BYTES_MAX);
+  }
+
+  /** Files can be missing or half written during a rotation. */
+  private void reloadCredentials() {
+    try {
+      credentials = readCredentials();
+      unreadable = false;
+    } catch (IllegalArgumentException e) {
+      if (!unreadable) {
+        LOGGER.log(
+            Level.WARNING,
+            "Connecting to etcd at {0} with the previous certificates. {1}",
+            endpoint,
+            e.getMessage());
+      }
+      unreadable = true;
+    }
+  }
+
+  private ChannelCredentials readCredentials() {
+    if (!options.tls()) {
+      return InsecureChannelCredentials.create();
+    }
+    TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
+    try {
+      if (options.file("ca").isPresent()) {
+        tls.trustManager(options.file("ca").get().toFile());
+      }
+      if (options.file("cert").isPresent() && options.file("key").isPresent()) {
+        tls.keyManager(options.file("cert").get().toFile(), options.file("key").get().toFile());
+      }
+      managers
+          .flatMap(TlsManagers::issuers)
+          .ifPresent(it -> tls.trustManager(it.getTrustManagers()));
+      managers.flatMap(TlsManagers::keys).ifPresent(it -> tls.keyManager(it.getKeyManagers()));
+      ChannelCredentials read = tls.build();
+      // gRPC parses the files when it creates a builder.
+      var unused = byName(read);
+      return read;
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "The files of ca=, cert= or key= are not PEM files: " + e.getMessage(), e);
+    }
+  }
+}
