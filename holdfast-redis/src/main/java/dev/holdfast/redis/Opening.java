@@ -21,6 +21,9 @@ final class Opening {
               if (answer instanceof OpenSession.Answer.Opened opened) {
                 parts.serverClock.look(
                     link, opened.serverMillis(), sentNanos, parts.context.time().nanos());
+                if (opened.sweepDue()) {
+                  parts.sweep.start(link);
+                }
               } else if (answer instanceof OpenSession.Answer.OtherLayout other) {
                 throw parts.errors.otherLayout(
                     parts.keys.layout(), other.version(), ShardKeys.LAYOUT_VERSION);

@@ -73,6 +73,7 @@ final class RenewalCalls {
             .missing(
                 extended.missing().stream().map(place -> held.get(place).id()).collect(toSet()));
       }
+      parts.sweep.startIfDue(asked.link());
       return RenewAnswer.RENEWED;
     }
     if (answer == ExtendSession.Answer.Plain.GONE) {

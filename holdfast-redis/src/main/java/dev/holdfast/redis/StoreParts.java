@@ -35,6 +35,7 @@ final class StoreParts {
   final boolean confirmed;
 
   final ServerClock serverClock;
+  final Sweep sweep;
   final SessionIds ids = new SessionIds();
 
   /** Who is to be told of what comes over a channel: every session that has not ended. */
@@ -57,6 +58,7 @@ final class StoreParts {
     this.timeout = timeout;
     this.confirmed = confirmed;
     this.serverClock = serverClock;
+    this.sweep = new Sweep(keys, errors, context);
     this.link = link;
   }
 

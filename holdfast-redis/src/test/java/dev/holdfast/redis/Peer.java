@@ -14,6 +14,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.spi.TimeSource;
 import dev.holdfast.tck.arena.SessionLog;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,13 +38,12 @@ final class Peer implements AutoCloseable {
   private final LockStore store;
   private final StoreSession session;
 
-  private Peer(String uri, String name, String host, long pid, Duration ttl) throws Exception {
+  private Peer(String uri, String name, String host, long pid, Duration ttl, TimeSource time)
+      throws Exception {
     timer = new TimerThread("timer-" + name);
     store =
         new RedisStoreProvider()
-            .create(
-                StoreAddress.parse(uri),
-                new StoreContext(name, host, pid, new SystemTime(), timer));
+            .create(StoreAddress.parse(uri), new StoreContext(name, host, pid, time, timer));
     try {
       get(store.connect());
       session = get(store.openSession(0, ttl, log));
@@ -58,11 +58,15 @@ final class Peer implements AutoCloseable {
   }
 
   static Peer connect(String uri, String name, Duration ttl) throws Exception {
-    return new Peer(uri, name, "host-of-" + name, 42, ttl);
+    return connect(uri, name, ttl, new SystemTime());
+  }
+
+  static Peer connect(String uri, String name, Duration ttl, TimeSource time) throws Exception {
+    return new Peer(uri, name, "host-of-" + name, 42, ttl, time);
   }
 
   static Peer connect(String uri, String name, String host, long pid) throws Exception {
-    return new Peer(uri, name, host, pid, Duration.ofMinutes(30));
+    return new Peer(uri, name, host, pid, Duration.ofMinutes(30), new SystemTime());
   }
 
   static ResourceId lock(String name) {

@@ -109,7 +109,7 @@ class RefusalTest {
     }
   }
 
-  private static String leastRights() throws Exception {
+  static String leastRights() throws Exception {
     String page = Files.readString(Path.of("../docs/protocol/redis.md"));
     int begin = page.indexOf("ACL SETUSER holdfast ");
     return page.substring(begin, page.indexOf("```", begin))

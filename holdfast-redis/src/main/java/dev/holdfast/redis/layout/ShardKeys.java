@@ -90,7 +90,7 @@ public final class ShardKeys {
     return SlotHash.getSlot(tag);
   }
 
-  /** The table of sessions; its field {@code #} has the last sequence. */
+  /** The table of sessions and the sweep's index; its field {@code #} has the last sequence. */
   public String sessions() {
     return sessions;
   }
@@ -181,7 +181,7 @@ public final class ShardKeys {
     return new String[] {sessions};
   }
 
-  /** The keys of {@code close-session}. */
+  /** The keys of {@code close-session} and {@code sample-index}. */
   public String[] forClosing() {
     return new String[] {sessions, descriptions()};
   }

@@ -17,8 +17,9 @@ public final class OpenSession {
      * The session is open.
      *
      * @param serverMillis the server's time, milliseconds since 1970
+     * @param sweepDue whether the sweep has work
      */
-    record Opened(long serverMillis) implements Answer {}
+    record Opened(long serverMillis, boolean sweepDue) implements Answer {}
 
     /** The id was used before. */
     record Exists() implements Answer {}
@@ -63,7 +64,8 @@ public final class OpenSession {
     }
     String[] words = Words.split(SCRIPT, line, 2);
     return switch (words[0]) {
-      case "opened" -> new Answer.Opened(Words.number(SCRIPT, line, words[1]));
+      case "opened", "sweep" ->
+          new Answer.Opened(Words.number(SCRIPT, line, words[1]), words[0].equals("sweep"));
       case "layout" -> new Answer.OtherLayout(words[1]);
       default -> throw Words.unknown(SCRIPT, line);
     };

@@ -36,9 +36,12 @@ public final class Script {
   static final Script REQUEST_LOCK = new Script("request-lock-5.lua");
   static final Script REQUEST_LOCKS = new Script("request-locks-1.lua");
   static final Script REVOKE_LEASE = new Script("revoke-lease-1.lua");
+  static final Script SAMPLE_INDEX = new Script("sample-index-2.lua");
   static final Script SET_LATCH = new Script("set-latch-4.lua");
   static final Script SETTLE_LOCK = new Script("settle-lock-4.lua");
   static final Script SHRINK_LOCK = new Script("shrink-lock-5.lua");
+  static final Script SWEEP_LATCH = new Script("sweep-latch-4.lua");
+  static final Script SWEEP_LOCK = new Script("sweep-lock-5.lua");
   static final Script TAKE_PLAIN = new Script("take-plain-2.lua");
 
   /** Those of our own layout, so that a new connection can load them all at once. */
@@ -63,9 +66,12 @@ public final class Script {
           REQUEST_LOCK,
           REQUEST_LOCKS,
           REVOKE_LEASE,
+          SAMPLE_INDEX,
           SET_LATCH,
           SETTLE_LOCK,
-          SHRINK_LOCK);
+          SHRINK_LOCK,
+          SWEEP_LATCH,
+          SWEEP_LOCK);
 
   /** Those of the published format, in which other programs keep locks too. */
   public static final List<Script> PLAIN =

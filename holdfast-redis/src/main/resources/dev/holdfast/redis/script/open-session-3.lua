@@ -13,6 +13,7 @@ ARGV[5] description   for people: process id, host, client
 ARGV[6] version       version of the layout that the client knows
 
 Returns 'opened MILLISECONDS'  it is open; the server's time
+        'sweep MILLISECONDS'   the same, and an indexed record is due for the sweep
         'exists'               the id was used before, nothing is changed
         'layout VERSION'       something else is stored here, nothing is changed
 
@@ -45,10 +46,5 @@ end
 if not stored then
   redis.call('SET', layout, version)
 end
-for i = 1, #some, 2 do
-  if some[i] ~= '#' and tonumber(string.sub(some[i + 1], 1, 13)) <= now then
-    redis.call('HDEL', sessions, some[i], '!' .. some[i])
-    redis.call('HDEL', descriptions, some[i])
-  end
-end
-return string.format('opened %.0f', now)
+-- include sample.lua
+return string.format(#due > 0 and 'sweep %.0f' or 'opened %.0f', now)

@@ -53,6 +53,21 @@ class ReleaseLockScriptTest {
     assertThat(stage.everything()).isEqualTo(before);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "missing, 3, gone, r missing",
+    "s, 2, stale, r s",
+    "s, 4, released free, nobody",
+    "over, 3, released free, nobody"
+  })
+  void uncontendedRelease_checksSessionAndEpoch_butNotTheClock(
+      String session, String epoch, String answer, String holder) {
+    stage.session("s").expired("over").held("r", session).indexed(stage.record(), 0);
+    assertThat(release(session, epoch, "r")).isEqualTo(answer);
+    assertThat(stage.holder()).isEqualTo(holder);
+    assertThat(stage.isIndexed(stage.record())).isEqualTo(!holder.equals("nobody"));
+  }
+
   @Test
   void holderWithoutWaiters_leavesNothing() {
     stage.session("s").held("r", "s");

@@ -169,7 +169,8 @@ class ScriptHeaderTest {
   }
 
   private static Stream<Script> scriptsThatAnswerALine() {
-    return scripts().filter(script -> script != Script.INSPECT_LOCK);
+    return scripts()
+        .filter(script -> script != Script.INSPECT_LOCK && script != Script.SAMPLE_INDEX);
   }
 
   @ParameterizedTest

@@ -95,6 +95,22 @@ final class ScriptStage implements AutoCloseable {
     return field(KEYS.sessions(), "!" + session);
   }
 
+  /** An index entry of a record that was last used this long ago. */
+  ScriptStage indexed(String record, long ageMillis) {
+    redis.command("HSET", KEYS.sessions(), record, "9" + (nowMillis() - ageMillis) + "000");
+    return this;
+  }
+
+  boolean isIndexed(String record) {
+    return redis.command("HEXISTS", KEYS.sessions(), record).equals(1L);
+  }
+
+  /** The records that a step of the sweep would check. */
+  List<String> due() {
+    return ((List<?>) run(Script.SAMPLE_INDEX, KEYS.forClosing()))
+        .stream().map(String::valueOf).toList();
+  }
+
   ScriptStage counter(long sequence) {
     redis.command("HSET", KEYS.sessions(), "#", "%016d".formatted(sequence));
     return this;

@@ -44,8 +44,8 @@ class C036_firstRequestsTest {
     }
   }
 
-  /** Entries of the table but that of the last sequence. */
+  /** Each session has one description. */
   private static long sessions(RawRedis raw) {
-    return (Long) raw.command("HLEN", "{hf:0}:s") - 1;
+    return (Long) raw.command("HLEN", "{hf:0}:i");
   }
 }

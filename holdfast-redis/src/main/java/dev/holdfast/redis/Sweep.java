@@ -1,0 +1,114 @@
+package dev.holdfast.redis;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.redis.connection.Link;
+import dev.holdfast.redis.connection.RedisErrors;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.SampleIndex;
+import dev.holdfast.redis.script.SweepLatch;
+import dev.holdfast.redis.script.SweepLock;
+import dev.holdfast.redis.script.SweepReply;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreContext;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Removes what dead sessions have left in a shard, in bounded steps. The scripts decide what is
+ * dead, so any number of clients may sweep at once, and a failed or late step is harmless.
+ *
+ * <p>Runs on network threads and the timer thread, and never blocks. {@code running} admits one
+ * series of steps at a time; a series ends with its link at the latest.
+ */
+final class Sweep {
+
+  private static final Logger LOGGER = System.getLogger(Sweep.class.getName());
+
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  /** A tenth of a sample: with this much garbage, another step is worthwhile. */
+  private static final int REMOVED_TO_CONTINUE = 5;
+
+  private final ShardKeys keys;
+  private final RedisErrors errors;
+  private final StoreContext context;
+  private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicBoolean warned = new AtomicBoolean();
+
+  // Written by the thread that has set running.
+  private volatile long startedNanos;
+
+  Sweep(ShardKeys keys, RedisErrors errors, StoreContext context) {
+    this.keys = keys;
+    this.errors = errors;
+    this.context = context;
+    this.startedNanos = context.time().nanos();
+  }
+
+  /** Starts a series unless the last one was recent. */
+  void startIfDue(Link link) {
+    if (context.time().nanos() - startedNanos >= INTERVAL.toNanos()) {
+      start(link);
+    }
+  }
+
+  /** Sends the first step at once, so that even a short-lived client completes one. */
+  void start(Link link) {
+    if (running.compareAndSet(false, true)) {
+      startedNanos = context.time().nanos();
+      step(link);
+    }
+  }
+
+  private void step(Link link) {
+    SampleIndex.call(link, keys)
+        .thenCompose(due -> sweepAll(link, due))
+        .whenComplete(
+            (replies, failure) -> {
+              if (failure == null && worthContinuing(replies)) {
+                context.scheduler().schedule(() -> step(link), PAUSE.toNanos());
+                return;
+              }
+              running.set(false);
+              if (failure != null) {
+                report(errors.at(link).of(failure, ""));
+              }
+            });
+  }
+
+  private CompletionStage<List<SweepReply>> sweepAll(Link link, List<ResourceId> due) {
+    List<CompletableFuture<SweepReply>> calls =
+        due.stream().map(resource -> sweep(link, resource).toCompletableFuture()).toList();
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> calls.stream().map(CompletableFuture::join).toList());
+  }
+
+  private CompletionStage<SweepReply> sweep(Link link, ResourceId resource) {
+    return resource.kind() == ResourceKind.LATCH
+        ? SweepLatch.call(link, keys.latch(resource))
+        : SweepLock.call(link, keys.lock(resource));
+  }
+
+  private static boolean worthContinuing(List<SweepReply> replies) {
+    return replies.contains(SweepReply.MORE)
+        || Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_TO_CONTINUE;
+  }
+
+  /** An outage passes and is reported elsewhere; a refusal needs an operator. */
+  private void report(HoldfastException failure) {
+    boolean warn = failure instanceof StoreRefusedException && !warned.getAndSet(true);
+    LOGGER.log(
+        warn ? Level.WARNING : Level.DEBUG,
+        "Removing the keys of dead sessions failed and will be retried: {0}",
+        failure.getMessage());
+  }
+}

@@ -1,0 +1,155 @@
+package dev.holdfast.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.tck.time.VirtualTime;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Clients remove the keys of dead sessions without using their names. */
+class SweepTest {
+
+  private static final String TABLE = "{hf:0}:s";
+  private static final Duration LONG = Duration.ofMinutes(1);
+
+  /** A permit count and an open round. */
+  private static final List<String> PERMANENT = List.of("d:open", "m:permits");
+
+  @ParameterizedTest
+  @EnumSource(RedisVersion.class)
+  void shortLivedClients_withTheDocumentedAcl_eachCompleteAStep(RedisVersion version)
+      throws Exception {
+    try (RedisServer server =
+            RedisServer.builder()
+                .version(version.assumeAvailable())
+                .user("holdfast", RefusalTest.leastRights())
+                .start();
+        RawRedis raw = server.raw()) {
+      String uri = "redis://holdfast:s3cret@" + server.host() + ":" + server.port() + Peer.PATIENT;
+      crash(uri, raw, TABLE, 80);
+      for (int run = 0; run < 2; run++) {
+        try (LockClient client = LockClient.connect(uri)) {
+          client.lock("job").run(LONG, lease -> {});
+        }
+      }
+      assertThat(keys(raw)).isEqualTo(PERMANENT);
+      assertThat(raw.command("HKEYS", TABLE)).isEqualTo(List.of("#"));
+      assertThat((List<?>) raw.command("ACL", "LOG")).isEmpty();
+    }
+  }
+
+  @Test
+  void longLivedClient_sweepsAfterAMinute_andKeepsWhatIsHeld() throws Exception {
+    VirtualTime time = new VirtualTime();
+    try (RedisServer server = RedisServer.start(RedisVersion.EMBEDDED_6_2.assumeAvailable());
+        RawRedis raw = server.raw();
+        Peer peer = Peer.connect(server.uri() + "?timeout=5m", "a", Duration.ofHours(1), time)) {
+      peer.request(Peer.once("mine", "held"));
+      crash(server.uri() + Peer.PATIENT, raw, TABLE, 200);
+      time.advance(Duration.ofMinutes(1));
+      Peer.get(peer.session().renew());
+      await()
+          .atMost(LONG)
+          .untilAsserted(
+              () -> assertThat(keys(raw)).containsExactly("d:open", "l:held", "m:permits"));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void shardOfACluster_isSwept() throws Exception {
+    String table = ShardKeys.inCluster("hf", 0).sessions();
+    try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
+        RawRedis raw = cluster.primaryOf(table).orElseThrow().raw()) {
+      crash(cluster.uri() + Peer.PATIENT, raw, table, 80);
+      try (Peer peer = Peer.connect(cluster.uri() + Peer.PATIENT, "a")) {
+        await().atMost(LONG).untilAsserted(() -> assertThat(keys(raw)).isEqualTo(PERMANENT));
+        assertThat(peer.log.events()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void foreignDataUnderOneName_isLogged_andTheOtherNamesAreSwept() throws Exception {
+    try (Logged log = Logged.by(Sweep.class.getName());
+        RedisServer server = RedisServer.start(RedisVersion.EMBEDDED_6_2.assumeAvailable());
+        RawRedis raw = server.raw()) {
+      crash(server.uri() + Peer.PATIENT, raw, TABLE, 1);
+      raw.command("LPUSH", "{hf:0}:w:one", "foreign");
+      try (Peer peer = Peer.connect(server.uri() + Peer.PATIENT, "a")) {
+        await().atMost(LONG).until(() -> !log.warnings().isEmpty());
+        assertThat(log.warnings()).singleElement().asString().contains("WRONGTYPE", "w:one");
+        assertThat(keys(raw)).containsExactly("d:open", "l:one", "m:permits", "w:one");
+        assertThat(peer.log.events()).isEmpty();
+      }
+    }
+  }
+
+  /** Leaves every kind of key behind, as a client does that was killed long ago. */
+  private static void crash(String uri, RawRedis raw, String table, int mutexes) throws Exception {
+    try (Peer peer = Peer.connect(uri, "killed")) {
+      StoreSession session = peer.session();
+      RequestId id = new RequestId("r");
+      for (int i = 0; i < mutexes; i++) {
+        peer.request(Peer.once("r" + i, "größe {" + i + "}"));
+      }
+      Peer.get(
+          session.requestTogether(List.of(Peer.once("a", "one"), Peer.once("b", "two")), true));
+      ResourceId permits = new ResourceId(ResourceKind.SEMAPHORE, "permits");
+      Peer.get(
+          session.changePermits(
+              new PermitsChange(id, permits, PermitsChange.Action.SET, 1, Duration.ZERO)));
+      peer.request(oneUnit("holder", permits));
+      peer.request(oneUnit("waiter", permits));
+      peer.request(oneUnit("reader", Peer.lock("read")));
+      peer.request(Peer.waiting("writer", "read"));
+      ResourceId open = new ResourceId(ResourceKind.LATCH, "open");
+      Peer.get(session.latch(new LatchRequest.SetCount(id, open, 0, 1)));
+      Peer.get(session.latch(new LatchRequest.Await(id, open)));
+      Peer.get(
+          session.latch(
+              new LatchRequest.SetCount(id, new ResourceId(ResourceKind.LATCH, "ended"), 0, 0)));
+      raw.command("HSET", table, session.id(), "1000000000000 0000030000 1");
+    }
+    List<?> fields = (List<?>) raw.command("HGETALL", table);
+    for (int i = 0; i < fields.size(); i += 2) {
+      String field = fields.get(i).toString();
+      if (field.startsWith("{")) {
+        raw.command("HSET", table, field, "910" + fields.get(i + 1).toString().substring(3));
+      }
+    }
+  }
+
+  private static Request oneUnit(String id, ResourceId resource) {
+    return new Request(new RequestId(id), resource, 1, true, false, Optional.empty(), "main", "");
+  }
+
+  /** All keys but the constant ones, without the tag of the shard. */
+  private static List<String> keys(RawRedis raw) {
+    return ((List<?>) raw.command("KEYS", "*"))
+        .stream()
+            .map(key -> key.toString().split("}:", 2)[1])
+            .filter(key -> key.contains(":"))
+            .sorted()
+            .toList();
+  }
+}
