@@ -3,7 +3,7 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link LockClient} was closed: before the call, or while it waited.
+ * The {@link LockClient} was closed or is shutting down: before the call, or while it waited.
  *
  * <p>Nothing of the request remains in the store.
  */

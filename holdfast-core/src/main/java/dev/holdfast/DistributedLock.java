@@ -91,12 +91,12 @@ public interface DistributedLock extends Lock {
    * unlocking gets an {@link Error} from every locking method, as with {@link
    * java.util.concurrent.locks.ReentrantLock}.
    *
-   * <p>A lost hold is remembered until it is unlocked. Only a thread that leaves holds to their
-   * lease time and never unlocks them has its oldest forgotten, when it has more than 64 of them
-   * and the client more than 1,024 in all; {@code lock()} then takes the lock anew.
+   * <p>After a loss, the thread acquires a new lease if it has observed the loss, through {@link
+   * #isHeldByCurrentThread} or a {@link LockLostException}, or if its lease time has run out. An
+   * {@link #unlock} of the lost hold still throws.
    *
-   * @throws LockLostException if the calling thread owned the lock and lost it: the outer block is
-   *     no longer protected
+   * @throws LockLostException once, if the calling thread lost the lock and could not know: the
+   *     outer block is no longer protected
    * @throws StoreUnavailableException after 30 seconds without contact to the store
    */
   @Override
@@ -207,6 +207,9 @@ public interface DistributedLock extends Lock {
   /**
    * Whether the calling thread owns the lock and its lease is valid now. Never blocks.
    *
+   * <p>False is final, so the thread may skip {@link #unlock} and lock again later. For that reason
+   * a multi-lock that has lost a member releases its other members when it returns false.
+   *
    * @return true while the hold is protected; false if there is none or it was lost
    */
   boolean isHeldByCurrentThread();
@@ -214,7 +217,8 @@ public interface DistributedLock extends Lock {
   /**
    * How many times the calling thread has locked without unlocking. Never blocks.
    *
-   * @return the count; also that of a lost hold, which must still be unlocked
+   * @return the count; also that of a lost hold, until it is unlocked or the thread tries to
+   *     acquire a new lease
    */
   int getHoldCount();
 

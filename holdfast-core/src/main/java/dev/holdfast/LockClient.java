@@ -261,11 +261,35 @@ public interface LockClient extends AutoCloseable {
   Duration sessionTtl();
 
   /**
-   * Gives everything back and disconnects: leases are released, waiting calls end by {@link
-   * ClientClosedException}, the session is closed, so that no waiter elsewhere waits for a time to
-   * live. Leases that were held count as released. Blocks at most about 3 seconds when the store
-   * does not answer; not interruptible. Later calls return at once. Also done at the JVM's orderly
-   * exit.
+   * Closes the client once its holders have finished. The JVM shutdown hook does this with {@link
+   * LockClientBuilder#shutdownGrace}.
+   *
+   * <p>Leases stay held and renewed until their holders release them. Acquisitions fail with {@link
+   * ClientClosedException}, except those that a holder may need in order to finish. A lease that is
+   * still in use after the grace period is not released: it is reported lost with {@link
+   * LossReason#EXPIRED}, and expires in the store within the session TTL.
+   *
+   * <p>Returns at once if nothing is held. Blocks for a few seconds beyond the grace period if the
+   * store does not answer; not interruptible. The default implementation only calls {@link #close}:
+   * a decorator must override it.
+   *
+   * @param grace how long to wait for holders, not negative
+   * @throws IllegalArgumentException if it is negative
+   */
+  default void shutdown(Duration grace) {
+    close();
+  }
+
+  /**
+   * Releases everything and disconnects: waiting calls fail with {@link ClientClosedException}, and
+   * the session is closed, so that no waiter elsewhere waits for its TTL. Leases that were held
+   * count as released, <b>even if their holders are still working</b>; {@link #shutdown} waits for
+   * them. Blocks at most about 3 seconds when the store does not answer; not interruptible. Later
+   * calls return at once.
+   *
+   * <p>While the JVM is exiting, holders run concurrently with the shutdown hooks. Unless the
+   * client's {@linkplain LockClientBuilder#shutdownHook own hook} is off, this method then releases
+   * only the locks that the calling thread owns, and otherwise behaves like {@link #shutdown}.
    */
   @Override
   void close();

@@ -4,8 +4,9 @@ package dev.holdfast;
  * The lease ended without being released: it expired, or another client holds the lock by now.
  *
  * <p>Work done since {@link Lease#isHeld()} was last true was not protected. Thrown by every {@code
- * unlock()} of a lost hold until its count is used up, by {@code lock()} of a thread whose hold was
- * lost, and by {@link Lease#requireRemaining}. A lost lease never comes back.
+ * unlock()} of a lost hold until its count is used up, by the first {@code lock()} after a loss
+ * that the thread could not know of, and by {@link Lease#requireRemaining}. A lost lease never
+ * comes back.
  */
 public final class LockLostException extends IllegalMonitorStateException implements LockFailure {
 

@@ -2,7 +2,10 @@ package dev.holdfast;
 
 /** Why a lease is no longer held although nobody released it. */
 public enum LossReason {
-  /** Its validity ran out: no renewal was confirmed in time, or its own lease time ended. */
+  /**
+   * Its validity ran out: no renewal was confirmed in time, or its own lease time ended. Also a
+   * lease that {@link LockClient#shutdown} left to expire.
+   */
   EXPIRED,
   /** The store said that the session is gone, or that it has no record of the lease. */
   STORE_SAID,

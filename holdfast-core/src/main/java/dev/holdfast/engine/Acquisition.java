@@ -12,6 +12,7 @@ import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +65,10 @@ final class Acquisition {
       }
       Thread.currentThread().interrupt();
     }
+    CompletableFuture<?> withdrawal = waiter.pendingWithdrawal();
+    if (withdrawal != null) {
+      Blocking.await(withdrawal, Rollback.WITHDRAWAL_NANOS, time);
+    }
     tell(outcome(waiter));
     HoldfastException failure = waiter.failure();
     if (waiter.state() == Waiter.State.FAILED && failure != null) {
@@ -104,12 +109,7 @@ final class Acquisition {
       return;
     }
     // The grant crossed the interrupt. Nobody waits for the store to confirm that it is returned.
-    Thread owner = ask.owner();
-    if (owner != null) {
-      var unused = queue.unlock(owner, ask.mode());
-    } else {
-      var unused = queue.release(waiter.lease());
-    }
+    PendingAcquisition.giveBack(waiter.lease());
   }
 
   private static AcquireOutcome outcome(Waiter waiter) {

@@ -159,7 +159,7 @@ final class Candidate implements LeaderElection {
         client.context().store().keepsOrder(),
         Optional.empty(),
         null,
-        thread.getId(),
+        thread,
         thread.getName(),
         note);
   }

@@ -157,7 +157,7 @@ final class EngineLock implements DistributedLock {
 
   @Override
   public boolean isHeldByCurrentThread() {
-    return ownership.held() != null;
+    return ownership.observeHeld();
   }
 
   @Override
@@ -271,7 +271,7 @@ final class EngineLock implements DistributedLock {
         options.fair(),
         leaseTime,
         owned ? thread : null,
-        thread.getId(),
+        thread,
         thread.getName(),
         options.note());
   }

@@ -176,7 +176,7 @@ final class EngineSemaphore implements DistributedSemaphore {
         options.fair(),
         options.leaseTime(),
         null,
-        thread.getId(),
+        thread,
         thread.getName(),
         options.note());
   }

@@ -15,6 +15,7 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.engine.latch.LatchHome;
 import dev.holdfast.engine.latch.Latches;
+import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.queue.QueueHome;
@@ -27,8 +28,6 @@ import dev.holdfast.engine.session.SessionKeeper;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -37,7 +36,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,9 +47,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class HoldfastClient implements LockClient, QueueHome, LatchHome {
 
-  private static final Logger LOGGER = System.getLogger(HoldfastClient.class.getName());
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(3);
-
   private final ClientParts parts;
   private final EngineContext context;
   private final List<SessionKeeper> keepers;
@@ -60,9 +55,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   private final Latches latches = new Latches(this);
   private final LostHolds lostHolds = new LostHolds();
   private final ClosingTasks closingTasks = new ClosingTasks();
-  private final AtomicBoolean closing = new AtomicBoolean();
-  private final LeakWatch leakWatch;
-  private final @Nullable ShutdownHook shutdownHook;
+  private final ClientLifecycle lifecycle;
 
   HoldfastClient(ClientParts parts) {
     this.parts = parts;
@@ -72,8 +65,8 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
       perShard.add(new SessionKeeper(context, shard, parts.sessionTtl()));
     }
     this.keepers = List.copyOf(perShard);
-    this.leakWatch = new LeakWatch(context, parts.sessionTtl(), queues.values());
-    this.shutdownHook = parts.options().shutdownHook() ? ShutdownHook.install(this::close) : null;
+    closingTasks.add(new LeakWatch(context, parts.sessionTtl(), queues.values())::end);
+    this.lifecycle = new ClientLifecycle(parts, queues.values(), latches, keepers, closingTasks);
   }
 
   @Override
@@ -169,7 +162,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     long nowNanos = context.time().nanos();
     List<ClientStatus.Held> held = new ArrayList<>();
     List<ClientStatus.Waiting> waiting = new ArrayList<>();
-    if (!closing.get()) {
+    if (!closed()) {
       queues.values().forEach(queue -> queue.show(nowNanos, held, waiting));
     }
     return new ClientStatus(
@@ -205,6 +198,13 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
 
   /** Lets a caller into the queue of a lock; returns that queue. */
   LocalQueue enter(ResourceId resource, Waiter waiter) {
+    if (!lifecycle.admits(resource, waiter.ask())) {
+      throw new ClientClosedException(
+          Failures.title(resource) + "' can't be acquired: the lock client is shutting down",
+          resource.name(),
+          store(),
+          null);
+    }
     while (true) {
       LocalQueue queue = queues.get(resource);
       if (queue == null) {
@@ -228,19 +228,24 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     return closingTasks;
   }
 
+  /** Whether a lease was lost because it outlasted the shutdown grace period. */
+  boolean abandoned(EngineLease lease) {
+    return lifecycle.abandoned(lease);
+  }
+
   /** The options that the client was built with. */
   ClientOptions options() {
     return parts.options();
   }
 
   void checkOpen() {
-    if (closing.get()) {
+    if (closed()) {
       throw new ClientClosedException("The lock client is closed", "", store(), null);
     }
   }
 
   void checkOpen(ResourceId resource) {
-    if (closing.get()) {
+    if (closed()) {
       throw new ClientClosedException(
           Failures.title(resource) + "' can't be used any more: the lock client is closed",
           resource.name(),
@@ -266,7 +271,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
 
   @Override
   public boolean closed() {
-    return closing.get();
+    return lifecycle.closed();
   }
 
   @Override
@@ -290,52 +295,17 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   }
 
   @Override
+  public void shutdown(Duration grace) {
+    lifecycle.shutdown(Objects.requireNonNull(grace, "grace"));
+  }
+
+  @Override
   public void close() {
-    if (!closing.compareAndSet(false, true)) {
-      return;
-    }
-    if (shutdownHook != null) {
-      shutdownHook.remove();
-    }
-    leakWatch.end();
-    closingTasks.run();
-    long limitNanos = context.time().nanos() + CLOSE_LIMIT.toNanos();
-    List<CompletableFuture<?>> open = new ArrayList<>();
-    for (LocalQueue queue : queues.values()) {
-      open.addAll(queue.close());
-    }
-    open.addAll(latches.close());
-    // Sent right behind the releases and executed after them: whatever they did not reach is free.
-    List<CompletableFuture<?>> sessions = new ArrayList<>();
-    keepers.forEach(keeper -> sessions.add(keeper.close()));
-    long answersNanos = Math.max(limitNanos, context.time().nanos() + CLOSE_LIMIT.toNanos() / 3);
-    await("closing sessions", sessions, answersNanos);
-    await("releasing leases", open, answersNanos);
-    await("disconnecting", List.of(context.store().close().toCompletableFuture()), answersNanos);
-    parts.close();
+    lifecycle.close();
   }
 
   @Override
   public String toString() {
-    return "LockClient[%s at %s%s]".formatted(name(), store(), closing.get() ? ", closed" : "");
-  }
-
-  private void await(String what, List<CompletableFuture<?>> stages, long limitNanos) {
-    CompletableFuture<?> all = CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
-    long remaining = limitNanos - context.time().nanos();
-    try {
-      if (Blocking.await(all, remaining, context.time())) {
-        return;
-      }
-      LOGGER.log(
-          Level.WARNING,
-          "Closing the lock client of {0}: {1} had no answer in time; the store frees the rest"
-              + " within {2}",
-          store(),
-          what,
-          parts.sessionTtl());
-    } catch (RuntimeException failure) {
-      LOGGER.log(Level.WARNING, "Closing the lock client of " + store() + ": " + what, failure);
-    }
+    return "LockClient[%s at %s%s]".formatted(name(), store(), closed() ? ", closed" : "");
   }
 }

@@ -63,11 +63,24 @@ final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public boolean closeAfter(Duration time) {
+    return closeLater(time, EngineLease.Use.WORKING);
+  }
+
+  @Override
+  public boolean linger(Duration time) {
+    return closeLater(time, EngineLease.Use.LINGERING);
+  }
+
+  private boolean closeLater(Duration time, EngineLease.Use use) {
     if (time.isNegative()) {
       throw new IllegalArgumentException("A lease can't be closed in the past: " + time);
     }
     long nanos = Waits.checkedNanos(time);
-    return !over() && end.set(nanos, client.context(), this::closeByTimer);
+    if (over() || !end.set(nanos, client.context(), this::closeByTimer)) {
+      return false;
+    }
+    lease.setUse(use);
+    return true;
   }
 
   /** On the timer's thread, which waits for nothing; of a loss the listeners are told. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseRelease {
 
-  private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long LIMIT_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(50);
 
   private LeaseRelease() {}

@@ -22,6 +22,15 @@ final class LossReport {
   /** The failure of a release: asks the store once, shortly, who holds the lock. */
   static LockLostException ofRelease(HoldfastClient client, EngineLease lease, LossReason known) {
     ResourceId resource = lease.queue().resource();
+    if (client.abandoned(lease)) {
+      return new LockLostException(
+          LeaseRelease.title(resource)
+              + ": it was still in use when the client shut down, and was left to expire. Finish"
+              + " sooner, or choose a longer grace period.",
+          resource.name(),
+          client.store(),
+          known);
+    }
     LossReason reason = known;
     String holder = "";
     boolean revoked = known == LossReason.REVOKED || known == LossReason.REVOKED_BY_FORCE;
@@ -76,7 +85,7 @@ final class LossReport {
             + resource.name()
             + "' was held by this thread and has been lost ("
             + reason
-            + "). Unlock it as often as it was locked before locking it again.",
+            + "). The enclosing block is no longer protected; the next attempt acquires a new lease.",
         resource.name(),
         client.store(),
         reason);

@@ -68,6 +68,7 @@ final class MultiAcquisition {
 
   private final List<Wanted> wanted;
   private final boolean ordered;
+  private final Rollback rollback = new Rollback();
   private final Runnable resume = this::resume;
   // Completed on the thread that made the last step; no application code may hang on it.
   private final CompletableFuture<End> ended = new CompletableFuture<>();
@@ -154,7 +155,7 @@ final class MultiAcquisition {
     List<Wanted> run = alone ? List.of(next) : TogetherAcquisition.run(others);
     alone = false;
     if (run.size() > 1) {
-      TogetherAcquisition asking = new TogetherAcquisition(run, next.ask().mayWait());
+      TogetherAcquisition asking = new TogetherAcquisition(run, next.ask().mayWait(), rollback);
       withdrawal = asking::withdraw;
       return () -> ask(next, asking);
     }
@@ -251,6 +252,7 @@ final class MultiAcquisition {
   }
 
   private void take(List<PendingAcquisition> granted, boolean stopped) {
+    granted.forEach(one -> one.lease().setUse(EngineLease.Use.PARTIAL));
     guard.lock();
     try {
       withdrawal = null;
@@ -338,6 +340,7 @@ final class MultiAcquisition {
       Optional<Duration> leaseTime = wanted.get(i).leaseTime();
       EngineLease lease = all.get(Math.floorMod(i - first, wanted.size())).lease();
       leaseTime.ifPresent(bound -> lease.queue().bound(lease, bound));
+      lease.setUse(EngineLease.Use.WORKING);
       leases.add(lease);
     }
     all.forEach(PendingAcquisition::tellGranted);
@@ -347,7 +350,14 @@ final class MultiAcquisition {
   private void end(Wanted stoppedAt, @Nullable HoldfastException failure) {
     over();
     giveBack();
-    ended.complete(new End(List.of(), stoppedAt, failure));
+    var unused =
+        rollback
+            .confirmed(failure == null ? LeaseRelease.LIMIT_NANOS : Rollback.WITHDRAWAL_NANOS)
+            .thenApply(
+                unconfirmed ->
+                    new End(
+                        List.of(), stoppedAt, failure == null ? unconfirmed.orElse(null) : failure))
+            .thenAccept(ended::complete);
   }
 
   private void cancel() {
@@ -377,9 +387,6 @@ final class MultiAcquisition {
       guard.unlock();
     }
     Collections.reverse(unwanted);
-    for (PendingAcquisition one : unwanted) {
-      PendingAcquisition.giveBack(one.lease());
-      one.tell(AcquireOutcome.CANCELLED);
-    }
+    unwanted.forEach(rollback::add);
   }
 }

@@ -34,10 +34,12 @@ final class MultiLock implements DistributedLock {
 
   private final HoldfastClient client;
   private final List<EngineLock> members;
+  private final MultiOwnership ownership;
 
   private MultiLock(HoldfastClient client, List<EngineLock> members) {
     this.client = client;
     this.members = members;
+    this.ownership = new MultiOwnership(members);
   }
 
   static MultiLock of(HoldfastClient client, Collection<? extends DistributedLock> given) {
@@ -132,6 +134,7 @@ final class MultiLock implements DistributedLock {
     if (interruptible && Thread.interrupted()) {
       throw new InterruptedException("Interrupted before asking for " + name());
     }
+    ownership.beforeLock();
     List<EngineLock> again = new ArrayList<>();
     boolean owned = false;
     try {
@@ -149,7 +152,9 @@ final class MultiLock implements DistributedLock {
       owned = wanted.isEmpty() || taken(await(wanted, interruptible));
       return owned;
     } finally {
-      if (!owned) {
+      if (owned) {
+        ownership.locked();
+      } else {
         again.forEach(member -> member.ownership().undoReentry());
       }
     }
@@ -163,27 +168,7 @@ final class MultiLock implements DistributedLock {
   /** Releases every member, whatever becomes of the others; nothing if one was never locked. */
   @Override
   public void unlock() {
-    List<Runnable> outcomes = new ArrayList<>();
-    List<EngineLock> held = toUnlock();
-    for (int i = held.size() - 1; i >= 0; i--) {
-      outcomes.add(held.get(i).ownership().beginUnlock());
-    }
-    MultiOutcome.report(outcomes);
-  }
-
-  private List<EngineLock> toUnlock() {
-    List<EngineLock> without =
-        members.stream().filter(member -> member.getHoldCount() == 0).toList();
-    if (without.isEmpty()) {
-      return members;
-    }
-    // After a release of unknown outcome only that is left, and this call joins it.
-    List<EngineLock> releasing =
-        without.stream().filter(member -> member.ownership().awaitsRelease()).toList();
-    if (without.size() < members.size() || releasing.isEmpty()) {
-      throw without.get(0).ownership().notHeld();
-    }
-    return releasing;
+    ownership.unlock();
   }
 
   @Override
@@ -193,7 +178,7 @@ final class MultiLock implements DistributedLock {
 
   @Override
   public boolean isHeldByCurrentThread() {
-    return members.stream().allMatch(EngineLock::isHeldByCurrentThread);
+    return ownership.observeHeld();
   }
 
   @Override

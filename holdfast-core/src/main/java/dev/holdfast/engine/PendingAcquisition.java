@@ -76,12 +76,11 @@ final class PendingAcquisition {
 
   /** Gives a lease back that nobody wants any more; nobody waits for the store to confirm it. */
   static void giveBack(EngineLease lease) {
-    Thread owner = lease.ask().owner();
-    if (owner != null) {
-      var unused = lease.queue().unlock(owner, lease.ask().mode());
-    } else {
-      var unused = lease.queue().release(lease);
-    }
+    var unused = Rollback.release(lease);
+  }
+
+  HoldfastClient client() {
+    return client;
   }
 
   /** The lease; only once it was given. */
@@ -108,6 +107,16 @@ final class PendingAcquisition {
     }
     // Before, because whoever listens may take its time; after, because start() may just set it.
     cancelTimer();
+    CompletableFuture<?> withdrawal = waiter.pendingWithdrawal();
+    if (withdrawal == null) {
+      complete();
+    } else {
+      var unused =
+          Rollback.within(client, withdrawal, Rollback.WITHDRAWAL_NANOS).thenRun(this::complete);
+    }
+  }
+
+  private void complete() {
     ended.complete(waiter);
     cancelTimer();
   }

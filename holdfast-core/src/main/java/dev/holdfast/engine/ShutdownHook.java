@@ -1,6 +1,8 @@
 package dev.holdfast.engine;
 
-/** Closes a client at the JVM's orderly exit, so that nobody waits for its TTL. */
+import java.util.Arrays;
+
+/** A client's JVM shutdown hook, and what can be known about the exit. */
 final class ShutdownHook {
 
   private final Thread thread;
@@ -25,5 +27,36 @@ final class ShutdownHook {
     } catch (IllegalStateException exiting) {
       // The hook itself is closing the client, or is about to find it closed.
     }
+  }
+
+  /** Whether shutdown hooks have been started. */
+  static boolean jvmExiting() {
+    try {
+      // The JDK has no query for this. Removing a thread that is not a hook has no effect.
+      Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+      return false;
+    } catch (IllegalStateException exiting) {
+      return true;
+    }
+  }
+
+  /** Whether a thread is inside {@link System#exit}, which never returns. */
+  static boolean calledExit(Thread thread) {
+    return inShutdown(thread.getStackTrace(), "exit");
+  }
+
+  /** Whether the JVM exits because its last non-daemon thread has ended. */
+  static boolean programEnded() {
+    return jvmExiting()
+        && Thread.getAllStackTraces().values().stream()
+            .anyMatch(stack -> inShutdown(stack, "shutdown"));
+  }
+
+  private static boolean inShutdown(StackTraceElement[] stack, String method) {
+    return Arrays.stream(stack)
+        .anyMatch(
+            frame ->
+                frame.getClassName().equals("java.lang.Shutdown")
+                    && frame.getMethodName().equals(method));
   }
 }

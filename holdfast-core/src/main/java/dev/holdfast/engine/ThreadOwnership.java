@@ -56,6 +56,40 @@ final class ThreadOwnership {
     return lease != null && lease.held(client.context().time().nanos()) ? lease : null;
   }
 
+  /** Whether the calling thread holds the lock. False is final: the thread may skip its unlock. */
+  boolean observeHeld() {
+    LocalQueue queue = client.queue(resource);
+    ThreadHold hold = queue == null ? null : queue.hold(Thread.currentThread(), mode);
+    if (hold == null) {
+      return false;
+    }
+    if (held(hold) != null) {
+      return true;
+    }
+    if (!ended(hold)) {
+      // Only in doubt after a clock jump. If it were confirmed, nobody might ever unlock it.
+      hold.lease().queue().expire(hold.lease());
+    }
+    observeLoss(hold);
+    return false;
+  }
+
+  /** Whether a hold's lease is over, even if nothing has marked it as lost yet. */
+  boolean ended(ThreadHold hold) {
+    return hold.lease().remainingNanos(client.context().time().nanos()) <= 0;
+  }
+
+  /** Records that the thread knows of a loss; returns whether it could know before. */
+  boolean observeLoss(ThreadHold hold) {
+    return hold.lease().observeLoss(client.context().time().nanos());
+  }
+
+  /** The hold that the calling thread's next unlock applies to; null if there is none. */
+  @Nullable ThreadHold holdToUnlock() {
+    LocalQueue queue = client.queue(resource);
+    return queue == null ? null : queue.holdToUnlock(Thread.currentThread(), mode);
+  }
+
   int count() {
     LocalQueue queue = client.queue(resource);
     return queue == null ? 0 : queue.holdCount(Thread.currentThread(), mode);
@@ -64,7 +98,7 @@ final class ThreadOwnership {
   /**
    * Counts one more hold of the calling thread, if it has one.
    *
-   * @throws LockLostException if it had one and lost it
+   * @throws LockLostException if it had one and lost it without knowing
    * @throws ReentrantWaitException if it reads and would wait to write
    */
   Entry enter(Ask ask) {
@@ -73,9 +107,12 @@ final class ThreadOwnership {
     if (queue == null || hold == null) {
       return Entry.NEW;
     }
-    if (hold.lease().remainingNanos(client.context().time().nanos()) <= 0) {
-      LossReason reason = hold.lease().lossReason();
-      throw LossReport.ofHold(client, resource, reason == null ? LossReason.EXPIRED : reason);
+    if (ended(hold)) {
+      if (!observeLoss(hold)) {
+        throw lost(hold);
+      }
+      queue.supersede(hold.lease());
+      return Entry.NEW;
     }
     if (hold.mode() == mode) {
       queue.reenter(hold);
@@ -89,6 +126,11 @@ final class ThreadOwnership {
       throw upgrade();
     }
     return Entry.REFUSED;
+  }
+
+  LockLostException lost(ThreadHold hold) {
+    LossReason reason = hold.lease().lossReason();
+    return LossReport.ofHold(client, resource, reason == null ? LossReason.EXPIRED : reason);
   }
 
   private ReentrantWaitException upgrade() {
@@ -211,10 +253,14 @@ final class ThreadOwnership {
     }
     CompletableFuture<ReleaseOutcome> release = unlock.release();
     LossReason lost = hold.lease().lossReason();
+    if (lost != null) {
+      observeLoss(hold);
+    }
     if (release == null) {
       // Validity is computed, so it may be over before anything has marked the lease as lost.
-      if (lost == null && hold.lease().remainingNanos(client.context().time().nanos()) <= 0) {
+      if (lost == null && ended(hold)) {
         lost = LossReason.EXPIRED;
+        observeLoss(hold);
       }
       if (lost != null) {
         throw LossReport.ofRelease(client, hold.lease(), lost);

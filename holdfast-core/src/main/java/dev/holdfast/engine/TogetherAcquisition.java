@@ -37,6 +37,7 @@ final class TogetherAcquisition {
 
   private final List<Wanted> run;
   private final boolean patient;
+  private final Rollback rollback;
   private final Together together;
   private final List<PendingAcquisition> attempts = new ArrayList<>();
 
@@ -77,8 +78,10 @@ final class TogetherAcquisition {
    * @param run the members in order
    * @param patient whether those that are not granted will be waited for, so that what is free
    *     before them is wanted all the same
+   * @param rollback releases what is granted out of order
    */
-  TogetherAcquisition(List<Wanted> run, boolean patient) {
+  TogetherAcquisition(List<Wanted> run, boolean patient, Rollback rollback) {
+    this.rollback = rollback;
     this.run = run;
     this.patient = patient;
     this.together = new Together(run.size(), !patient);
@@ -124,8 +127,7 @@ final class TogetherAcquisition {
     // Only after faults is anything granted behind the first that was not.
     for (int i = waiters.size() - 1; i > count; i--) {
       if (waiters.get(i).state() == Waiter.State.GIVEN) {
-        PendingAcquisition.giveBack(waiters.get(i).lease());
-        attempts.get(i).tell(AcquireOutcome.CANCELLED);
+        rollback.add(attempts.get(i));
       }
     }
     List<PendingAcquisition> granted = List.copyOf(attempts.subList(0, count));

@@ -48,6 +48,8 @@ final class ChangedAnswers {
             ttl,
             false,
             false,
+            false,
+            Duration.ZERO,
             Optional.empty(),
             List.of(),
             Optional.empty(),

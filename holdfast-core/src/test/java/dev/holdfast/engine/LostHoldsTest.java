@@ -61,7 +61,7 @@ class LostHoldsTest {
   }
 
   @Test
-  void moreThreadsThanTheBound_areAllToldByLockAndUnlock() throws Exception {
+  void moreThreadsThanTheBound_areAllToldByUnlock() throws Exception {
     int count = LostHolds.KEPT_MAX + 76;
     CountDownLatch allLost = new CountDownLatch(count);
     List<FutureTask<Boolean>> threads = new ArrayList<>();
@@ -74,7 +74,6 @@ class LostHoldsTest {
                     lose(number);
                     allLost.countDown();
                     allLost.await();
-                    assertThatThrownBy(lock(number)::lock).isInstanceOf(LockLostException.class);
                     assertThatThrownBy(lock(number)::unlock).isInstanceOf(LockLostException.class);
                     return lock(number).tryLock();
                   })));

@@ -45,7 +45,7 @@ final class JobLock extends AbstractSimpleLock {
   protected void doUnlock() {
     Duration ran = Duration.ofNanos(System.nanoTime() - beganNanos);
     Duration stillToHold = lockConfiguration.getLockAtLeastFor().minus(ran);
-    if (stillToHold.compareTo(Duration.ZERO) > 0 && lease.closeAfter(stillToHold)) {
+    if (stillToHold.compareTo(Duration.ZERO) > 0 && lease.linger(stillToHold)) {
       return;
     }
     if (ran.compareTo(lockConfiguration.getLockAtMostFor()) >= 0) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param fair whether strict order is asked for
  * @param leaseTime the bound of the lease; empty for one that the session keeps
  * @param owner the thread that shall own the lock; null for a handle
- * @param threadId the asking thread's id, to warn of a thread that waits for itself
+ * @param caller the acquiring thread; a handle may have been passed on since
  * @param thread the asking thread's name, for people
  * @param note a text for people
  * @param part its part in a call for several requests; null to be asked for alone
@@ -30,7 +30,7 @@ public record Ask(
     boolean fair,
     Optional<Duration> leaseTime,
     @Nullable Thread owner,
-    long threadId,
+    Thread caller,
     String thread,
     String note,
     Together.@Nullable Part part) {
@@ -44,7 +44,7 @@ public record Ask(
       boolean fair,
       Optional<Duration> leaseTime,
       @Nullable Thread owner,
-      long threadId,
+      Thread caller,
       String thread,
       String note) {
     this(
@@ -55,7 +55,7 @@ public record Ask(
         fair,
         leaseTime,
         owner,
-        threadId,
+        caller,
         thread,
         note,
         null);
@@ -64,23 +64,13 @@ public record Ask(
   /** The same, waited for until another moment. */
   public Ask until(long otherDeadlineNanos) {
     return new Ask(
-        units, mayWait, false, otherDeadlineNanos, fair, leaseTime, owner, threadId, thread, note);
+        units, mayWait, false, otherDeadlineNanos, fair, leaseTime, owner, caller, thread, note);
   }
 
   /** The same, at once or not at all, together with others. */
   public Ask together(Together.Part itsPart) {
     return new Ask(
-        units,
-        false,
-        false,
-        deadlineNanos,
-        fair,
-        leaseTime,
-        owner,
-        threadId,
-        thread,
-        note,
-        itsPart);
+        units, false, false, deadlineNanos, fair, leaseTime, owner, caller, thread, note, itsPart);
   }
 
   /** The same with another text for people. */
@@ -93,7 +83,7 @@ public record Ask(
         fair,
         leaseTime,
         owner,
-        threadId,
+        caller,
         thread,
         otherNote);
   }
@@ -109,7 +99,7 @@ public record Ask(
   }
 
   /** Whether a thread asks for a handle, which any thread may close. */
-  boolean isHandleOf(long asking) {
-    return owner == null && threadId == asking;
+  boolean isHandleOf(Thread asking) {
+    return owner == null && caller == asking;
   }
 }

@@ -6,6 +6,7 @@ import dev.holdfast.spi.ResourceKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,6 +109,17 @@ final class Cores {
     return leaked;
   }
 
+  /** Sets the holds of a lost lease aside, so that their thread can lock again. */
+  void supersede(EngineLease lease, Effects effects) {
+    for (ThreadHold hold : holdsOf(lease)) {
+      ThreadHolds holds = holds(hold.mode());
+      ThreadHold merged = holds == null ? null : holds.supersede(hold);
+      if (merged != null) {
+        effects.add(() -> queue.home().unkept(merged));
+      }
+    }
+  }
+
   Unlock unlock(Thread thread, LockMode mode, Effects effects) {
     if (mode == LockMode.WRITE) {
       return exclusive.unlock(thread, effects);
@@ -149,10 +161,18 @@ final class Cores {
   /** A lease that a thread has acquired as a handle and would wait for to end; null if none. */
   @Nullable EngineLease handleInTheWay(Ask ask) {
     EngineLease lease = exclusive.current();
-    if (lease != null && lease.ask().isHandleOf(ask.threadId())) {
+    if (lease != null && lease.ask().isHandleOf(ask.caller())) {
       return lease;
     }
-    return shared == null || of(ask) == shared ? null : shared.handleOf(ask.threadId());
+    return shared == null || of(ask) == shared ? null : shared.handleOf(ask.caller());
+  }
+
+  /** Fails the waiters that a shutdown does not admit. */
+  void reject(Predicate<Ask> admitted, Effects effects) {
+    exclusive.reject(admitted, effects);
+    if (shared != null) {
+      shared.reject(admitted, effects);
+    }
   }
 
   /** Ends all waits and leases; returns the releases that are under way. */

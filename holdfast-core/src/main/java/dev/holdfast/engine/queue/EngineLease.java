@@ -38,6 +38,16 @@ public final class EngineLease {
     LOST
   }
 
+  /** What the application does with a lease, which decides how a shutdown treats it. */
+  public enum Use {
+    /** Its holder may be working. */
+    WORKING,
+    /** It belongs to a multi-lock that is still waiting for other members. */
+    PARTIAL,
+    /** The work has finished; it is only kept for a minimum time. */
+    LINGERING
+  }
+
   private final LocalQueue queue;
   private final StoreRequest request;
   private final Ask ask;
@@ -55,6 +65,10 @@ public final class EngineLease {
 
   // Guarded by the queue.
   private boolean keepsRequest;
+  // Written by the acquisition and then by the holder; read by a shutdown.
+  private volatile Use use = Use.WORKING;
+  // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
+  private boolean lossObserved;
 
   private final ReentrantLock listenersGuard = new ReentrantLock();
   // Guarded by listenersGuard; null once the lease was lost.
@@ -139,6 +153,27 @@ public final class EngineLease {
   /** What was asked for. */
   public Ask ask() {
     return ask;
+  }
+
+  /** What the application does with it. */
+  public Use use() {
+    return use;
+  }
+
+  /** Records what the application does with it. */
+  public void setUse(Use use) {
+    this.use = use;
+  }
+
+  /**
+   * The owning thread learns that the lease has ended.
+   *
+   * @return whether it could know already: from an earlier call, or from its own lease time
+   */
+  public boolean observeLoss(long nowNanos) {
+    boolean known = lossObserved || (bounded && untilDeadlineNanos(nowNanos) <= 0);
+    lossObserved = true;
+    return known;
   }
 
   /** How many units it has; zero once it was given back. */
@@ -290,7 +325,7 @@ public final class EngineLease {
   }
 
   /** Completes when the actions have run that were told of the loss; null if there was none. */
-  @Nullable CompletableFuture<?> lossTold() {
+  public @Nullable CompletableFuture<?> lossTold() {
     return lossTold;
   }
 

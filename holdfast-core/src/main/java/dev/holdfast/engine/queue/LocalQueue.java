@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -190,6 +191,18 @@ public final class LocalQueue {
     }
   }
 
+  /** As {@link #hold}, or else the superseded hold that the thread has not unlocked. */
+  public @Nullable ThreadHold holdToUnlock(Thread thread, LockMode mode) {
+    return read(() -> Optional.ofNullable(cores.holds(mode)).map(holds -> holds.toUnlock(thread)))
+        .orElse(null);
+  }
+
+  /** Sets the holds of a lease that has ended aside, so that their thread can lock again. */
+  public void supersede(EngineLease lease) {
+    expire(lease);
+    step(effects -> cores.supersede(lease, effects));
+  }
+
   /** How often the thread has locked. */
   public int holdCount(Thread thread, LockMode mode) {
     return read(
@@ -357,8 +370,28 @@ public final class LocalQueue {
     if (lease.open() && remaining > 0) {
       var unused = context.scheduler().schedule(() -> watchDeadline(lease), remaining);
     } else if (lease.open()) {
-      step(effects -> lease.request().core().deadline(lease, effects));
+      expire(lease);
     }
+  }
+
+  /** Loses a lease now, without waiting for a timer, and releases it. */
+  public void expire(EngineLease lease) {
+    step(effects -> lease.request().core().deadline(lease, effects));
+  }
+
+  /** A snapshot of the leases that are neither released nor lost. */
+  public List<EngineLease> leases() {
+    return read(cores::leases);
+  }
+
+  /** Whether the store may have more than {@link #leases}: a waiter, or a release in flight. */
+  public boolean unsettled() {
+    return read(() -> openRequests > cores.leases().size());
+  }
+
+  /** Fails the waiters that a shutdown does not admit. The predicate runs under the guard. */
+  public void reject(Predicate<Ask> admitted) {
+    step(effects -> cores.reject(admitted, effects));
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.holdfast.spi.ResourceId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,6 +116,7 @@ abstract class QueueCore {
     if (own != null) {
       waiting.disown(own);
       own.withdraw(effects);
+      waiter.addWithdrawal(own.released());
       return;
     }
     waiting.remove(waiter);
@@ -122,6 +124,7 @@ abstract class QueueCore {
     if (!waiting.anySharing() && pending != null) {
       waiting.setPending(null);
       pending.withdraw(effects);
+      waiter.addWithdrawal(pending.released());
     }
   }
 
@@ -217,6 +220,7 @@ abstract class QueueCore {
       return;
     }
     for (Waiter waiter : waiting.servedBy(request)) {
+      waiter.addWithdrawal(request.released());
       if (waiter.impatient()) {
         drop(waiter, effects);
         waiter.refuse(effects);
@@ -304,6 +308,16 @@ abstract class QueueCore {
   }
 
   // ---- the end -----------------------------------------------------------------------------
+
+  /** Fails the waiters that a shutdown does not admit. */
+  final void reject(Predicate<Ask> admitted, Effects effects) {
+    for (Waiter waiter : waiting.all()) {
+      if (!admitted.test(waiter.ask())) {
+        drop(waiter, effects);
+        waiter.fail(closed(), effects);
+      }
+    }
+  }
 
   /** Ends all who wait; returns the releases of what was asked for them. */
   final List<CompletableFuture<ReleaseOutcome>> endWaits(Effects effects) {

@@ -61,9 +61,9 @@ final class SharedCore extends QueueCore {
   }
 
   /** A lease that a thread has acquired as a handle; null if there is none. */
-  @Nullable EngineLease handleOf(long threadId) {
+  @Nullable EngineLease handleOf(Thread caller) {
     return leases.values().stream()
-        .filter(lease -> lease.ask().isHandleOf(threadId))
+        .filter(lease -> lease.ask().isHandleOf(caller))
         .findFirst()
         .orElse(null);
   }

@@ -16,6 +16,8 @@ public final class ThreadHold {
   private int count;
   private @Nullable CompletableFuture<ReleaseOutcome> unknownRelease;
   private boolean leakTold;
+  // Confined to the owner. Null unless it was locked through a multi-lock.
+  private @Nullable MultiShares shares;
 
   ThreadHold(Thread owner, EngineLease lease, LockMode mode, int count) {
     this.count = count;
@@ -60,6 +62,19 @@ public final class ThreadHold {
               + " times without unlocking");
     }
     count++;
+  }
+
+  /** Which of its counts belong to multi-locks. Only for the owning thread. */
+  public MultiShares shares() {
+    if (shares == null) {
+      shares = new MultiShares();
+    }
+    return shares;
+  }
+
+  /** Takes over the outstanding unlocks of an older lost hold. Called by the owning thread. */
+  void absorb(ThreadHold older) {
+    count = (int) Math.min(Integer.MAX_VALUE, (long) count + older.count);
   }
 
   void countDown() {

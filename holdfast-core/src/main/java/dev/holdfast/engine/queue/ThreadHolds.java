@@ -18,12 +18,15 @@ final class ThreadHolds {
   // By identity also where a subclass of Thread has an equality of its own.
   private final IdentityHashMap<Thread, ThreadHold> holds = new IdentityHashMap<>(4);
 
+  // Lost holds whose thread has tried to lock again. Kept only so that their unlock still throws.
+  private final IdentityHashMap<Thread, ThreadHold> superseded = new IdentityHashMap<>(1);
+
   ThreadHolds(LockMode mode) {
     this.mode = mode;
   }
 
   boolean isEmpty() {
-    return holds.isEmpty();
+    return holds.isEmpty() && superseded.isEmpty();
   }
 
   /**
@@ -37,7 +40,30 @@ final class ThreadHolds {
 
   /** Whether a hold is held, lost, or waits for the outcome of its release. */
   boolean keeps(ThreadHold hold) {
-    return holds.get(hold.owner()) == hold;
+    return holds.get(hold.owner()) == hold || superseded.get(hold.owner()) == hold;
+  }
+
+  /**
+   * Sets a lost hold aside.
+   *
+   * @return the older superseded hold that it has absorbed; null if there was none
+   */
+  @Nullable ThreadHold supersede(ThreadHold hold) {
+    if (hold.unknownRelease() != null) {
+      return null;
+    }
+    holds.remove(hold.owner());
+    ThreadHold older = superseded.put(hold.owner(), hold);
+    if (older != null) {
+      hold.absorb(older);
+    }
+    return older;
+  }
+
+  /** The hold that the thread's next unlock applies to; null if there is none. */
+  @Nullable ThreadHold toUnlock(Thread thread) {
+    ThreadHold hold = holds.get(thread);
+    return hold == null ? superseded.get(thread) : hold;
   }
 
   /** The hold of a thread, held or lost; null if there is none or it is only being released. */
@@ -61,7 +87,7 @@ final class ThreadHolds {
 
   /** Counts one hold down. */
   Unlock unlock(Thread thread) {
-    ThreadHold hold = holds.get(thread);
+    ThreadHold hold = toUnlock(thread);
     if (hold == null) {
       return Unlock.NOT_HELD;
     }
@@ -73,7 +99,7 @@ final class ThreadHolds {
     if (hold.count() > 0) {
       return new Unlock(Unlock.Kind.COUNTED, hold, null);
     }
-    holds.remove(thread);
+    remove(hold);
     return new Unlock(Unlock.Kind.LAST, hold, null);
   }
 
@@ -84,7 +110,8 @@ final class ThreadHolds {
   }
 
   boolean remove(ThreadHold hold) {
-    return holds.get(hold.owner()) == hold && holds.remove(hold.owner()) == hold;
+    IdentityHashMap<Thread, ThreadHold> from = holds.get(hold.owner()) == hold ? holds : superseded;
+    return from.get(hold.owner()) == hold && from.remove(hold.owner()) == hold;
   }
 
   /** The threads that have ended without unlocking; each is returned once. */

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,13 @@ final class WaitList {
       waiter.setOwn(null);
     }
     return waiter;
+  }
+
+  /** A snapshot of all waiters. */
+  List<Waiter> all() {
+    List<Waiter> all = new ArrayList<>(sharing);
+    all.addAll(owns.values());
+    return all;
   }
 
   /** The waiters that have requests of their own. */

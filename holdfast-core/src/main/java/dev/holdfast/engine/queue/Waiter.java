@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.HoldfastException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,9 @@ public final class Waiter {
   private boolean late;
   // Guarded by the queue: whether the store hears of the lease time only after the grant.
   private boolean boundLater;
+
+  // Written under the queue's guard while it waits; read after. Null if nothing was withdrawn.
+  private @Nullable CompletableFuture<?> withdrawal;
 
   private Waiter(Ask ask, @Nullable Thread parked, @Nullable Runnable onDone) {
     this.ask = ask;
@@ -106,6 +110,20 @@ public final class Waiter {
     if (state == State.WAITING) {
       LockSupport.parkNanos(this, nanos);
     }
+  }
+
+  /**
+   * What to await before reporting "not acquired": the store may have granted a request that was
+   * withdrawn. Null if there is nothing to await.
+   */
+  public @Nullable CompletableFuture<?> pendingWithdrawal() {
+    return state == State.NOT_ACQUIRED && withdrawal != null && !withdrawal.isDone()
+        ? withdrawal
+        : null;
+  }
+
+  void addWithdrawal(CompletableFuture<?> confirmed) {
+    withdrawal = withdrawal == null ? confirmed : CompletableFuture.allOf(withdrawal, confirmed);
   }
 
   boolean waiting() {

@@ -4,7 +4,9 @@ import dev.holdfast.LockListener;
 import dev.holdfast.spi.TimeSource;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -56,6 +58,17 @@ public final class Callbacks {
     for (ListenerLane lane : lanes) {
       lane.add(event);
     }
+  }
+
+  /** One future per listener; completes when it has received all events so far. */
+  public List<CompletableFuture<?>> flush() {
+    List<CompletableFuture<?>> flushed = new ArrayList<>();
+    for (ListenerLane lane : lanes) {
+      CompletableFuture<Boolean> reached = new CompletableFuture<>();
+      lane.add(listener -> reached.complete(true));
+      flushed.add(reached);
+    }
+    return flushed;
   }
 
   /** Runs application code. */

@@ -263,6 +263,15 @@ public final class ClientSession implements SessionListener {
         .thenApply(done -> null);
   }
 
+  /** Reports every lease lost and stops renewing, but leaves the session to expire in the store. */
+  CompletableFuture<@Nullable Void> abandon() {
+    if (end.compareAndSet(null, End.LOST)) {
+      stop();
+      members.tellLost(LossReason.EXPIRED);
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
   private void stop() {
     renewal.end();
     slowCheck.end();

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,6 +100,16 @@ public final class SessionKeeper {
    * @return completes when the store has confirmed, or has failed to
    */
   public CompletableFuture<@Nullable Void> close() {
+    return end(ClientSession::close);
+  }
+
+  /** Like {@link #close}, but the session's leases are reported lost and left to expire. */
+  public CompletableFuture<@Nullable Void> abandon() {
+    return end(ClientSession::abandon);
+  }
+
+  private CompletableFuture<@Nullable Void> end(
+      Function<ClientSession, CompletableFuture<@Nullable Void>> ending) {
     CompletableFuture<ClientSession> last;
     guard.lock();
     try {
@@ -116,6 +127,6 @@ public final class SessionKeeper {
             session ->
                 session == null
                     ? CompletableFuture.<@Nullable Void>completedFuture(null)
-                    : session.close());
+                    : ending.apply(session));
   }
 }

@@ -64,7 +64,18 @@ class RefreshTest {
   private final LocalQueue queue = new LocalQueue(new Home(), lock);
 
   private EngineLease acquire() {
-    Ask ask = new Ask(Request.ALL, true, true, 0, false, Optional.empty(), null, 1, "main", "");
+    Ask ask =
+        new Ask(
+            Request.ALL,
+            true,
+            true,
+            0,
+            false,
+            Optional.empty(),
+            null,
+            Thread.currentThread(),
+            "main",
+            "");
     Waiter waiter = Waiter.calling(ask, () -> {});
     assertThat(queue.enter(waiter)).isTrue();
     assertThat(waiter.state()).isEqualTo(Waiter.State.GIVEN);

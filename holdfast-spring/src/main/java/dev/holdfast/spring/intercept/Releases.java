@@ -22,7 +22,7 @@ final class Releases {
   static void release(
       GuardedCalls calls, LockedMethod method, Lease lease, @Nullable Throwable failure) {
     Duration rest = method.atLeast().minus(calls.heldFor(lease));
-    if (rest.compareTo(Duration.ZERO) > 0 && lease.closeAfter(rest)) {
+    if (rest.compareTo(Duration.ZERO) > 0 && lease.linger(rest)) {
       return;
     }
     if (method.onLost() == OnLost.LOG) {

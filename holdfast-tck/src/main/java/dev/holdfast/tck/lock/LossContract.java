@@ -66,8 +66,6 @@ final class LossContract {
     arena.endSessions(network);
     await("the loss").until(() -> !lock.isHeldByCurrentThread());
     assertThat(lock.getHoldCount()).isEqualTo(2);
-    assertThatThrownBy(lock::lock).isInstanceOf(LockLostException.class);
-    assertThatThrownBy(lock::tryLock).isInstanceOf(LockLostException.class);
     assertThatThrownBy(lock::unlock)
         .isInstanceOf(LockLostException.class)
         .isInstanceOf(IllegalMonitorStateException.class)

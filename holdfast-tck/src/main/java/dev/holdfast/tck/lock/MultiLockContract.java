@@ -217,7 +217,7 @@ final class MultiLockContract {
     DistributedLock ab = client.multiLock(of(client, "a"), of(client, "b"));
     ab.lock();
     arena.endSessions(network);
-    await("the loss").until(() -> !ab.isHeldByCurrentThread());
+    await("the loss").until(() -> client.status().held().isEmpty());
     assertThatThrownBy(ab::lock).isInstanceOf(LockLostException.class);
     assertThat(ab.getHoldCount()).isEqualTo(1);
     assertThatThrownBy(ab::unlock)

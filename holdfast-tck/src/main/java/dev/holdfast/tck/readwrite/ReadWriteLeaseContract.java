@@ -46,7 +46,7 @@ final class ReadWriteLeaseContract {
     assertThat(reading.tryLock(LONG, SHORT)).isTrue();
     assertThat(other.writeLock().tryLock(LONG)).isTrue();
     assertThat(reading.isHeldByCurrentThread()).isFalse();
-    assertThatThrownBy(reading::lock).isInstanceOf(LockLostException.class);
+    assertThat(reading.tryLock()).isFalse();
     assertThatThrownBy(reading::unlock).isInstanceOf(LockLostException.class);
     assertThatThrownBy(reading::unlock).isInstanceOf(NotHeldException.class);
     other.writeLock().unlock();
@@ -163,9 +163,7 @@ final class ReadWriteLeaseContract {
     arena.endSessions(network);
     await("the loss").until(() -> !failing.writeLock().isHeldByCurrentThread());
     assertThat(failing.readLock().isHeldByCurrentThread()).isFalse();
-    assertThatThrownBy(failing.readLock()::lock).isInstanceOf(LockLostException.class);
     assertThatThrownBy(failing.writeLock()::unlock).isInstanceOf(LockLostException.class);
-    assertThatThrownBy(failing.writeLock()::lock).isInstanceOf(LockLostException.class);
     assertThatThrownBy(failing.readLock()::unlock).isInstanceOf(LockLostException.class);
     assertThatThrownBy(failing.readLock()::unlock).isInstanceOf(NotHeldException.class);
     assertThat(failing.writeLock().tryLock()).isTrue();

@@ -35,6 +35,7 @@ class LateGrantTest {
       LockClient.builder(network.uri())
           .sessionTtl(Duration.ofSeconds(30))
           .time(time, time)
+          .shutdownHook(false)
           .callbackExecutor(time)
           .lazyConnect(true)
           .connect();

@@ -29,6 +29,7 @@ class LostTermTest {
     return LockClient.builder(address)
         .sessionTtl(TTL)
         .time(machine, machine)
+        .shutdownHook(false)
         .callbackExecutor(time)
         .lazyConnect(true)
         .connect();

@@ -32,6 +32,7 @@ class SilentStoreTest {
     return LockClient.builder(address)
         .sessionTtl(TTL)
         .time(time, time)
+        .shutdownHook(false)
         .callbackExecutor(time)
         .lazyConnect(true)
         .connect();

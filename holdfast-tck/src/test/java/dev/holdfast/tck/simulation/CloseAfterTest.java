@@ -37,6 +37,7 @@ class CloseAfterTest {
     return LockClient.builder(uri)
         .sessionTtl(TTL)
         .time(time, time)
+        .shutdownHook(false)
         .callbackExecutor(time)
         .listener(new Told())
         .lazyConnect(true)

@@ -29,6 +29,7 @@ final class LatchPlayer {
             .clientName(name)
             .sessionTtl(TTL)
             .time(clock, clock)
+            .shutdownHook(false)
             .callbackExecutor(time)
             .lazyConnect(true)
             .connect();

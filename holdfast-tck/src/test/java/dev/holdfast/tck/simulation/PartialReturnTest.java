@@ -40,6 +40,7 @@ class PartialReturnTest {
       LockClient.builder(network.uri())
           .sessionTtl(TTL)
           .time(time, time)
+          .shutdownHook(false)
           .callbackExecutor(time)
           .lazyConnect(true)
           .connect();

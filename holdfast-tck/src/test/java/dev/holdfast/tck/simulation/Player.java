@@ -34,6 +34,7 @@ final class Player {
             .clientName(name)
             .sessionTtl(TTL)
             .time(time, time)
+            .shutdownHook(false)
             .callbackExecutor(world.time())
             .lazyConnect(true)
             .connect();

@@ -2,79 +2,105 @@ package dev.holdfast.verification.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
-import dev.holdfast.verification.scenario.RemoteClient;
+import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
-import dev.holdfast.verification.scenario.Task;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** However a process or a client ends in order, everything is given back at once. */
+/** JVM shutdown releases a lease as soon as its holder has finished, and never before. */
 @Tag("slow")
 class OrderlyEndTest {
 
-  /** Longer than any slack, so that it shows when somebody waits for it. */
-  private static final Duration TTL = Duration.ofSeconds(30);
+  /** As a TTL or a grace period: a test that waited for it would time out. */
+  private static final Duration HOUR = Duration.ofHours(1);
 
-  private static final int LOCKS = 20;
-  private static final long AT_ONCE_MILLIS = 100;
+  private final Scene scene = Scene.set();
+  private final LockClient other = scene.client(HOUR);
 
-  @Test
-  void exit_freesEverything() throws Exception {
-    assertThat(untilOthersAreIn("System.exit", a -> a.tell("t2 exit 3")))
-        .isLessThan(Slack.plus(AT_ONCE_MILLIS));
+  @AfterEach
+  void close() {
+    scene.close();
+  }
+
+  private LineProcess start(ExitingMain.Program program, Duration ttl, Duration grace) {
+    LineProcess process =
+        scene.add(
+            ChildJvm.of(
+                    ExitingMain.class,
+                    scene.server().uri(),
+                    ttl.toString(),
+                    grace.toString(),
+                    program.name())
+                .options("-XX:TieredStopAtLevel=1")
+                .start());
+    process.await("ready", Slack.LONG);
+    return process;
   }
 
   @Test
-  void sigterm_freesEverything() throws Exception {
-    assertThat(untilOthersAreIn("SIGTERM", a -> a.process().terminate()))
-        .isLessThan(Slack.plus(AT_ONCE_MILLIS));
+  void sigterm_renewsUntilTheHolderFinishes_althoughAnotherHookClosesTheClient() throws Exception {
+    Duration ttl = Duration.ofSeconds(4);
+    LineProcess holder = start(ExitingMain.Program.WORKS, ttl, HOUR);
+    holder.child().signal("TERM");
+    holder.await("exiting", Slack.LONG);
+
+    assertThat(other.lock("handle").tryLock(ttl.plusSeconds(1))).isFalse();
+    assertThat(other.lock("owned").isLocked()).isTrue();
+    holder.send("finish");
+    holder.await("nested", Slack.LONG);
+    holder.awaitExit(Slack.LONG);
+    assertThat(other.list("*")).isEmpty();
   }
 
   @Test
-  void closingTheClient_freesEverything() throws Exception {
-    assertThat(untilOthersAreIn("close()", a -> a.tell("t2 closeClient -")))
-        .isLessThan(Slack.plus(AT_ONCE_MILLIS));
+  void sigterm_afterTheGracePeriod_reportsTheLoss_andReleasesNothing() {
+    LineProcess holder = start(ExitingMain.Program.WORKS, HOUR, Duration.ofMillis(100));
+    holder.child().signal("TERM");
+
+    holder.await("lost", Slack.LONG);
+    holder.awaitExit(Slack.LONG);
+    assertThat(other.list("*")).hasSize(2);
   }
 
-  /** From when the process is told until all that waited for its locks are in. */
-  private static Duration untilOthersAreIn(String how, Consumer<RemoteClient> end)
-      throws Exception {
-    try (Scene scene = Scene.set()) {
-      RemoteClient a = scene.process(TTL);
-      LockClient b = scene.client(TTL);
-      List<Task<Long>> waiters = new ArrayList<>();
-      for (int i = 0; i < LOCKS; i++) {
-        String name = "k" + i;
-        a.call("t1", "lock", name);
-        waiters.add(
-            scene.start(
-                () -> {
-                  b.lock(name).lock();
-                  return System.nanoTime();
-                }));
-        Scene.awaitQueue(b.lock(name), 1);
-      }
-      // One that waits itself leaves no place behind either.
-      a.tell("t3 lock k0");
+  @Test
+  void sigterm_withoutHolders_exitsAtOnce_andLeavesNothing() {
+    DistributedLock busy = other.lock("owned");
+    busy.lock();
+    LineProcess waiter = start(ExitingMain.Program.WAITS, HOUR, HOUR);
+    Scene.awaitQueue(busy, 1);
+    waiter.terminate();
 
-      Stopwatch watch = Stopwatch.start();
-      end.accept(a);
+    waiter.awaitExit(Slack.LONG);
+    assertThat(busy.inspect().queue()).isEmpty();
+    assertThat(other.lock("handle").isLocked()).isFalse();
+  }
 
-      long lastNanos = watch.startNanos();
-      for (Task<Long> waiter : waiters) {
-        lastNanos = Math.max(lastNanos, waiter.result());
-      }
-      Duration took =
-          watch.until(lastNanos, how + " with " + LOCKS + " locks held, until all others are in");
-      assertThat(b.lock("k0").inspect().queue()).isEmpty();
-      return took;
-    }
+  @ParameterizedTest
+  @EnumSource(names = {"CALLS_EXIT", "RETURNS"})
+  void exitInsideACriticalSection_doesNotHang(ExitingMain.Program program) {
+    assertThat(start(program, HOUR, HOUR).awaitExit(Slack.LONG)).isZero();
+
+    assertThat(other.lock("owned").isLocked()).isFalse();
+    assertThat(other.lock("handle").isLocked()).as("may be in use by another thread").isTrue();
+  }
+
+  @Test
+  void exit_keepsAHandleThatAnotherHookWorksUnder() throws Exception {
+    LineProcess holder = start(ExitingMain.Program.PASSES_HANDLE_AND_EXITS, HOUR, HOUR);
+    other.lock("owned").acquire(Slack.LONG).close();
+
+    assertThat(other.lock("handle").tryLock(Duration.ofMillis(300))).isFalse();
+    holder.send("finish");
+    holder.await("nested", Slack.LONG);
+    holder.awaitExit(Slack.LONG);
+    assertThat(other.list("*")).isEmpty();
   }
 }

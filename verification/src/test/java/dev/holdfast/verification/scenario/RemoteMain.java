@@ -43,6 +43,7 @@ public final class RemoteMain {
         LockClient.builder(uri)
             .sessionTtl(ttl)
             .clientName(name)
+            .shutdownGrace(Duration.ZERO)
             .listener(
                 new LockListener() {
                   @Override
@@ -156,10 +157,6 @@ public final class RemoteMain {
       case "closeClient" -> {
         client.close();
         yield now();
-      }
-      case "exit" -> {
-        System.exit(Integer.parseInt(words.get(0)));
-        yield "";
       }
       default -> sharing.run(verb, words);
     };

@@ -1,0 +1,231 @@
+package dev.holdfast.engine;
+
+import dev.holdfast.engine.latch.Latches;
+import dev.holdfast.engine.queue.Ask;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.engine.session.SessionKeeper;
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.TimeSource;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ends a client: at once by {@link #close}, or after its holders by {@link #shutdown}.
+ *
+ * <pre>
+ *   OPEN --shutdown--> DRAINING --holders finished, or grace period over--> CLOSED --> TERMINATED
+ *     '-------------------'--------------------close----------------------->'
+ * </pre>
+ *
+ * <p>Runs on application threads and the shutdown hook. Several may drain at once; the one that
+ * sets {@code closed} disconnects.
+ */
+final class ClientLifecycle {
+
+  private static final Logger LOGGER = System.getLogger(HoldfastClient.class.getName());
+  private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long LAST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  // Not the client's clock: an injected one may stand still, and the JVM must exit regardless.
+  private final TimeSource time = new SystemTime();
+  private final ClientParts parts;
+  private final Collection<LocalQueue> queues;
+  private final Latches latches;
+  private final List<SessionKeeper> keepers;
+  private final ClosingTasks closingTasks;
+  private final AtomicReference<@Nullable Drain> draining = new AtomicReference<>();
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
+  private volatile Set<EngineLease> abandoned = Set.of();
+
+  ClientLifecycle(
+      ClientParts parts,
+      Collection<LocalQueue> queues,
+      Latches latches,
+      List<SessionKeeper> keepers,
+      ClosingTasks closingTasks) {
+    this.parts = parts;
+    this.queues = queues;
+    this.latches = latches;
+    this.keepers = keepers;
+    this.closingTasks = closingTasks;
+    if (parts.options().shutdownHook()) {
+      ShutdownHook hook = ShutdownHook.install(() -> shutdown(parts.options().shutdownGrace()));
+      // Removed last, so that the JVM does not halt in the middle of another thread's close().
+      var unused = terminated.thenRun(hook::remove);
+    }
+  }
+
+  boolean closed() {
+    return closed.get();
+  }
+
+  /** False if the client is draining and no holder can need this acquisition. */
+  boolean admits(ResourceId resource, Ask ask) {
+    Drain drain = draining.get();
+    return drain == null || drain.admission().test(resource, ask);
+  }
+
+  /** Whether a lease was lost because it outlasted the grace period. */
+  boolean abandoned(EngineLease lease) {
+    return abandoned.contains(lease);
+  }
+
+  void close() {
+    if (closed.get()) {
+      return;
+    }
+    if ((parts.options().shutdownHook() || draining.get() != null) && ShutdownHook.jvmExiting()) {
+      drain().releaseOwn();
+      shutdown(parts.options().shutdownGrace());
+    } else if (closed.compareAndSet(false, true)) {
+      closingTasks.run();
+      long limitNanos = time.nanos() + CLOSE_NANOS;
+      List<CompletableFuture<?>> open = new ArrayList<>();
+      queues.forEach(queue -> open.addAll(queue.close()));
+      open.addAll(latches.close());
+      // Sent right behind the releases and executed after them: whatever they missed is free.
+      keepers.forEach(keeper -> open.add(keeper.close()));
+      disconnect(open, limitNanos);
+    }
+  }
+
+  void shutdown(Duration grace) {
+    long deadlineNanos = time.nanos() + Waits.checkedNanos(grace);
+    Drain drain = drain();
+    boolean inTime = poll(() -> !drain.advance(), deadlineNanos);
+    if (!inTime || drain.inUse().isEmpty() || !ShutdownHook.jvmExiting()) {
+      finish(drain, deadlineNanos);
+      return;
+    }
+    // Probably nobody will release what is left, so it must not delay the exit. It stays renewed
+    // while other hooks keep the JVM alive, because they may be waiting for work under it.
+    settle(drain, time.nanos() + CLOSE_NANOS);
+    Thread rest =
+        new Thread(
+            () -> {
+              poll(() -> !drain.advance() && drain.inUse().isEmpty(), deadlineNanos);
+              finish(drain, deadlineNanos);
+            },
+            "holdfast-drain");
+    rest.setDaemon(true);
+    rest.start();
+  }
+
+  private Drain drain() {
+    return Objects.requireNonNull(
+        draining.updateAndGet(begun -> begun == null ? new Drain(queues) : begun));
+  }
+
+  private void finish(Drain drain, long deadlineNanos) {
+    if (!closed.compareAndSet(false, true)) {
+      long graceNanos = Math.max(0, deadlineNanos - time.nanos());
+      Blocking.await(terminated, graceNanos + CLOSE_NANOS + LAST_STEP_NANOS, time);
+      return;
+    }
+    closingTasks.run();
+    queues.forEach(queue -> queue.reject(ask -> false));
+    List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
+    // A lease may have been granted since the last check. From here on none is.
+    poll(() -> !drain.advance(), deadlineNanos);
+    long limitNanos = time.nanos() + CLOSE_NANOS;
+    settle(drain, limitNanos);
+    List<EngineLease> inUse = drain.inUse();
+    // Closing a session frees all it has, even a revoked lease whose holder is still stopping.
+    if (inUse.isEmpty() && drain.settled()) {
+      keepers.forEach(keeper -> open.add(keeper.close()));
+    } else {
+      abandon(inUse, open);
+    }
+    disconnect(open, limitNanos);
+  }
+
+  private void settle(Drain drain, long limitNanos) {
+    drain.releaseLingering();
+    poll(drain::settled, limitNanos);
+  }
+
+  /** Adds the loss notifications to {@code open}, so that they run before the JVM halts. */
+  private void abandon(List<EngineLease> inUse, List<CompletableFuture<?>> open) {
+    abandoned = Set.copyOf(inUse);
+    LOGGER.log(
+        Level.WARNING,
+        "The lock client of {0} shuts down with {1}; they are left to expire within {2}",
+        store(),
+        inUse.isEmpty()
+            ? "unconfirmed releases"
+            : inUse.size()
+                + " leases in use, such as '"
+                + inUse.get(0).queue().resource().name()
+                + "'",
+        parts.sessionTtl());
+    keepers.forEach(keeper -> open.add(keeper.abandon()));
+    inUse.forEach(lease -> Optional.ofNullable(lease.lossTold()).ifPresent(open::add));
+    open.addAll(parts.context().callbacks().flush());
+  }
+
+  private void disconnect(List<CompletableFuture<?>> open, long limitNanos) {
+    long untilNanos = Math.max(limitNanos, time.nanos() + LAST_STEP_NANOS);
+    try {
+      await("ending leases and sessions", open, untilNanos);
+      await(
+          "disconnecting",
+          List.of(parts.context().store().close().toCompletableFuture()),
+          untilNanos);
+      parts.close();
+    } finally {
+      terminated.complete(true);
+    }
+  }
+
+  /** False if the deadline passed, or another thread terminated the client, first. */
+  private boolean poll(BooleanSupplier condition, long deadlineNanos) {
+    while (!condition.getAsBoolean()) {
+      long remainingNanos = deadlineNanos - time.nanos();
+      if (remainingNanos <= 0
+          || Blocking.await(terminated, Math.min(POLL_NANOS, remainingNanos), time)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private String store() {
+    return parts.context().store().address();
+  }
+
+  private void await(String what, List<CompletableFuture<?>> stages, long limitNanos) {
+    CompletableFuture<?> all = CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
+    long remaining = limitNanos - time.nanos();
+    try {
+      if (Blocking.await(all, remaining, time)) {
+        return;
+      }
+      LOGGER.log(
+          Level.WARNING,
+          "Closing the lock client of {0}: {1} had no answer in time; the store frees the rest"
+              + " within {2}",
+          store(),
+          what,
+          parts.sessionTtl());
+    } catch (RuntimeException failure) {
+      LOGGER.log(Level.WARNING, "Closing the lock client of " + store() + ": " + what, failure);
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package dev.holdfast.engine;
+
+import dev.holdfast.engine.queue.Ask;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.EngineLease.Use;
+import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.spi.ResourceId;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The holders of a client that is shutting down: which are worth waiting for, and who may still
+ * acquire. Works on snapshots of the queues, so it adds nothing to lock and unlock. Thread-safe.
+ */
+final class Drain {
+
+  private final Collection<LocalQueue> queues;
+  // The handles that were open when the shutdown began. Later ones admit only their own thread:
+  // otherwise a client under load would never become idle.
+  private final List<EngineLease> handles;
+  private final boolean programEnded;
+
+  Drain(Collection<LocalQueue> queues) {
+    this.queues = queues;
+    List<EngineLease> inUse = inUse();
+    this.handles = inUse.stream().filter(lease -> lease.ask().owner() == null).toList();
+    this.programEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
+  }
+
+  private Stream<EngineLease> leases() {
+    return queues.stream().flatMap(queue -> queue.leases().stream());
+  }
+
+  /** The leases that must not be released on their holders' behalf. */
+  List<EngineLease> inUse() {
+    return leases().filter(lease -> lease.use() != Use.LINGERING).toList();
+  }
+
+  /**
+   * Accepts the acquisitions that may be nested in a critical section: those of a thread that has a
+   * lease, and, since any thread may be working under a handle, those of another name than an open
+   * handle's. The result takes no guard.
+   */
+  BiPredicate<ResourceId, Ask> admission() {
+    Set<EngineLease> working =
+        leases().filter(lease -> lease.use() == Use.WORKING).collect(Collectors.toSet());
+    Set<Thread> holders =
+        working.stream().map(lease -> lease.ask().caller()).collect(Collectors.toSet());
+    List<ResourceId> open =
+        handles.stream().filter(working::contains).map(lease -> lease.queue().resource()).toList();
+    return (resource, ask) ->
+        holders.contains(ask.caller()) || open.stream().anyMatch(held -> !held.equals(resource));
+  }
+
+  /**
+   * Rejects the waiters that no holder needs, and releases locks whose owners can never run again.
+   *
+   * @return whether a lease is left whose holder can be expected to release it
+   */
+  boolean advance() {
+    BiPredicate<ResourceId, Ask> admission = admission();
+    queues.forEach(queue -> queue.reject(ask -> admission.test(queue.resource(), ask)));
+    Map<Thread, Boolean> stopped = new HashMap<>();
+    boolean expected = false;
+    for (EngineLease lease : inUse()) {
+      Thread owner = lease.ask().owner();
+      if (!stopped.computeIfAbsent(lease.ask().caller(), this::stopped)) {
+        expected |= owner == null || (owner.isAlive() && owner != Thread.currentThread());
+      } else if (owner != null) {
+        // Not a handle, which may have been passed to a thread that still runs.
+        release(lease);
+      }
+    }
+    return expected;
+  }
+
+  private boolean stopped(Thread thread) {
+    return thread.isAlive() ? ShutdownHook.calledExit(thread) : programEnded;
+  }
+
+  /** Releases the locks that the calling thread owns. */
+  void releaseOwn() {
+    leases().filter(lease -> lease.ask().owner() == Thread.currentThread()).forEach(Drain::release);
+  }
+
+  /** Releases the leases whose work has finished. */
+  void releaseLingering() {
+    leases().filter(lease -> lease.use() == Use.LINGERING).forEach(Drain::release);
+  }
+
+  /** Whether the store has confirmed every release and withdrawal. */
+  boolean settled() {
+    return queues.stream().noneMatch(LocalQueue::unsettled);
+  }
+
+  private static void release(EngineLease lease) {
+    var unused = lease.queue().release(lease);
+  }
+}

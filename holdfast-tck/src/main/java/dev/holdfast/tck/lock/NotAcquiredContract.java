@@ -1,0 +1,92 @@
+package dev.holdfast.tck.lock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
+import dev.holdfast.tck.arena.Arena;
+import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.Call;
+import dev.holdfast.tck.fault.Fate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** By the time a caller gets "not acquired", the store has released what the attempt took. */
+@ExtendWith(ContractExtension.class)
+final class NotAcquiredContract {
+
+  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration SHORT = Duration.ofMillis(100);
+
+  private final Arena arena;
+  private final LockClient other;
+  private final BadNetwork network;
+  private final LockClient client;
+  private final String name;
+
+  NotAcquiredContract(Arena arena) {
+    this.arena = arena;
+    this.other = arena.client();
+    this.network = arena.network();
+    this.client = arena.client(network.uri(), options -> options.sessionTtl(Arena.STEADY_TTL));
+    this.name = arena.name();
+  }
+
+  private void delayNextRelease() {
+    network.faults().next(Call.RELEASE, Fate.late(Duration.ofMillis(200)));
+  }
+
+  @Test
+  void multiLock_hasReleasedItsFreeMembers() throws Exception {
+    DistributedLock free = client.lock(name + "-a");
+    try (Lease busy = other.lock(name + "-b").acquire(LONG)) {
+      for (LockClient second : List.of(client, arena.client())) {
+        DistributedLock both = client.multiLock(free, second.lock(busy.name()));
+        for (Duration wait : List.of(Duration.ZERO, SHORT)) {
+          delayNextRelease();
+          delayNextRelease();
+          assertThat(both.tryLock(wait)).isFalse();
+          assertThat(other.lock(free.name()).isLocked()).isFalse();
+        }
+      }
+    }
+  }
+
+  /** The store can grant a request for as long as it is queued. */
+  private void assertDequeued(Callable<Optional<?>> attempt) throws Exception {
+    delayNextRelease();
+    assertThat(attempt.call()).isEmpty();
+    assertThat(other.inspect(name)).isNotEmpty().allMatch(view -> view.queue().isEmpty());
+  }
+
+  @Test
+  @Needs(Capability.QUEUE)
+  void lockAndCampaign_haveLeftTheQueue() throws Exception {
+    other.lock(name).lock();
+    assertDequeued(() -> client.lock(name).tryAcquire(SHORT));
+    assertDequeued(() -> client.fairLock(name).tryAcquire(SHORT));
+    assertDequeued(() -> client.election(name).tryCampaign(SHORT));
+    other.lock(name).unlock();
+  }
+
+  @Test
+  @Needs(Capability.UNITS)
+  void readerAndSemaphore_haveLeftTheQueue() throws Exception {
+    other.lock(name).lock();
+    assertDequeued(() -> client.readWriteLock(name).readLock().tryAcquire(SHORT));
+    other.lock(name).unlock();
+    assertThat(other.semaphore(name).trySetPermits(2)).isTrue();
+    Permits one = other.semaphore(name).acquire(1, LONG);
+    assertDequeued(() -> client.semaphore(name).tryAcquire(2, SHORT));
+    one.close();
+  }
+}

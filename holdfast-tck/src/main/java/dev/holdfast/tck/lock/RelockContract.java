@@ -1,0 +1,120 @@
+package dev.holdfast.tck.lock;
+
+import static dev.holdfast.tck.arena.Patience.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.NotHeldException;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
+import dev.holdfast.tck.arena.Arena;
+import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fault.BadNetwork;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A thread that skips the unlock of a lost hold can lock again. */
+@ExtendWith(ContractExtension.class)
+final class RelockContract {
+
+  private static final Duration LONG = Duration.ofSeconds(20);
+
+  private final Arena arena;
+  private final BadNetwork network;
+  private final LockClient client;
+  private final DistributedLock lock;
+
+  RelockContract(Arena arena) {
+    this.arena = arena;
+    this.network = arena.network();
+    this.client = arena.client(network.uri(), options -> options.sessionTtl(Arena.STEADY_TTL));
+    this.lock = client.lock(arena.name());
+  }
+
+  private void loseUnnoticed() {
+    network.store().loseData(1);
+    await("the loss").until(() -> client.status().held().isEmpty());
+  }
+
+  private static void assertUsable(DistributedLock lock) throws InterruptedException {
+    for (int i = 0; i < 2; i++) {
+      assertThat(lock.tryLock(LONG)).isTrue();
+      assertThat(lock.isHeldByCurrentThread()).isTrue();
+      assertThat(lock.getHoldCount()).isEqualTo(1);
+      lock.unlock();
+      assertThat(lock.getHoldCount()).isZero();
+    }
+  }
+
+  @Test
+  void observedLoss_allowsLocking_andUnlockOfTheLostHoldStillThrows() throws Exception {
+    lock.lock();
+    lock.lock();
+    loseUnnoticed();
+    assertThat(lock.isHeldByCurrentThread()).isFalse();
+
+    assertUsable(lock);
+    assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
+    assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
+    assertThatThrownBy(lock::unlock).isInstanceOf(NotHeldException.class);
+  }
+
+  @Test
+  void unnoticedLoss_failsOnlyTheFirstNestedLock() throws Exception {
+    DistributedLock both = client.multiLock(lock, client.lock(arena.name() + "-b"));
+    for (DistributedLock each : List.of(lock, both)) {
+      each.lock();
+      loseUnnoticed();
+      assertThatThrownBy(each::lock).isInstanceOf(LockLostException.class);
+      assertUsable(each);
+      assertThatThrownBy(each::unlock).isInstanceOf(LockLostException.class);
+      assertThatThrownBy(each::unlock).isInstanceOf(NotHeldException.class);
+    }
+  }
+
+  @Test
+  void elapsedLeaseTime_allowsLocking() throws Exception {
+    for (int i = 0; i < 2; i++) {
+      assertThat(lock.tryLock(LONG, Duration.ofMillis(100))).isTrue();
+      await("the lease time to pass").until(() -> client.status().held().isEmpty());
+    }
+    assertUsable(lock);
+  }
+
+  @Test
+  @Needs(Capability.UNITS)
+  void lossObservedInOneMode_allowsBothModes() throws Exception {
+    DistributedLock reading = client.readWriteLock(arena.name()).readLock();
+    lock.lock();
+    reading.lock();
+    loseUnnoticed();
+    assertThat(reading.isHeldByCurrentThread()).isFalse();
+
+    assertUsable(lock);
+    assertUsable(reading);
+  }
+
+  @Test
+  void multiLockObservedLost_releasesItsOtherMembers_butNoOuterHold() throws Exception {
+    LockClient healthy = arena.client();
+    DistributedLock survivor = healthy.lock(arena.name() + "-survivor");
+    DistributedLock outer = healthy.lock(arena.name() + "-outer");
+    DistributedLock all = client.multiLock(lock, survivor, outer);
+    outer.lock();
+    all.lock();
+    loseUnnoticed();
+
+    assertThat(all.isHeldByCurrentThread()).isFalse();
+    assertThat(survivor.getHoldCount()).isZero();
+    client.lock(survivor.name()).acquire(LONG).close();
+    assertUsable(all);
+    assertThatThrownBy(all::unlock).isInstanceOf(LockLostException.class);
+    assertThat(outer.getHoldCount()).isEqualTo(1);
+    outer.unlock();
+  }
+}

@@ -1,0 +1,167 @@
+package dev.holdfast.tck.lock;
+
+import static dev.holdfast.tck.arena.Patience.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.ClientClosedException;
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.Permits;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
+import dev.holdfast.tck.arena.Actor;
+import dev.holdfast.tck.arena.Arena;
+import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fault.BadNetwork;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A graceful shutdown never releases a lease whose holder may be working. */
+@ExtendWith(ContractExtension.class)
+final class ShutdownContract {
+
+  private static final Duration LONG = Duration.ofSeconds(20);
+
+  private static final Duration GRACE = Duration.ofHours(1);
+
+  private final Arena arena;
+  private final LockClient other;
+  private final LockClient client;
+  private final String name;
+
+  ShutdownContract(Arena arena) {
+    this.arena = arena;
+    this.other = arena.client();
+    this.client = arena.client();
+    this.name = arena.name();
+  }
+
+  private CompletableFuture<Boolean> beginShutdown(LockClient stopping) {
+    Actor stopper = arena.actor();
+    CompletableFuture<Boolean> done = stopper.starts(() -> stopping.shutdown(GRACE));
+    await("the shutdown to wait")
+        .until(() -> done.isDone() || stopper.thread().getState() == Thread.State.TIMED_WAITING);
+    return done;
+  }
+
+  private void assertKeptUntil(AutoCloseable finish, String lockName) throws Exception {
+    assertThat(other.lock(lockName).tryLock()).as(lockName).isFalse();
+    finish.close();
+    other.lock(lockName).acquire(LONG).close();
+  }
+
+  @Test
+  void eachLease_isKeptUntilItsHolderFinishes() throws Exception {
+    client.lock(name).lock();
+    Lease timed = client.lock(name + "-timed").acquire(LONG);
+    assertThat(timed.closeAfter(GRACE)).isTrue();
+    Lease both = client.multiLock(client.lock(name + "-a"), client.lock(name + "-b")).acquire(LONG);
+    Lease term = client.election(name + "-leader").campaign();
+    CompletableFuture<Boolean> done = beginShutdown(client);
+
+    assertKeptUntil(client.lock(name)::unlock, name);
+    assertKeptUntil(term, name + "-leader");
+    assertKeptUntil(both, name + "-b");
+    assertKeptUntil(timed, name + "-timed");
+    assertThat(done).succeedsWithin(LONG);
+  }
+
+  @Test
+  @Needs(Capability.UNITS)
+  void readersAndPermits_areKeptUntilTheyFinish() throws Exception {
+    DistributedLock reading = client.readWriteLock(name).readLock();
+    reading.lock();
+    assertThat(other.semaphore(name).trySetPermits(1)).isTrue();
+    Permits permit = client.semaphore(name).acquire(1, LONG);
+    CompletableFuture<Boolean> done = beginShutdown(client);
+
+    assertKeptUntil(reading::unlock, name);
+    assertThat(other.semaphore(name).tryAcquire()).isEmpty();
+    permit.close();
+    assertThat(done).succeedsWithin(LONG);
+    other.semaphore(name).acquire(1, LONG).close();
+  }
+
+  @Test
+  void holder_getsNestedLocks_andOtherThreadsAreRejected() throws Exception {
+    client.lock(name).lock();
+    Actor newcomer = arena.actor();
+    CompletableFuture<Boolean> waiting = newcomer.starts(client.lock(name)::lock);
+    newcomer.awaitBlocked();
+    CompletableFuture<Boolean> done = beginShutdown(client);
+
+    assertThat(waiting)
+        .failsWithin(LONG)
+        .withThrowableThat()
+        .withCauseInstanceOf(ClientClosedException.class);
+    DistributedLock nested = client.lock(name + "-nested");
+    assertThatThrownBy(() -> newcomer.does(nested::lock)).isInstanceOf(ClientClosedException.class);
+    nested.acquire(LONG).close();
+    client.lock(name).unlock();
+    assertThat(done).succeedsWithin(LONG);
+  }
+
+  @Test
+  void handlePassedToAnotherThread_getsNestedLocksThere() throws Exception {
+    Lease outer = client.lock(name).acquire(LONG);
+    CompletableFuture<Boolean> done = beginShutdown(client);
+
+    arena.actor().does(() -> client.lock(name + "-nested").acquire(LONG).close());
+    outer.close();
+    assertThat(done).succeedsWithin(LONG);
+  }
+
+  @Test
+  void lingeringLeaseAndIncompleteMultiLock_areReleasedWithoutWaiting() throws Exception {
+    assertThat(client.lock(name).acquire(LONG).linger(GRACE)).isTrue();
+    DistributedLock busy = other.lock(name + "-b");
+    busy.lock();
+    CompletableFuture<Lease> both =
+        client.multiLock(client.lock(name + "-a"), client.lock(busy.name())).acquireAsync(GRACE);
+    arena.awaitQueue(busy, 1);
+
+    assertThat(beginShutdown(client)).succeedsWithin(LONG);
+    assertThat(both)
+        .failsWithin(LONG)
+        .withThrowableThat()
+        .withCauseInstanceOf(ClientClosedException.class);
+    assertThat(other.lock(name).isLocked()).isFalse();
+    assertThat(other.lock(name + "-a").isLocked()).isFalse();
+    busy.unlock();
+  }
+
+  @Test
+  void leaseInUseAfterTheGracePeriod_isReportedLost_andLeftToExpire() throws Exception {
+    BadNetwork network = arena.network();
+    LockClient stopping = arena.client(network);
+    Lease lease = stopping.lock(name).acquire(LONG);
+    CompletableFuture<Boolean> notified = new CompletableFuture<>();
+    lease.onLost(() -> notified.complete(true));
+    long validUntilNanos = System.nanoTime() + lease.remaining().toNanos();
+
+    stopping.shutdown(Duration.ZERO);
+
+    assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
+    assertThat(notified).succeedsWithin(LONG);
+    assertThatThrownBy(lease::close)
+        .isInstanceOf(LockLostException.class)
+        .hasMessageContaining("shut down");
+    stopping.close();
+    other.lock(name).acquire(LONG).close();
+    assertThat(System.nanoTime() - validUntilNanos).isPositive();
+  }
+
+  @Test
+  void close_endsAShutdown_andReleasesAtOnce() throws Exception {
+    client.lock(name).lock();
+    CompletableFuture<Boolean> done = beginShutdown(client);
+    assertKeptUntil(client, name);
+    assertThat(done).succeedsWithin(LONG);
+  }
+}
