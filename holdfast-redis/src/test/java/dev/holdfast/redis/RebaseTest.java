@@ -315,8 +315,9 @@ class RebaseTest {
       }
       raw.command("SCRIPT", "FLUSH");
     }
+    long probes = proxy.requests("EVAL");
     assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
-    assertThat(proxy.requests("EVAL")).isEqualTo(1);
+    assertThat(proxy.requests("EVAL")).isEqualTo(probes + 1);
   }
 
   @Test

@@ -123,6 +123,14 @@ class RotationTest {
   }
 
   @Test
+  void addressWithAnEmptyPassword_needsNoSupplier() throws Exception {
+    try (RedisServer server = RedisServer.builder().user("app", "on nopass ~* &* +@all").start();
+        LockClient client = patient("redis://app:@" + at(server)).connect()) {
+      assertLocks(client);
+    }
+  }
+
+  @Test
   void wrongSuppliedPassword_namesTheSupplier_andNotTheSecret() {
     try (RedisServer server = server()) {
       assertThatThrownBy(

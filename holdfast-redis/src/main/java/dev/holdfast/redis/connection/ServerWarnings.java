@@ -2,10 +2,11 @@ package dev.holdfast.redis.connection;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The unsafe settings of the server that each shard last connected to, so that a failover replaces
@@ -15,20 +16,31 @@ final class ServerWarnings {
 
   private static final Logger LOGGER = System.getLogger(ServerWarnings.class.getName());
 
-  // Guarded by this.
-  private final Map<Integer, List<String>> byShard = new TreeMap<>();
+  // Holds maps that are never modified.
+  private final AtomicReference<Map<Integer, List<String>>> byShard =
+      new AtomicReference<>(Map.of());
 
   /** Logs only what is new, and so nothing on an ordinary reconnect. */
   void update(int shard, List<String> warnings) {
-    List<String> added = new ArrayList<>(warnings);
-    synchronized (this) {
-      added.removeAll(current());
-      byShard.put(shard, warnings);
+    Map<Integer, List<String>> before =
+        byShard.getAndUpdate(
+            now -> {
+              Map<Integer, List<String>> next = new TreeMap<>(now);
+              next.put(shard, warnings);
+              return next;
+            });
+    for (String warning : warnings) {
+      if (!distinct(before).contains(warning)) {
+        LOGGER.log(Level.WARNING, "{0}", warning);
+      }
     }
-    added.forEach(warning -> LOGGER.log(Level.WARNING, "{0}", warning));
   }
 
-  synchronized List<String> current() {
-    return byShard.values().stream().flatMap(List::stream).distinct().toList();
+  List<String> current() {
+    return distinct(Objects.requireNonNull(byShard.get()));
+  }
+
+  private static List<String> distinct(Map<Integer, List<String>> warnings) {
+    return warnings.values().stream().flatMap(List::stream).distinct().toList();
   }
 }

@@ -1,10 +1,10 @@
 package dev.holdfast.redis.connection;
 
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.Serial;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,8 +25,9 @@ final class StaggeredRace<C, T> {
   private final Scheduler scheduler;
   private final Duration delay;
   private final CompletableFuture<T> result = new CompletableFuture<>();
+  private final Serial serial = new Serial();
 
-  // Guarded by this, which is never held during a callback.
+  // Confined to the serial.
   private final Queue<C> remaining;
   private int running;
   private @Nullable Throwable reason;
@@ -56,47 +57,42 @@ final class StaggeredRace<C, T> {
 
   /** Completes with the first success; otherwise with a conclusive failure, or the first one. */
   CompletionStage<T> begin() {
-    startNext();
+    serial.run(this::startNext);
     return result;
   }
 
-  private synchronized @Nullable C takeNext() {
-    if (result.isDone() || remaining.isEmpty()) {
-      return null;
-    }
-    running++;
-    return remaining.remove();
-  }
-
   private void startNext() {
-    C candidate = takeNext();
-    if (candidate == null) {
+    if (result.isDone() || remaining.isEmpty()) {
       return;
     }
+    running++;
     // Composed, so that an attempt that throws counts as failed.
-    CompletionStage<T> started = CompletableFuture.completedFuture(candidate).thenCompose(attempt);
-    Scheduler.Timer slow = scheduler.schedule(this::startNext, delay.toNanos());
+    CompletionStage<T> started =
+        CompletableFuture.completedFuture(remaining.remove()).thenCompose(attempt);
+    Scheduler.Timer slow = scheduler.schedule(() -> serial.run(this::startNext), delay.toNanos());
     started.whenComplete(
         (value, failure) -> {
           slow.cancel();
           if (failure != null) {
-            failed(failure, conclusive.test(failure))
-                .ifPresentOrElse(result::completeExceptionally, this::startNext);
+            serial.run(() -> failed(failure));
           } else if (!result.complete(value)) {
             discard.accept(value);
           }
         });
   }
 
-  /** Returns the failure of the whole race, if this was its last attempt. */
-  private synchronized Optional<Throwable> failed(Throwable failure, boolean isConclusive) {
+  private void failed(Throwable failure) {
     running--;
-    if (isConclusive) {
+    if (conclusive.test(failure)) {
       remaining.clear();
-    }
-    if (isConclusive || reason == null) {
+      reason = failure;
+    } else if (reason == null) {
       reason = failure;
     }
-    return running == 0 && remaining.isEmpty() ? Optional.of(reason) : Optional.empty();
+    if (running == 0 && remaining.isEmpty()) {
+      result.completeExceptionally(reason);
+    } else {
+      startNext();
+    }
   }
 }
