@@ -40,7 +40,7 @@ final class ShellRunner {
     return bash(List.of("-n", "-c", script));
   }
 
-  /** Runs until the script and all that it has started in the foreground have ended. */
+  /** Runs the script to its end, and then kills the background jobs that it has left. */
   Result run(String script) {
     return bash(List.of("-eu", "-o", "pipefail", "-c", script));
   }
@@ -48,7 +48,7 @@ final class ShellRunner {
   private Result bash(List<String> arguments) {
     try {
       Path output = Files.createTempFile(folder, "output", ".txt");
-      List<String> command = new ArrayList<>(List.of("/bin/bash"));
+      List<String> command = new ArrayList<>(List.of("setsid", "/bin/bash"));
       command.addAll(arguments);
       ProcessBuilder builder =
           new ProcessBuilder(command)
@@ -59,10 +59,13 @@ final class ShellRunner {
       builder.environment().put("HOLDFAST_STATE_DIR", folder.resolve("state").toString());
       builder.environment().remove("HOLDFAST_URL");
       Process process = builder.start();
-      if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
-        process.descendants().forEach(ProcessHandle::destroyForcibly);
-        process.destroyForcibly();
-        throw new AssertionError("It has not ended; so far: " + Files.readString(output));
+      try {
+        if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
+          process.descendants().forEach(ProcessHandle::destroyForcibly);
+          throw new AssertionError("It has not ended; so far: " + Files.readString(output));
+        }
+      } finally {
+        killGroup(process);
       }
       return new Result(process.exitValue(), Files.readString(output));
     } catch (IOException e) {
@@ -70,6 +73,14 @@ final class ShellRunner {
     } catch (InterruptedException e) {
       throw new AssertionError("Interrupted", e);
     }
+  }
+
+  /** Orphans are no longer descendants of the shell, but they stay in its process group. */
+  private static void killGroup(Process shell) throws IOException, InterruptedException {
+    new ProcessBuilder("/bin/bash", "-c", "kill -KILL -- -" + shell.pid())
+        .redirectError(ProcessBuilder.Redirect.DISCARD)
+        .start()
+        .waitFor(SECONDS_MAX, TimeUnit.SECONDS);
   }
 
   /** Whether an embedded Redis of a script still runs, or is just ending. */
