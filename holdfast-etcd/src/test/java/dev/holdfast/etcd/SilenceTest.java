@@ -61,7 +61,7 @@ class SilenceTest {
             new SystemTime(),
             (task, nanos) -> {
               timers.add(task);
-              return () -> {};
+              return () -> timers.remove(task);
             });
     parts = new Parts(new Keys("hf"), errors, context, new Cluster(options, errors, context));
     // The first call takes long on a busy machine.

@@ -38,6 +38,7 @@ class TlsAndLoginTest {
     try (EtcdServer server = EtcdServer.start(certificates)) {
       String own = "&cert=" + certificates.clientCertificate() + "&key=" + certificates.clientKey();
       assertWorks(server.uri() + "?ca=" + certificates.authority() + own);
+      assertWorks("etcds://localhost:" + server.port() + "?ca=" + certificates.authority() + own);
       assertThatThrownBy(() -> LockClient.connect(server.uri()).close())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("has no trusted TLS connection for us");
@@ -70,7 +71,7 @@ class TlsAndLoginTest {
       TestCertificates renewed = TestCertificates.create(folder);
       Files.copy(renewed.authority(), ca, StandardCopyOption.REPLACE_EXISTING);
       server.restart();
-      warnings.awaitOne("_ALERT_");
+      warnings.awaitOne("TLS handshake");
 
       Files.copy(renewed.clientCertificate(), cert, StandardCopyOption.REPLACE_EXISTING);
       Files.copy(renewed.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);

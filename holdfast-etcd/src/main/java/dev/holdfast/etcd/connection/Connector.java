@@ -224,7 +224,8 @@ final class Connector {
 
     private void routeFailed(ManagedChannel channel, Throwable failure) {
       channel.shutdownNow();
-      Optional<String> problem = EtcdErrors.tlsProblem(failure);
+      Optional<String> problem =
+          EtcdErrors.tlsProblem(failure, current != null && routes.usesTls());
       if (problem.isPresent()) {
         tlsFailure = failure;
         if (warned.add(problem.get())) {

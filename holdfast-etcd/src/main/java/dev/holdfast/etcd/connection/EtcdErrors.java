@@ -25,6 +25,8 @@ public final class EtcdErrors {
           "not an SSL/TLS record",
           "Network closed for unknown reason");
 
+  private static final List<String> DROPPED = List.of("Broken pipe", "Connection reset", "closed");
+
   private final EtcdOptions options;
 
   /** Names the store of an address in messages. */
@@ -78,10 +80,18 @@ public final class EtcdErrors {
         : of(failure, "");
   }
 
-  /** Why a TLS handshake failed; empty for any other failure. */
-  static Optional<String> tlsProblem(Throwable failure) {
+  /**
+   * Why a TLS handshake failed; empty for any other failure to connect.
+   *
+   * @param speaksTls whether the endpoint is known to speak TLS. Then a dropped connection counts:
+   *     with TLS 1.3, it often hides the alert that rejects a client certificate
+   */
+  static Optional<String> tlsProblem(Throwable failure, boolean speaksTls) {
     return Optional.ofNullable(CallFailedException.in(failure))
-        .filter(failed -> has(failed, SSLException.class) && !speaksOtherwise(failed))
+        .filter(
+            failed ->
+                (has(failed, SSLException.class) && !speaksOtherwise(failed))
+                    || (speaksTls && DROPPED.stream().anyMatch(text(failed)::contains)))
         .map(EtcdErrors::text);
   }
 

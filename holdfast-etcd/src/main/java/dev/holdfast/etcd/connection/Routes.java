@@ -65,6 +65,10 @@ final class Routes {
     return endpoint;
   }
 
+  boolean usesTls() {
+    return options.tls();
+  }
+
   /** Whether the endpoint is an IP address, so that every connection goes to the same place. */
   boolean isFixed() {
     return NetUtil.isValidIpV4Address(endpoint.host())
