@@ -258,17 +258,16 @@ final class Asking {
    */
   private CompletableFuture<RequestAnswer> decide(
       long created, Optional<Entry> own, Line line, boolean atOnce) {
-    Place known = session.place(request.id());
-    if (line.holds(request.id()) || (line.isCut() && known != null && known.holds())) {
+    boolean refused = line.inVain(request.units());
+    if (line.holds(request.id()) || !session.unlessGranted(request.id(), created, !refused)) {
       return hold(created, own.map(Entry::units).orElse(request.units()), line, atOnce);
     }
-    if (line.inVain(request.units())) {
+    if (refused) {
       return new Releasing(parts, session, resource, request.id())
           .release()
           .thenApply(released -> inVain(line))
           .toCompletableFuture();
     }
-    session.remember(request.id(), new Place(created, false));
     parts.queues.enter(resource, new Waiter(session, request, key, created));
     tellHolders(line);
     return done(

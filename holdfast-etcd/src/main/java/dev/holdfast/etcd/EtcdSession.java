@@ -134,6 +134,23 @@ final class EtcdSession implements EntrySession {
     places.put(id, place);
   }
 
+  /** Whether the entry was granted. It then holds until it is deleted, whatever a read suggests. */
+  boolean wasGranted(RequestId id, long created) {
+    return new Place(created, true).equals(places.get(id));
+  }
+
+  /**
+   * Records that a request keeps waiting or gives up, atomically with respect to {@link #granted}.
+   *
+   * @return false if it was granted first
+   */
+  boolean unlessGranted(RequestId id, long created, boolean keepsWaiting) {
+    Place holding = new Place(created, true);
+    Place next = keepsWaiting ? new Place(created, false) : null;
+    return !holding.equals(
+        places.compute(id, (same, known) -> holding.equals(known) ? known : next));
+  }
+
   void forget(RequestId id) {
     places.remove(id);
     Scheduler.Timer end = ends.remove(id);
@@ -165,8 +182,7 @@ final class EtcdSession implements EntrySession {
 
   /** A request that waited holds now. */
   void granted(ResourceId resource, RequestId id, Grant grant) {
-    if (!ended()) {
-      places.put(id, new Place(grant.sequence(), true));
+    if (!ended() && places.replace(id, new Place(grant.sequence(), true)) != null) {
       events.granted(id, resource, grant);
     }
   }

@@ -36,7 +36,10 @@ final class HeldEntry {
   CompletableFuture<Optional<Entry>> read() {
     return look.read(session, deadlineNanos)
         .thenApply(
-            line -> line.holders().stream().filter(entry -> entry.id().equals(id)).findFirst());
+            line ->
+                line.find(id)
+                    .filter(
+                        entry -> line.holds(id) || session.wasGranted(id, entry.createRevision())));
   }
 
   /** Writes the entry if it is as it was read; else the answer has it as it is, if it still is. */

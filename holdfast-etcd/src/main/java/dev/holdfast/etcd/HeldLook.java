@@ -1,12 +1,13 @@
 package dev.holdfast.etcd;
 
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.etcd.EtcdSession.Place;
 import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.Op;
-import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -18,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
  * renewal; if it fails, the next one looks again.
  */
 final class HeldLook {
+
+  private static final Logger LOGGER = System.getLogger(HeldLook.class.getName());
 
   private final Parts parts;
   private final EtcdSession session;
@@ -34,23 +37,31 @@ final class HeldLook {
     if (held.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
-    Op[] ops =
-        held.stream()
-            .map(known -> Op.look(session.keyOf(known.resource(), known.id())))
-            .toArray(Op[]::new);
+    List<Op> ops =
+        held.stream().map(known -> Op.look(session.keyOf(known.resource(), known.id()))).toList();
     return parts
         .calls()
-        .inTurn(Rpcs.read(ops), limit)
+        .txnLimit()
+        .read(ops, rpc -> parts.calls().inTurn(rpc, limit))
         .thenAccept(this::compare)
-        .exceptionally(failure -> null);
+        .exceptionally(
+            failure -> {
+              if (parts.errors.of(failure, "") instanceof StoreRefusedException refused) {
+                LOGGER.log(
+                    Level.WARNING,
+                    "Cannot check whether held locks were deleted: {0}",
+                    refused.getMessage());
+              }
+              return null;
+            });
   }
 
-  private void compare(TxnAnswer answer) {
+  private void compare(List<Found> answer) {
     Set<RequestId> missing = new HashSet<>();
     for (int i = 0; i < held.size(); i++) {
       RequestId id = held.get(i).id();
       Place place = session.place(id);
-      Found found = answer.steps().get(i);
+      Found found = answer.get(i);
       if (place != null
           && place.holds()
           && found.keys().stream().noneMatch(key -> key.createRevision() == place.created())) {

@@ -76,8 +76,8 @@ final class LatchViews {
     open.keySet().forEach(latch -> counts.add(Op.count(parts.keys.latch(latch).tallies())));
     return parts
         .calls()
-        .repeat(Rpcs.read(counts), deadlineNanos)
-        .thenApply(answer -> new ListPage(summaries(open, answer.steps()), next));
+        .readEach(counts, deadlineNanos)
+        .thenApply(answer -> new ListPage(summaries(open, answer), next));
   }
 
   private static List<LockSummary> summaries(Map<ResourceId, LatchText> open, List<Found> tallies) {

@@ -6,6 +6,7 @@ import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import java.util.ArrayList;
@@ -75,6 +76,11 @@ final class Look {
 
   /** Reads the whole line for a session; fails if that has ended. */
   CompletableFuture<Line> read(EtcdSession session, long deadlineNanos) {
+    return readWithSession(session, deadlineNanos).thenApply(answer -> line(answer.steps(), 1));
+  }
+
+  /** Reads the session's key, followed by the whole line; fails if the session has ended. */
+  CompletableFuture<TxnAnswer> readWithSession(EtcdSession session, long deadlineNanos) {
     String record = parts.keys.session(session.lease());
     return parts
         .calls()
@@ -84,7 +90,7 @@ final class Look {
               if (answer.steps().get(0).keys().isEmpty()) {
                 throw new SessionGoneException();
               }
-              return line(answer.steps(), 1);
+              return answer;
             });
   }
 

@@ -4,6 +4,7 @@ import dev.holdfast.etcd.connection.Watches;
 import dev.holdfast.etcd.connection.Watches.Watch;
 import dev.holdfast.etcd.layout.Entry;
 import dev.holdfast.etcd.layout.Line;
+import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnAnswer;
@@ -38,7 +39,7 @@ final class Queue implements Watches.Watcher {
   /** So long the watch stays after the last waiter: the next one then costs no beginning. */
   private static final long LINGER_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** A transaction of etcd has at most 128 steps. */
+  /** Grants that are confirmed at a time; by default they fit into one transaction. */
   private static final int MOST = 100;
 
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
@@ -308,11 +309,11 @@ final class Queue implements Watches.Watcher {
     confirming = true;
     List<Waiter> asked = next.subList(0, Math.min(next.size(), MOST));
     checkAgain = asked.size() < next.size();
-    Op[] entries = asked.stream().map(waiter -> Op.look(waiter.key())).toArray(Op[]::new);
+    List<Op> entries = asked.stream().map(waiter -> Op.look(waiter.key())).toList();
     var unused =
         parts
             .calls()
-            .repeat(Rpcs.read(entries), parts.calls().deadline())
+            .readEach(entries, parts.calls().deadline())
             .whenComplete(
                 (answer, failure) ->
                     serial.run(
@@ -330,12 +331,11 @@ final class Queue implements Watches.Watcher {
                         }));
   }
 
-  private void confirmed(List<Waiter> asked, TxnAnswer answer) {
+  private void confirmed(List<Waiter> asked, List<Found> answer) {
     for (int i = 0; i < asked.size(); i++) {
       Waiter waiter = asked.get(i);
       // If its entry is gone, the watch will tell the same in a moment.
-      if (waiter.equals(waiters.get(waiter.id()))
-          && answer.steps().get(i).isCreatedAt(waiter.created())) {
+      if (waiter.equals(waiters.get(waiter.id())) && answer.get(i).isCreatedAt(waiter.created())) {
         waiters.remove(waiter.id());
         long session = waiter.session().lease();
         boolean othersWait = mirror.othersCameAfter(waiter.created(), session);

@@ -68,14 +68,13 @@ final class SharedListing {
     Views views = new Views(parts, parts.calls().deadline());
     return parts
         .calls()
-        .repeat(
-            Rpcs.read(locks.stream().map(lock -> Op.oldest(lock.range, 0)).toList()),
-            parts.calls().deadline())
+        .readEach(
+            locks.stream().map(lock -> Op.oldest(lock.range, 0)).toList(), parts.calls().deadline())
         .thenCompose(
             answer -> {
               Map<Look, Line> lines = new LinkedHashMap<>();
               for (Look lock : locks) {
-                lines.put(lock, lock.line(answer.steps(), lines.size()));
+                lines.put(lock, lock.line(answer, lines.size()));
               }
               return views
                   .remaining(lines.values())

@@ -1,9 +1,8 @@
 package dev.holdfast.etcd;
 
 import dev.holdfast.etcd.layout.Entry;
+import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.Op;
-import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
 import dev.holdfast.spi.Serial;
 import java.time.Duration;
 import java.util.List;
@@ -69,19 +68,19 @@ final class Silence {
       return;
     }
     List<Entry> asked = holders.subList(0, Math.min(holders.size(), ASKED_MAX));
-    Op[] looks = asked.stream().map(entry -> Op.look(entry.key())).toArray(Op[]::new);
+    List<Op> looks = asked.stream().map(entry -> Op.look(entry.key())).toList();
     parts
         .calls()
-        .repeat(Rpcs.read(looks), parts.calls().deadline())
+        .readEach(looks, parts.calls().deadline())
         .thenAccept(answer -> serial.run(() -> compare(asked, answer)))
         // The next look comes.
         .exceptionally(failure -> null);
   }
 
-  private void compare(List<Entry> asked, TxnAnswer answer) {
+  private void compare(List<Entry> asked, List<Found> answer) {
     for (int i = 0; i < asked.size(); i++) {
       Entry entry = asked.get(i);
-      boolean there = answer.steps().get(i).isCreatedAt(entry.createRevision());
+      boolean there = answer.get(i).isCreatedAt(entry.createRevision());
       if (!there && mirror.has(entry.key(), entry.createRevision())) {
         readAnew.run();
         return;

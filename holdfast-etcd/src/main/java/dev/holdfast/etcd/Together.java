@@ -34,9 +34,6 @@ final class Together {
   /** So often it is begun anew because another call came in between. */
   private static final int TRIES = 20;
 
-  /** A transaction of etcd has at most 128 conditions and 128 steps. */
-  private static final int MOST = 127;
-
   private final Parts parts;
   private final EtcdSession session;
   private final List<Request> requests;
@@ -57,7 +54,12 @@ final class Together {
   }
 
   CompletableFuture<List<RequestAnswer>> ask() {
-    return (requests.size() > MOST ? askInTwo() : askInOne()).thenApply(this::freeOthers);
+    // One condition and one read are for the session.
+    return parts
+        .calls()
+        .txnLimit()
+        .fit(limit -> requests.size() < limit ? askInOne() : askInTwo(limit - 1))
+        .thenApply(this::freeOthers);
   }
 
   /** What was not granted has no entry. */
@@ -71,9 +73,9 @@ final class Together {
   }
 
   /** More than one transaction can take: the rest follows, or what was taken is given back. */
-  private CompletableFuture<List<RequestAnswer>> askInTwo() {
-    Together first = new Together(parts, session, requests.subList(0, MOST), allOrNone);
-    List<Request> rest = requests.subList(MOST, requests.size());
+  private CompletableFuture<List<RequestAnswer>> askInTwo(int most) {
+    Together first = new Together(parts, session, requests.subList(0, most), allOrNone);
+    List<Request> rest = requests.subList(most, requests.size());
     return first
         .ask()
         .thenCompose(
@@ -87,10 +89,10 @@ final class Together {
                       more -> {
                         if (allOrNone && isRefused(more)) {
                           Set<Integer> taken = new HashSet<>();
-                          for (int i = 0; i < MOST; i++) {
+                          for (int i = 0; i < most; i++) {
                             taken.add(i);
                           }
-                          return refused(MOST, taken);
+                          return refused(most, taken);
                         }
                         List<RequestAnswer> all = new ArrayList<>(answers);
                         all.addAll(more);

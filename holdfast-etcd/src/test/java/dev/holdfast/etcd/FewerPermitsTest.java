@@ -1,10 +1,12 @@
 package dev.holdfast.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
+import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdServer;
@@ -16,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Permits become fewer while more hold or wait than one transaction has room for: whoever holds by
@@ -84,30 +88,95 @@ class FewerPermitsTest {
     assertThat(holds.semaphore("p").availablePermits()).isZero();
   }
 
-  @Test
-  void holdersLeaveMeanwhile_whoIsNextIsNotDeleted() throws Exception {
-    holds.semaphore("p").trySetPermits(102);
+  /** The holders, the waiter that was promoted during a reduction, and that reduction. */
+  private record Race(
+      List<Permits> holders, Permits promoted, CompletableFuture<Integer> lowered) {}
+
+  /** Promotes a waiter after a reduction to 1 has read the queue, and holds that reply back. */
+  private Race promoteDuringReduction(int holders) throws Exception {
+    holds.semaphore("p").trySetPermits(holders);
     List<Permits> many = new ArrayList<>();
-    for (int i = 0; i < 102; i++) {
+    for (int i = 0; i < holders; i++) {
       many.add(holds.semaphore("p").acquire());
     }
     CompletableFuture<Permits> next =
         waits.semaphore("p").acquireAsync(2, WAIT).toCompletableFuture();
-    awaitKeys(104);
+    awaitKeys(holders + 2);
     network.blackHole(Direction.TO_CLIENT);
     long before = server.raw().metric(TRANSACTIONS);
     CompletableFuture<Integer> lowered =
-        CompletableFuture.supplyAsync(() -> changes.semaphore("p").addPermits(-101));
+        CompletableFuture.supplyAsync(() -> changes.semaphore("p").addPermits(1 - holders));
     await().atMost(WAIT).until(() -> server.raw().metric(TRANSACTIONS) > before);
-    many.remove(101).close();
-    many.remove(100).close();
-    Permits held = next.get(WAIT.toSeconds(), TimeUnit.SECONDS);
-    network.heal();
-    lowered.get(WAIT.toSeconds(), TimeUnit.SECONDS);
-    many.forEach(Permits::close);
+    many.remove(holders - 1).close();
+    many.remove(holders - 2).close();
+    return new Race(many, next.get(WAIT.toSeconds(), TimeUnit.SECONDS), lowered);
+  }
 
-    assertThat(held.isHeld()).isTrue();
+  @ParameterizedTest
+  @ValueSource(ints = {102, 140})
+  void holdersLeaveMeanwhile_whoIsNextIsNotDeleted(int holders) throws Exception {
+    Race race = promoteDuringReduction(holders);
+    network.heal();
+    assertThat(race.lowered()).succeedsWithin(WAIT).isEqualTo(1);
+    race.holders().forEach(Permits::close);
+
+    assertThat(race.promoted().isHeld()).isTrue();
     assertThat(holds.semaphore("p").tryAcquire()).isEmpty();
+    assertThat(holds.semaphore("p").availablePermits()).isEqualTo(-1);
+  }
+
+  @Test
+  void reductionStallsAfterItsFirstWrite_otherChangesSpareThePromotedWaiter() throws Exception {
+    Race race = promoteDuringReduction(140);
+    network.delay(Direction.TO_SERVER, Duration.ofSeconds(1));
+    network.heal();
+    await().atMost(WAIT).until(() -> server.raw().keys(KEYS).get(0).value().contains("permits=1 "));
+    network.blackHole();
+    race.holders().forEach(Permits::close);
+
+    holds.semaphore("p").addPermits(-1);
+    holds.semaphore("p").addPermits(1);
+
+    assertThat(holds.semaphore("p").tryAcquire()).isEmpty();
+    race.promoted().release(1);
+    assertThat(race.promoted().isHeld()).isTrue();
+    network.delay(Direction.TO_SERVER, Duration.ZERO);
+    network.heal();
+    assertThat(race.lowered()).succeedsWithin(WAIT).isEqualTo(1);
+    assertThat(holds.semaphore("p").availablePermits()).isZero();
+  }
+
+  @Test
+  void deletedWithMoreWaitersThanATransactionRemoves_noneIsGranted() throws Exception {
+    holds.semaphore("p").trySetPermits(1);
+    Permits held = holds.semaphore("p").acquire();
+    List<CompletableFuture<Permits>> all = new ArrayList<>();
+    for (int i = 0; i < 140; i++) {
+      all.add(waits.semaphore("p").acquireAsync(1, WAIT).toCompletableFuture());
+    }
+    awaitKeys(142);
+    network.delay(Direction.TO_CLIENT, Duration.ofMillis(200));
+
+    assertThat(changes.semaphore("p").delete()).isTrue();
+
+    await().atMost(WAIT).until(() -> all.stream().allMatch(CompletableFuture::isDone));
+    assertThat(all)
+        .allSatisfy(
+            each ->
+                assertThatThrownBy(each::join).hasCauseInstanceOf(PermitsNotSetException.class));
+    assertThat(held.isHeld()).isTrue();
+    awaitKeys(1);
+  }
+
+  @Test
+  void tombstoneOfAnInterruptedDeletion_countsAsNotSet() {
+    server.raw().put(KEYS, "v=1 permits=0 granted=0 changes= deleted=1", 0);
+    var semaphore = holds.semaphore("p");
+
+    assertThatThrownBy(semaphore::acquire).isInstanceOf(PermitsNotSetException.class);
+    assertThatThrownBy(() -> semaphore.addPermits(1)).isInstanceOf(PermitsNotSetException.class);
+    assertThat(semaphore.trySetPermits(1)).isTrue();
+    assertThat(semaphore.tryAcquire()).isPresent();
   }
 
   @Test

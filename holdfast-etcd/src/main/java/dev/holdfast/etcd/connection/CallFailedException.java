@@ -64,6 +64,12 @@ public final class CallFailedException extends RuntimeException {
         && failed.description().contains("lease not found");
   }
 
+  /** Whether a transaction exceeded {@code --max-txn-ops}, and so had no effect. */
+  static boolean saysTooManyOps(Throwable failure) {
+    CallFailedException failed = in(failure);
+    return failed != null && failed.description().contains("too many operations");
+  }
+
   /** Whether the user lacks a permission. */
   static boolean saysDenied(Throwable failure) {
     CallFailedException failed = in(failure);

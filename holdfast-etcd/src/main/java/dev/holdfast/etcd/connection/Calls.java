@@ -1,8 +1,11 @@
 package dev.holdfast.etcd.connection;
 
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -19,12 +22,14 @@ public final class Calls {
   private final StoreContext context;
   private final Members members;
   private final Login login;
+  private final TxnLimit txnLimit;
 
   Calls(EtcdOptions options, StoreContext context, Members members, Login login) {
     this.login = login;
     this.options = options;
     this.context = context;
     this.members = members;
+    this.txnLimit = new TxnLimit(options.hosts());
   }
 
   /** How long a call may take, further attempts included. */
@@ -53,6 +58,16 @@ public final class Calls {
 
   long attemptNanos() {
     return attemptNanos(options.timeout());
+  }
+
+  /** The limit on the size of transactions. */
+  public TxnLimit txnLimit() {
+    return txnLimit;
+  }
+
+  /** Makes any number of independent reads: see {@link TxnLimit#read}. */
+  public CompletableFuture<List<Found>> readEach(List<Op> reads, long deadlineNanos) {
+    return txnLimit.read(reads, rpc -> repeat(rpc, deadlineNanos));
   }
 
   /** How many members may be tried one after the other. */

@@ -116,7 +116,7 @@ public final class Line {
 
   /** Whether permits are set; always, for a lock. */
   public boolean isSet() {
-    return !semaphore || permits.isPresent();
+    return !semaphore || permits.filter(text -> !text.deleted()).isPresent();
   }
 
   /** Whether a request for so many units waits in vain. */
