@@ -10,6 +10,7 @@ import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.Token;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -189,11 +190,13 @@ final class SessionEvents {
     if (resource.isEmpty() || grants.isEmpty()) {
       return unknown(text);
     }
-    long highest = 0;
-    for (int i = 0; i < grants.size(); i += 2) {
-      if (!grants.get(i + 1).matches("\\d{16}")) {
+    for (int i = 1; i < grants.size(); i += 2) {
+      if (!isSequence(grants.get(i))) {
         return unknown(text);
       }
+    }
+    long highest = 0;
+    for (int i = 0; i < grants.size(); i += 2) {
       RequestId request = new RequestId(grants.get(i));
       long sequence = Long.parseLong(grants.get(i + 1));
       Grant grant = new Grant(sequence, !others.equals("alone"));
@@ -206,12 +209,17 @@ final class SessionEvents {
   private Optional<Long> latch(String text, String rest) {
     String[] words = rest.split(" ", -1);
     Optional<LatchEnd> end = words.length == 3 ? latchEnd(words[2]) : Optional.empty();
-    if (end.isEmpty() || !words[1].matches("\\d{16}")) {
+    if (end.isEmpty() || !isSequence(words[1])) {
       return unknown(text);
     }
     long round = Long.parseLong(words[1]);
     tell(() -> listener.onLatchEnded(new RequestId(words[0]), round, end.get()));
     return Optional.of(round);
+  }
+
+  private static boolean isSequence(String word) {
+    long number = word.matches("\\d{16}") ? Long.parseLong(word) : 0;
+    return number > 0 && number <= Token.SEQUENCE_MAX;
   }
 
   private static Optional<LatchEnd> latchEnd(String word) {

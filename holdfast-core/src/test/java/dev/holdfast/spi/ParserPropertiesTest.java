@@ -1,0 +1,100 @@
+package dev.holdfast.spi;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.constraints.LongRange;
+
+/** Addresses and durations, with generated input. */
+class ParserPropertiesTest {
+
+  @Property(seed = "1")
+  void encodedAddress_roundTrips(
+      @ForAll String user,
+      @ForAll String password,
+      @ForAll("endpoints") List<Endpoint> endpoints,
+      @ForAll String option) {
+    String hosts = endpoints.stream().map(Endpoint::toString).collect(joining(","));
+    StoreAddress address =
+        StoreAddress.parse(
+            "redis://%s:%s@%s?prefix=%s"
+                .formatted(encode(user), encode(password), hosts, encode(option)));
+
+    assertThat(address.user()).isEqualTo(user);
+    assertThat(address.password()).contains(password);
+    assertThat(address.endpoints(1)).isEqualTo(endpoints);
+    assertThat(address.options()).isEqualTo(Map.of("prefix", option));
+  }
+
+  @Property(seed = "2")
+  void malformedAddress_isRejected_withoutShowingThePassword(
+      @ForAll("syntax") String before,
+      @ForAll("syntax") String after,
+      @ForAll("syntax") String rest) {
+    String shown;
+    try {
+      StoreAddress address =
+          StoreAddress.parse("redis://app:" + before + "SECRET" + after + "@host" + rest);
+      shown = address + " " + address.endpoints(6379);
+    } catch (IllegalArgumentException rejected) {
+      assertThat(rejected).isExactlyInstanceOf(IllegalArgumentException.class).hasNoCause();
+      shown = rejected.getMessage();
+    }
+    assertThat(shown).isNotBlank().doesNotContain("SECRET");
+  }
+
+  @Property(seed = "3")
+  void duration_roundTrips(@ForAll @LongRange(max = 999_999_999) long millis) {
+    Duration duration = Duration.ofMillis(millis);
+    assertThat(DurationText.parse("ttl", DurationText.of(duration))).isEqualTo(duration);
+  }
+
+  @Property(seed = "4")
+  void anyDurationText_isNotNegative_orRejectedByName(@ForAll("durations") String text) {
+    try {
+      assertThat(DurationText.parse("ttl", text).toMillis()).isNotNegative();
+    } catch (IllegalArgumentException rejected) {
+      assertThat(rejected).hasMessageStartingWith("ttl=" + text);
+    }
+  }
+
+  @Provide
+  Arbitrary<List<Endpoint>> endpoints() {
+    return Combinators.combine(
+            Arbitraries.of("localhost", "a-b.test", "127.0.0.1", "::1"),
+            Arbitraries.integers().between(1, 65_535))
+        .as(Endpoint::new)
+        .list()
+        .ofMinSize(1)
+        .ofMaxSize(5);
+  }
+
+  @Provide
+  Arbitrary<String> syntax() {
+    return Arbitraries.strings().withChars(":/?#@%&=[], a12").ofMaxLength(5);
+  }
+
+  @Provide
+  Arbitrary<String> durations() {
+    return Combinators.combine(
+            Arbitraries.of("", "-", "+", "1.", " "),
+            Arbitraries.strings().numeric().ofMaxLength(22),
+            Arbitraries.of("", "ms", "s", "m", "h", "x"))
+        .as((prefix, digits, unit) -> prefix + digits + unit);
+  }
+
+  private static String encode(String text) {
+    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+  }
+}

@@ -1,0 +1,118 @@
+package dev.holdfast.etcd.wire;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.etcd.jetcd.api.Compare.CompareTarget;
+import io.etcd.jetcd.api.Event.EventType;
+import io.etcd.jetcd.api.TxnRequest;
+import io.etcd.jetcd.api.TxnResponse;
+import io.etcd.jetcd.api.WatchResponse;
+import java.util.Arrays;
+import java.util.List;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.constraints.Positive;
+
+/** Compares our protobuf codec with the classes that protoc generated for jetcd. */
+class CodecPropertiesTest {
+
+  private static final Rpc<TxnAnswer> TXN = Rpcs.read(Op.get("k"));
+
+  @Property(seed = "1")
+  void transactionRequest(@ForAll("keys") KeyValue key) throws InvalidProtocolBufferException {
+    var name = copyFromUtf8(key.key());
+    TxnRequest.Builder expected = TxnRequest.newBuilder();
+    expected
+        .addCompareBuilder()
+        .setKey(name)
+        .setTarget(CompareTarget.CREATE)
+        .setCreateRevision(key.createRevision());
+    expected
+        .addCompareBuilder()
+        .setKey(name)
+        .setTarget(CompareTarget.MOD)
+        .setModRevision(key.modRevision());
+    expected
+        .addSuccessBuilder()
+        .getRequestPutBuilder()
+        .setKey(name)
+        .setValue(copyFromUtf8(key.value()))
+        .setLease(key.lease());
+    expected.addFailureBuilder().getRequestRangeBuilder().setKey(name);
+    expected.addFailureBuilder().getRequestDeleteRangeBuilder().setKey(name);
+
+    Rpc<TxnAnswer> ours =
+        Rpcs.txn(
+            List.of(
+                Compare.createdAt(key.key(), key.createRevision()),
+                Compare.writtenAt(key.key(), key.modRevision())),
+            List.of(Op.put(key.key(), key.value(), key.lease())),
+            List.of(Op.get(key.key()), Op.delete(key.key())));
+
+    assertThat(TxnRequest.parseFrom(ours.request())).isEqualTo(expected.build());
+  }
+
+  @Property(seed = "2")
+  void transactionResponse(
+      @ForAll("keys") KeyValue key, @ForAll boolean succeeded, @ForAll long revision) {
+    assertThat(TXN.read(response(key, succeeded, revision).toByteArray()))
+        .isEqualTo(new TxnAnswer(succeeded, revision, List.of(new Found(List.of(key), 1))));
+  }
+
+  @Property(seed = "3")
+  void watchResponse(@ForAll("keys") KeyValue key, @ForAll boolean deleted, @ForAll long id) {
+    WatchResponse.Builder response = WatchResponse.newBuilder().setWatchId(id);
+    response
+        .addEventsBuilder()
+        .setType(deleted ? EventType.DELETE : EventType.PUT)
+        .setKv(generated(key));
+
+    WatchMessage ours = WatchMessage.read(response.build().toByteArray());
+
+    assertThat(ours.watch()).isEqualTo(id);
+    assertThat(ours.events()).containsExactly(new WatchMessage.Event(deleted, key));
+  }
+
+  @Property(seed = "4")
+  void truncatedResponse_isRejected(@ForAll("keys") KeyValue key, @ForAll @Positive int cut) {
+    TxnResponse response = response(key, true, 7);
+    int missing = 1 + cut % response.getResponses(0).getSerializedSize();
+    byte[] bytes = Arrays.copyOf(response.toByteArray(), response.getSerializedSize() - missing);
+
+    assertThatIllegalStateException()
+        .isThrownBy(() -> TXN.read(bytes))
+        .withMessageContaining("etcd");
+  }
+
+  @Provide
+  Arbitrary<KeyValue> keys() {
+    Arbitrary<String> text = Arbitraries.strings().ofMaxLength(100);
+    Arbitrary<Long> number = Arbitraries.longs();
+    return Combinators.combine(text, text, number, number, number).as(KeyValue::new);
+  }
+
+  private static TxnResponse response(KeyValue key, boolean succeeded, long revision) {
+    TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(succeeded);
+    response.getHeaderBuilder().setClusterId(-1).setRevision(revision);
+    response.addResponsesBuilder().getResponseRangeBuilder().addKvs(generated(key)).setCount(1);
+    return response.build();
+  }
+
+  private static io.etcd.jetcd.api.KeyValue generated(KeyValue key) {
+    return io.etcd.jetcd.api.KeyValue.newBuilder()
+        .setKey(copyFromUtf8(key.key()))
+        .setValue(copyFromUtf8(key.value()))
+        .setCreateRevision(key.createRevision())
+        .setModRevision(key.modRevision())
+        .setVersion(3)
+        .setLease(key.lease())
+        .build();
+  }
+}
