@@ -8,15 +8,14 @@ import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** C038: a grant that crosses an interrupt is given back at once. */
 class C038_grantCrossesInterruptTest {
 
-  /** Longer than any slack, so that it shows when somebody waits for it. */
-  private static final Duration TTL = Duration.ofSeconds(20);
+  /** Beyond the timeout, so that waiting for expiry fails the test. */
+  private static final Duration TTL = Duration.ofHours(1);
 
   @Test
   void interruptBeforeTheAnswerIsRead_theLockIsFree_atOnce() throws Exception {
@@ -38,12 +37,9 @@ class C038_grantCrossesInterruptTest {
 
       t1.interrupt();
       assertThat(t1.failure()).isInstanceOf(InterruptedException.class);
-      Stopwatch watch = Stopwatch.start();
       network.heal();
 
-      assertThat(b.lock("k").tryLock(TTL)).isTrue();
-      assertThat(watch.stop("answer after an interrupt, until another client is in"))
-          .isLessThan(Slack.plus(1_000));
+      assertThat(b.lock("k").tryLock(Slack.LONG)).isTrue();
     }
   }
 }

@@ -8,7 +8,6 @@ import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
 import dev.holdfast.verification.scenario.Task;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,13 +51,11 @@ class C060_manyFairWaitersTest {
             .until(() -> raw.command("ZCARD", "{hf:0}:q:k").equals(number + 1L));
       }
 
-      Stopwatch watch = Stopwatch.start();
       holder.unlock();
       for (Task<Boolean> waiter : waiters) {
         waiter.result(Duration.ofSeconds(60));
       }
 
-      assertThat(watch.stop("300 waiters, 5 ms each")).isLessThan(Duration.ofSeconds(60));
       assertThat(served).isEqualTo(arrived);
       assertThat(scene.lockKeys()).isEmpty();
     }

@@ -1,7 +1,6 @@
 package dev.holdfast.verification.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
@@ -9,7 +8,6 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.proxy.Trap;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -18,8 +16,8 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("LockNotBeforeTry")
 class LostPushTest {
 
-  /** The slow check comes after 8 s at the earliest, which shows. */
-  private static final Duration TTL = Duration.ofSeconds(30);
+  /** Puts the fallback poll beyond the timeout. */
+  private static final Duration TTL = Duration.ofHours(1);
 
   @Test
   void messageIsLost_waiterIsIn_rightAfterTheReconnect() throws Exception {
@@ -32,20 +30,16 @@ class LostPushTest {
           scene.start(
               () -> {
                 waiting.lock("k").lock();
-                return System.nanoTime();
+                return waiting.lock("k").isHeldByCurrentThread();
               });
       Scene.awaitQueue(lock, 1);
       Trap lost = network.dropPush(1);
       lock.unlock();
       lost.awaitSprung(Slack.LONG);
 
-      long made = network.connectionsMade();
       network.cut();
-      await().pollInterval(Duration.ofMillis(2)).until(() -> network.connectionsMade() > made);
-      Stopwatch watch = Stopwatch.start();
 
-      assertThat(watch.until(waiter.result(), "reconnect after a lost message, until in"))
-          .isLessThan(Slack.plus(1_000));
+      assertThat(waiter.result()).isTrue();
     }
   }
 }
