@@ -11,6 +11,7 @@ import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -75,6 +76,8 @@ final class DemoCommand implements Callable<Integer> {
               + " failover, which has to kill servers.")
   private @Nullable String url;
 
+  @Mixin private final PasswordOption password = new PasswordOption();
+
   @Option(
       names = "--out",
       paramLabel = "FOLDER",
@@ -101,7 +104,11 @@ final class DemoCommand implements Callable<Integer> {
     DriverLog.install();
     try {
       return demos.run(
-          new DemoRequest(name, Optional.ofNullable(url), Optional.ofNullable(out), !noGuard));
+          new DemoRequest(
+              name,
+              password.insertInto(Optional.ofNullable(url)),
+              Optional.ofNullable(out),
+              !noGuard));
     } catch (DemoRefusedException e) {
       throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
     }

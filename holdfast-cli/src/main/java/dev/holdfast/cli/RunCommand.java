@@ -15,6 +15,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -126,6 +127,8 @@ final class RunCommand implements Callable<Integer> {
               + " which all your commands on this machine share while any of them runs.")
   private @Nullable String url;
 
+  @Mixin private final PasswordOption password = new PasswordOption();
+
   @Option(
       names = {"-E", "--busy-exit-code"},
       paramLabel = "N",
@@ -169,13 +172,12 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    RunOptions options = options();
     Verbosity verbosity = quiet ? Verbosity.QUIET : verbose ? Verbosity.VERBOSE : Verbosity.NORMAL;
     Notices notices =
         json ? new JsonNotices(System.err, verbosity) : new TextNotices(System.err, verbosity);
     NoticeLoggerFinder.sendTo(notices, verbosity);
     DriverLog.install();
-    return new Run(options, notices, environment).execute();
+    return new Run(options(), notices, environment).execute();
   }
 
   private RunOptions options() {
@@ -191,6 +193,7 @@ final class RunCommand implements Callable<Integer> {
         fair,
         Optional.ofNullable(note),
         store(),
+        password.credentials(store(), environment),
         busyExitCode == null ? OptionalInt.empty() : OptionalInt.of(busyExitCode),
         killAfter,
         !noPdeathsig);

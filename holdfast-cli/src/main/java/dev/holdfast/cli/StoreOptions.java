@@ -5,6 +5,7 @@ import dev.holdfast.cli.report.DriverLog;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of the commands that look at a store. */
@@ -18,6 +19,8 @@ final class StoreOptions {
               + " your commands on this machine, if one runs.")
   private @Nullable String url;
 
+  @Mixin private final PasswordOption password = new PasswordOption();
+
   @Option(names = "--json", description = "An object on a line for each; tokens are texts.")
   private boolean json;
 
@@ -27,7 +30,8 @@ final class StoreOptions {
         Optional.ofNullable(url)
             .or(() -> Optional.ofNullable(environment.get("HOLDFAST_URL")))
             .filter(text -> !text.isEmpty());
-    return new Look(json, System.out, System.err).run(store, task);
+    return new Look(json, System.out, System.err)
+        .run(store, password.credentials(store, environment), task);
   }
 
   boolean json() {

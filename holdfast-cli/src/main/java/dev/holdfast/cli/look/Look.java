@@ -1,5 +1,6 @@
 package dev.holdfast.cli.look;
 
+import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
 import dev.holdfast.cli.report.ExitCode;
@@ -51,12 +52,14 @@ public final class Look {
    * Does it.
    *
    * @param url the store; empty for the embedded one
+   * @param credentials overrides the password in the URL
    * @return the exit code
    */
-  public int run(Optional<String> url, Task task) throws InterruptedException {
+  public int run(Optional<String> url, Optional<CredentialsSupplier> credentials, Task task)
+      throws InterruptedException {
     Optional<Store> opened = Optional.empty();
     try {
-      opened = Store.open(url);
+      opened = Store.open(url, credentials);
       if (opened.isEmpty()) {
         return fail(ExitCode.NOTHING, NONE_RUNS);
       }

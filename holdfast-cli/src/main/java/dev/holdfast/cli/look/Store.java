@@ -1,6 +1,8 @@
 package dev.holdfast.cli.look;
 
+import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockClientBuilder;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.embedded.SharedRedis;
 import java.util.Optional;
@@ -25,9 +27,10 @@ final class Store implements AutoCloseable {
   }
 
   /** Connects; empty if no store was named and the embedded server does not run. */
-  static Optional<Store> open(Optional<String> url) throws InterruptedException {
+  static Optional<Store> open(Optional<String> url, Optional<CredentialsSupplier> credentials)
+      throws InterruptedException {
     if (url.isPresent()) {
-      return Optional.of(new Store(connect(url.get()), null));
+      return Optional.of(new Store(connect(url.get(), credentials), null));
     }
     Optional<SharedRedis> embedded = SharedRedis.joinIfUsed();
     return embedded.isPresent() ? Optional.of(of(embedded.get())) : Optional.empty();
@@ -36,7 +39,7 @@ final class Store implements AutoCloseable {
   private static Store of(SharedRedis embedded) throws InterruptedException {
     boolean connected = false;
     try {
-      Store store = new Store(connect(embedded.uriWithPassword()), embedded);
+      Store store = new Store(connect(embedded.uriWithPassword(), Optional.empty()), embedded);
       connected = true;
       return store;
     } finally {
@@ -47,11 +50,14 @@ final class Store implements AutoCloseable {
   }
 
   /** Goes on for a moment: what can't be reached in a fail-over may have a successor by then. */
-  private static LockClient connect(String uri) throws InterruptedException {
+  private static LockClient connect(String uri, Optional<CredentialsSupplier> credentials)
+      throws InterruptedException {
+    LockClientBuilder builder = LockClient.builder(uri).clientName(CLIENT_NAME);
+    credentials.ifPresent(builder::credentials);
     long failedNanos = 0;
     for (int failures = 0; ; failures++) {
       try {
-        return LockClient.builder(uri).clientName(CLIENT_NAME).connect();
+        return builder.connect();
       } catch (StoreUnavailableException away) {
         if (failures == 0) {
           failedNanos = System.nanoTime();

@@ -54,6 +54,7 @@ public final class Run {
     // We handle signals ourselves, and close the client only after the command has ended.
     LockClientBuilder builder =
         LockClient.builder(store.uri()).clientName(CLIENT_NAME).shutdownHook(false);
+    options.credentials().ifPresent(builder::credentials);
     options.ttl().ifPresent(builder::sessionTtl);
     options.waitMax().ifPresent(wait -> builder.connectWait(connectWait(wait)));
     return builder.connect();

@@ -1,5 +1,6 @@
 package dev.holdfast.cli.run;
 
+import dev.holdfast.CredentialsSupplier;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import java.util.OptionalInt;
  * @param fair whether to keep the order of arrival strictly
  * @param note a text for others to see
  * @param url the store; empty means the embedded one
+ * @param credentials overrides the password in the URL
  * @param busyExitCode the exit code when the lock was not granted
  * @param killAfter how long a command that was told to end may take
  * @param tethered whether the command is to die with us
@@ -29,6 +31,7 @@ public record RunOptions(
     boolean fair,
     Optional<String> note,
     Optional<String> url,
+    Optional<CredentialsSupplier> credentials,
     OptionalInt busyExitCode,
     Duration killAfter,
     boolean tethered) {

@@ -142,6 +142,26 @@ class ProcessTreeTest {
   }
 
   @Test
+  void killedWatchdog_isReplaced() throws Exception {
+    Holdfast run = ready(run("trap 'echo got-USR1' USR1\n" + TREE + "wait", "--url", "memory:"));
+    List<ProcessHandle> first = watchdogs(run);
+    first.get(0).destroyForcibly();
+    Waiting.until(Holdfast.SOON, () -> !first.containsAll(watchdogs(run)), () -> "a new watchdog");
+    run.signal("USR1"); // Forwarded only after the new one is armed.
+    run.awaitOut("got-USR1");
+    run.signal("KILL");
+    assertThat(shell("flock -w 30 alive true")).isZero();
+  }
+
+  private static List<ProcessHandle> watchdogs(Holdfast run) {
+    return ProcessHandle.of(run.pid())
+        .orElseThrow()
+        .children()
+        .filter(child -> child.info().commandLine().orElse("").contains("lock-watchdog"))
+        .toList();
+  }
+
+  @Test
   void normalExit_killsNothing() throws Exception {
     run("sh work child & started child; exit 3").run().expect(3);
     // The server ends only after the watchdog.

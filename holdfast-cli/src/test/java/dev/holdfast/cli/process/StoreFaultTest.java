@@ -2,6 +2,7 @@ package dev.holdfast.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.LockClient;
 import dev.holdfast.testing.proxy.After;
 import dev.holdfast.testing.proxy.Match;
 import dev.holdfast.testing.proxy.TcpProxy;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +50,25 @@ class StoreFaultTest {
       String url = "redis://:s3cret-w0rd@127.0.0.1:" + server.port();
       Holdfast.Ended ended = command(url, "true", verbosity).run().expect(69);
       assertThat(ended.err()).isNotEmpty().doesNotContain("s3cret-w0rd");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void plainLock_deletedAndTakenByAnother_isLost() throws Exception {
+    try (RedisServer server = RedisServer.start()) {
+      String url = "redis-plain://127.0.0.1:" + server.port() + Holdfast.PATIENT;
+      try (LockClient other = LockClient.connect(url);
+          var admin = server.raw()) {
+        Holdfast holder = command(url, "echo ready; exec sleep 600", "--ttl", "6s").start();
+        holder.awaitOut("ready");
+        holder.pause(); // Its next renewal must find no key, rather than the other's value.
+        assertThat(admin.command("DEL", "demo")).isEqualTo(1L);
+        other.lock("demo").tryAcquire(Holdfast.SOON).orElseThrow().close();
+        holder.resume();
+        holder.awaitEnd().expect(79);
+        assertThat(admin.command("EXISTS", "demo")).isEqualTo(0L);
+      }
     }
   }
 

@@ -1,0 +1,105 @@
+package dev.holdfast.cli;
+
+import dev.holdfast.Credentials;
+import dev.holdfast.CredentialsSupplier;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A file whose only non-blank line is a password. Errors never quote its content. */
+final class PasswordFile {
+
+  private static final int BYTES_MAX = 64 * 1024;
+  private static final String BYTE_ORDER_MARK = "\uFEFF";
+  private static final String NOT_TEXT = "is not UTF-8 text";
+
+  private final Path path;
+
+  PasswordFile(Path path) {
+    this.path = path;
+  }
+
+  /** Validates the file now and rereads it on each call, unless it is a pipe. */
+  CredentialsSupplier supplier() throws IOException {
+    boolean rereadable = Files.isRegularFile(path);
+    Credentials first = Credentials.ofPassword(read());
+    if (!first.password().equals(first.password().strip())) {
+      warn(problem("has leading or trailing spaces, which count as part of the password"));
+    }
+    return rereadable ? this::reread : () -> first;
+  }
+
+  /** Runs on a callback thread of the client. */
+  private Credentials reread() throws IOException {
+    try {
+      return Credentials.ofPassword(read());
+    } catch (IOException e) {
+      // The client omits a supplier's message, since it cannot know that it holds no secret.
+      warn(e);
+      throw e;
+    }
+  }
+
+  String read() throws IOException {
+    List<String> lines = text().lines().filter(line -> !line.isBlank()).toList();
+    if (lines.isEmpty()) {
+      throw problem("is empty");
+    }
+    if (lines.size() > 1) {
+      throw problem("has " + lines.size() + " lines; it must contain only the password");
+    }
+    return lines.get(0);
+  }
+
+  private String text() throws IOException {
+    byte[] bytes = bytes();
+    if (bytes.length > BYTES_MAX) {
+      throw problem("is larger than 64 KiB");
+    }
+    String text;
+    try {
+      text = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+    } catch (CharacterCodingException e) {
+      throw problem(NOT_TEXT);
+    }
+    if (text.indexOf('\0') >= 0) {
+      throw problem(NOT_TEXT);
+    }
+    return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
+  }
+
+  /** Windows PowerShell writes UTF-16 with a byte order mark. */
+  private static Charset charset(byte[] bytes) {
+    int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+    return mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+  }
+
+  private byte[] bytes() throws IOException {
+    try (InputStream in = Files.newInputStream(path)) {
+      return in.readNBytes(BYTES_MAX + 1);
+    } catch (NoSuchFileException e) {
+      throw problem("does not exist");
+    } catch (AccessDeniedException e) {
+      throw problem("cannot be read: permission denied");
+    } catch (IOException e) {
+      throw problem("cannot be read: " + e.getMessage());
+    }
+  }
+
+  private static void warn(IOException problem) {
+    System.getLogger(PasswordFile.class.getName())
+        .log(System.Logger.Level.WARNING, problem.getMessage());
+  }
+
+  private IOException problem(String problem) {
+    return new IOException("the password file '" + path + "' " + problem);
+  }
+}

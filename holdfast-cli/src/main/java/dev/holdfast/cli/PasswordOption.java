@@ -1,0 +1,83 @@
+package dev.holdfast.cli;
+
+import dev.holdfast.CredentialsSupplier;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code --password-file}, for every command that connects to a store. */
+final class PasswordOption {
+
+  private static final Pattern LOGIN =
+      Pattern.compile("://(?:(?<user>[^:/?]*)(?::(?<password>[^/?]+)?)?@)?");
+
+  @Spec(Spec.Target.MIXEE)
+  @SuppressWarnings("NullAway.Init") // Set by picocli.
+  private CommandSpec spec;
+
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      description =
+          "A file with the store's password. Default, except for demo: $HOLDFAST_PASSWORD_FILE if"
+              + " the URL has no password.")
+  private @Nullable Path file;
+
+  /** The option overrides a password in the URL, which overrides the environment variable. */
+  Optional<CredentialsSupplier> credentials(Optional<String> url, Map<String, String> environment) {
+    requireUrl(url);
+    String variable = environment.getOrDefault("HOLDFAST_PASSWORD_FILE", "");
+    try {
+      Path path = file;
+      if (path == null && !variable.isEmpty() && url.isPresent() && !hasPassword(url.get())) {
+        path = Path.of(variable);
+      }
+      return path == null ? Optional.empty() : Optional.of(new PasswordFile(path).supplier());
+    } catch (IOException | IllegalArgumentException e) {
+      throw usage(e);
+    }
+  }
+
+  /** The URL with the file's current password, for the demos, whose clients take only a URL. */
+  Optional<String> insertInto(Optional<String> url) {
+    requireUrl(url);
+    if (file == null) {
+      return url;
+    }
+    try {
+      String password =
+          URLEncoder.encode(new PasswordFile(file).read(), StandardCharsets.UTF_8)
+              .replace("+", "%20");
+      return url.map(text -> LOGIN.matcher(text).replaceFirst("://${user}:" + password + "@"));
+    } catch (IOException e) {
+      throw usage(e);
+    }
+  }
+
+  private static boolean hasPassword(String url) {
+    Matcher login = LOGIN.matcher(url);
+    return login.find() && login.group("password") != null;
+  }
+
+  private void requireUrl(Optional<String> url) {
+    if (file != null && url.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(), "--password-file needs a store: name it with --url");
+    }
+  }
+
+  private ParameterException usage(Exception problem) {
+    return new ParameterException(
+        spec.commandLine(), String.valueOf(problem.getMessage()), problem);
+  }
+}

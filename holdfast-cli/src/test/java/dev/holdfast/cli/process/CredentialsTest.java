@@ -1,0 +1,67 @@
+package dev.holdfast.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.testing.server.RedisServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Password files against a Redis that requires a password. */
+@Tag("slow")
+class CredentialsTest {
+
+  @TempDir Path folder;
+
+  private final RedisServer server = RedisServer.builder().password("s3cret-1").start();
+
+  @AfterEach
+  void end() {
+    Holdfast.endAllIn(folder);
+    server.close();
+  }
+
+  private Holdfast.Builder command(String line) {
+    return Holdfast.command(folder, line.split(" ", -1))
+        .environment("HOLDFAST_URL", "redis://127.0.0.1:" + server.port() + Holdfast.PATIENT);
+  }
+
+  @Test
+  void rotatedPassword_isReadOnReconnect_andByEveryCommand() throws IOException {
+    Path file = Files.writeString(folder.resolve("pw"), "s3cret-1\n");
+    Holdfast holder = command("run job --json --ttl 5m --password-file pw -- sleep 600").start();
+    holder.awaitErr("acquired");
+
+    Files.writeString(file, "");
+    try (var admin = server.raw()) {
+      admin.command("CONFIG", "SET", "requirepass", "s3cret-2");
+      admin.command("CLIENT", "KILL", "USER", "default");
+    }
+    holder.awaitErr("the password file 'pw' is empty");
+    Files.writeString(file, "\uFEFFs3cret-2\r\n");
+
+    command("ls").environment("HOLDFAST_PASSWORD_FILE", "pw").run().expect(0);
+    command("show job").inScript("\"$@\" --password-file <(cat pw)").run().expect(0);
+    // Succeeds only if the holder has reconnected and releases the lock.
+    command("release job --any-holder --wait 25s --password-file pw").run().expect(0);
+    assertThat(holder.awaitEnd().expect(79).err()).doesNotContain("s3cret");
+  }
+
+  @Test
+  void trailingSpace_isNamedAsTheLikelyCause() throws IOException {
+    Files.writeString(folder.resolve("pw"), "s3cret-1 \n");
+    assertThat(command("ls --password-file pw").run().expect(69).err())
+        .contains("trailing spaces")
+        .doesNotContain("s3cret");
+  }
+
+  @Test
+  void missingFile_isAUsageError() throws IOException {
+    assertThat(command("ls --password-file nowhere").run().expect(64).err())
+        .contains("the password file 'nowhere' does not exist", "holdfast ls --help");
+  }
+}
