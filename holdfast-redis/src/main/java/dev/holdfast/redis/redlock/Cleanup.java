@@ -1,6 +1,7 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.redis.script.TakePlain;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +27,29 @@ final class Cleanup {
     this.key = key;
   }
 
-  /** Deletes the key on a node if it has the value. */
-  CompletionStage<FreePlain.Answer> free(Node node, String value) {
+  /** Deletes the key on a node if it has the value of a round. */
+  CompletionStage<FreePlain.Answer> free(Node node, Round round) {
     inFlight++;
-    CompletionStage<FreePlain.Answer> freed = node.free(key, value);
+    CompletionStage<FreePlain.Answer> freed = freeAfterRequest(node, round);
     freed.whenComplete((answer, failure) -> serial.run(this::answered));
     return freed;
+  }
+
+  /**
+   * A deletion can overtake the request that it undoes: an unknown script is sent again, and Netty
+   * writes a command from its own thread ahead of those that other threads have queued.
+   */
+  private CompletionStage<FreePlain.Answer> freeAfterRequest(Node node, Round round) {
+    String value = round.value();
+    CompletionStage<TakePlain.Answer> request = round.inFlight(node);
+    CompletionStage<FreePlain.Answer> first = node.free(key, value);
+    if (request == null) {
+      return first;
+    }
+    return request
+        .handle((answer, failure) -> answer instanceof TakePlain.Answer.Held)
+        .thenCombine(first, (refused, answer) -> refused || answer == FreePlain.Answer.FREED)
+        .thenCompose(gone -> gone ? first : node.free(key, value));
   }
 
   private void answered() {

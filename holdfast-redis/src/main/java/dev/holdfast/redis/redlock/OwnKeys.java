@@ -25,8 +25,7 @@ final class OwnKeys {
   private final String lockName;
   private final Term term;
   private final Cleanup cleanup;
-  private final String value;
-  private final long number;
+  private final Round round;
   private final BitSet touched = new BitSet();
   private final BitSet unverified = new BitSet();
   // At most one restoration per node is in flight, so none can arrive after its verification.
@@ -45,18 +44,17 @@ final class OwnKeys {
     this.lockName = lockName;
     this.term = term;
     this.cleanup = cleanup;
-    this.value = over.value();
-    this.number = over.number();
+    this.round = over;
     parts.nodes().forEach(node -> touched.set(node.index(), over.mayHold(node.index())));
   }
 
   String value() {
-    return value;
+    return round.value();
   }
 
   /** The number of the lease, if the round has won. */
   long number() {
-    return number;
+    return round.number();
   }
 
   /** Sets the expiry of the keys; if a quorum still had them, restores those that are missing. */
@@ -79,7 +77,7 @@ final class OwnKeys {
               }
               end.accept(result);
             })
-        .begin(value, millis, number);
+        .begin(value(), millis, number());
   }
 
   private boolean live() {
@@ -96,12 +94,22 @@ final class OwnKeys {
     restoring.set(index);
     String key = parts.key(lockName);
     ExtendPlain.call(
-            link, key, parts.counter(key), value, term.nextMillis(), number, /* restore= */ true)
+            link,
+            key,
+            parts.counter(key),
+            value(),
+            term.nextMillis(),
+            number(),
+            /* restore= */ true)
         .whenComplete((answer, failure) -> serial.run(() -> verify(index, failure == null)));
   }
 
   /** If this fails, the next successful renewal starts over. */
   private void verify(int index, boolean answered) {
+    if (released) {
+      // The release may have overtaken the restoration.
+      var unused = cleanup.free(parts.nodes().get(index), round);
+    }
     if (!answered || !live()) {
       restoring.clear(index);
       return;
@@ -121,7 +129,7 @@ final class OwnKeys {
     released = true;
     for (Node node : parts.nodes()) {
       if (touched.get(node.index())) {
-        var unused = cleanup.free(node, value);
+        var unused = cleanup.free(node, round);
       }
     }
   }
@@ -130,6 +138,6 @@ final class OwnKeys {
   CompletableFuture<ReleaseAnswer> free() {
     released = true;
     return new Freeing(parts, serial, lockName, unverified::get)
-        .begin(touched, node -> cleanup.free(node, value));
+        .begin(touched, node -> cleanup.free(node, round));
   }
 }

@@ -6,7 +6,10 @@ import dev.holdfast.redis.script.RaisePlain;
 import dev.holdfast.redis.script.TakePlain;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +56,7 @@ final class Round {
   private final Tally tally;
   private final List<TakePlain.Answer.Held> others = new ArrayList<>();
   private final List<HoldfastException> failures = new ArrayList<>();
+  private final Map<Node, CompletionStage<TakePlain.Answer>> unanswered = new HashMap<>();
   private @Nullable Link[] links;
   private NodeTime.Wait limit;
   private boolean ended;
@@ -110,8 +114,10 @@ final class Round {
       Link link = links[node.index()];
       if (link != null) {
         tally.asked(node.index(), node.votes(link));
-        TakePlain.call(link, key, parts.counter(key), value, millis)
-            .whenComplete((answer, failure) -> serial.run(() -> answered(node, answer, failure)));
+        CompletionStage<TakePlain.Answer> reply =
+            TakePlain.call(link, key, parts.counter(key), value, millis);
+        unanswered.put(node, reply);
+        reply.whenComplete((answer, failure) -> serial.run(() -> answered(node, answer, failure)));
       }
     }
     decide();
@@ -132,6 +138,7 @@ final class Round {
   }
 
   private void answered(Node node, TakePlain.@Nullable Answer answer, @Nullable Throwable failure) {
+    unanswered.remove(node);
     if (answer != null) {
       node.answered();
     }
@@ -261,6 +268,11 @@ final class Round {
   /** Gives up; the end is not told. */
   void abandon() {
     stop();
+  }
+
+  /** The request to a node, if it is still in flight. */
+  @Nullable CompletionStage<TakePlain.Answer> inFlight(Node node) {
+    return unanswered.get(node);
   }
 
   /** Whether its value may be set on a node, or may be set yet by a command on its way. */

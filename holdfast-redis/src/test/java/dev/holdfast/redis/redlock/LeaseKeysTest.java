@@ -53,8 +53,8 @@ class LeaseKeysTest {
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, KEY);
   private static final RequestId ID = new RequestId("r");
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Match EXTEND = script("extend-plain-2.lua");
-  private static final Match FREE = script("free-plain-1.lua");
+  private static final Match EXTEND = Match.containing(script("extend-plain-2.lua").digest());
+  private static final Match FREE = Match.containing(script("free-plain-1.lua").digest());
 
   private static Nodes nodes;
 
@@ -167,6 +167,20 @@ class LeaseKeysTest {
       assertThat(release()).isEqualTo(Outcome.RELEASED);
     }
     assertThat(nodes.value(2, KEY)).isNull();
+  }
+
+  /** A script that the node does not know is sent again, behind the commands that followed it. */
+  @Test
+  void releaseThatOvertakesItsRequest_leavesNoKey() throws Exception {
+    open(3);
+    nodes.command(2, "SCRIPT", "FLUSH");
+    nodes.command(2, "SCRIPT", "LOAD", script("free-plain-1.lua").text());
+    HeldRequest slow = proxies.get(2).hold(Match.command("EVALSHA"));
+    assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
+    assertThat(release()).isEqualTo(Outcome.RELEASED);
+    slow.release();
+    await().until(() -> nodes.value(2, "holdfast:fence:" + KEY) != null);
+    await().until(() -> nodes.holding(KEY) == 0);
   }
 
   @Test
@@ -301,9 +315,8 @@ class LeaseKeysTest {
     }
   }
 
-  private static Match script(String file) {
-    return Match.containing(
-        Script.PLAIN.stream().filter(s -> s.file().equals(file)).findAny().orElseThrow().digest());
+  private static Script script(String file) {
+    return Script.PLAIN.stream().filter(s -> s.file().equals(file)).findAny().orElseThrow();
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
