@@ -1,0 +1,66 @@
+package dev.holdfast.verification.compat;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Splits the test class path into Holdfast's modules and third-party libraries. */
+final class ClassPath {
+
+  /** Filled by this module's pom. */
+  private static final Path OPTIONAL_LIBRARIES = Path.of("target/compat/lib");
+
+  private ClassPath() {}
+
+  /** The current modules: jars or directories, depending on the Maven phase. */
+  static List<Path> modules() throws IOException {
+    List<Path> libraries = libraries();
+    return entries().stream()
+        .filter(entry -> !libraries.contains(entry) && !entry.equals(tests()))
+        .toList();
+  }
+
+  static List<Path> libraries() throws IOException {
+    List<Path> libraries = new ArrayList<>();
+    for (Path entry : entries()) {
+      if (Files.isRegularFile(entry)) {
+        try (FileSystem jar = FileSystems.newFileSystem(entry)) {
+          if (!Files.exists(jar.getPath("dev/holdfast"))) {
+            libraries.add(entry);
+          }
+        }
+      }
+    }
+    return libraries;
+  }
+
+  /** The libraries, preceded by those that only the Spring modules compile against. */
+  static List<Path> compileLibraries() throws IOException {
+    try (Stream<Path> optional = Files.list(OPTIONAL_LIBRARIES)) {
+      return Stream.concat(optional, libraries().stream()).toList();
+    }
+  }
+
+  /** The directory of this module's test classes. */
+  static Path tests() {
+    String self = ClassPath.class.getName().replace('.', '/') + ".class";
+    return entries().stream()
+        .filter(entry -> Files.exists(entry.resolve(self)))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static List<Path> entries() {
+    return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+        .filter(entry -> !entry.isEmpty())
+        .map(Path::of)
+        .filter(Files::exists)
+        .toList();
+  }
+}

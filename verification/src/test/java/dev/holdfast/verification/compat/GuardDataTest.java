@@ -1,0 +1,78 @@
+package dev.holdfast.verification.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Each version reads the other's guard data and rejects tokens that the other has superseded. */
+@Tag("slow")
+@ParameterizedClass(name = "created by {0}")
+@EnumSource(Version.class)
+class GuardDataTest {
+
+  /** Beyond what a double holds exactly, as real tokens are. */
+  private static final long TOKEN = (1L << 60) + 1;
+
+  private interface Write {
+    String with(GuardedWrites guards, long token) throws Exception;
+  }
+
+  @Parameter Version creator;
+
+  @Test
+  void file(@TempDir Path folder) throws Exception {
+    alternate((guards, token) -> guards.file(folder.resolve("report"), token));
+  }
+
+  @Test
+  void jdbc() throws Exception {
+    try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
+      alternate((guards, token) -> guards.jdbc(connection, token));
+    }
+  }
+
+  @Test
+  void fencedRow() throws Exception {
+    try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
+        Statement statement = connection.createStatement()) {
+      statement.execute("CREATE TABLE report (id INT PRIMARY KEY, body BIGINT, fence BIGINT)");
+      statement.execute("INSERT INTO report VALUES (1, 0, 0)");
+      alternate((guards, token) -> guards.fencedRow(connection, token));
+    }
+  }
+
+  @Test
+  void redis() throws Exception {
+    try (RedisServer server = RedisServer.start();
+        RawRedis redis = server.raw()) {
+      alternate((guards, token) -> guards.redis(redis::command, token));
+    }
+  }
+
+  private void alternate(Write write) throws Exception {
+    assertThat(write.with(creator.guards(), TOKEN)).isEqualTo("0");
+    takeOver(creator.other(), write, TOKEN);
+    takeOver(creator, write, TOKEN + 1);
+  }
+
+  private static void takeOver(Version version, Write write, long accepted) throws Exception {
+    GuardedWrites guards = version.guards();
+    assertThatThrownBy(() -> write.with(guards, accepted - 1))
+        .isInstanceOf(version.load(StaleTokenException.class))
+        .hasMessageContaining(Long.toString(accepted));
+    assertThat(write.with(guards, accepted + 1)).isEqualTo(Long.toString(accepted));
+  }
+}

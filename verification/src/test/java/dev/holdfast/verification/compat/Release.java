@@ -1,0 +1,125 @@
+package dev.holdfast.verification.compat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.tools.JavaCompiler;
+import javax.tools.StandardJavaFileManager;
+import javax.tools.StandardLocation;
+import javax.tools.ToolProvider;
+
+/** Builds the last release from git history, with javac alone, against the current libraries. */
+final class Release {
+
+  private static final String COMMIT = "dfd9a7705b277ab1ec478b0661cb453a5c96c7d5";
+
+  private static final List<String> SOURCES =
+      List.of(
+          "holdfast-core/src/main",
+          "holdfast-etcd/src/main",
+          "holdfast-guard/src/main",
+          "holdfast-micrometer/src/main",
+          "holdfast-redis/src/main",
+          "holdfast-shedlock/src/main",
+          "holdfast-spring/src/main",
+          "holdfast-spring-boot-starter-test/src/main",
+          "holdfast-spring-integration/src/main",
+          ":(glob)holdfast-tck/src/main/java/dev/holdfast/tck/*.java");
+
+  private static final Path CACHE = Path.of("target/compat").toAbsolutePath();
+
+  private Release() {}
+
+  /** The directory of its classes and resources. Skips the calling test without git history. */
+  static synchronized Path classes() throws IOException, InterruptedException {
+    Path classes = CACHE.resolve(COMMIT + "-" + Integer.toHexString(SOURCES.hashCode()));
+    Files.createDirectories(CACHE);
+    // Test classes run in several JVMs at once.
+    try (FileChannel channel = FileChannel.open(CACHE.resolve("lock"), CREATE, WRITE);
+        FileLock lock = channel.lock()) {
+      if (!Files.exists(classes)) {
+        assumeTrue(inHistory(), "Compatibility not checked: git history has no commit " + COMMIT);
+        Path partial = Files.createTempDirectory(CACHE, "partial");
+        build(partial);
+        Files.move(partial, classes);
+      }
+    }
+    return classes;
+  }
+
+  private static boolean inHistory() throws InterruptedException {
+    try {
+      return git(List.of("cat-file", "-e", COMMIT));
+    } catch (IOException gitIsNotInstalled) {
+      return false;
+    }
+  }
+
+  private static void build(Path classes) throws IOException, InterruptedException {
+    Path archive = CACHE.resolve("sources.zip");
+    List<String> command = new ArrayList<>(List.of("archive", "-o", archive.toString(), COMMIT));
+    command.addAll(SOURCES);
+    assertThat(git(command)).as(Files.readString(CACHE.resolve("git.log"))).isTrue();
+    try (FileSystem zip = FileSystems.newFileSystem(archive);
+        Stream<Path> files = Files.walk(zip.getPath("/"))) {
+      List<Path> sources = new ArrayList<>();
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        String[] resource = file.toString().split("/src/main/resources/", 2);
+        if (resource.length == 2) {
+          Path copy = classes.resolve(resource[1]);
+          Files.createDirectories(copy.getParent());
+          // Appending merges the modules' service files.
+          Files.write(copy, Files.readAllBytes(file), CREATE, StandardOpenOption.APPEND);
+        } else if (file.toString().endsWith(".java") && !file.endsWith("module-info.java")) {
+          sources.add(file);
+        }
+      }
+      compile(sources, ClassPath.compileLibraries(), classes);
+    }
+  }
+
+  static void compile(List<Path> sources, List<Path> libraries, Path classes) throws IOException {
+    JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
+    try (StandardJavaFileManager files = javac.getStandardFileManager(null, null, UTF_8)) {
+      files.setLocationFromPaths(StandardLocation.CLASS_PATH, libraries);
+      files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
+      StringWriter errors = new StringWriter();
+      List<String> options = List.of("--release", "17", "-proc:none", "-nowarn");
+      boolean compiled =
+          javac
+              .getTask(
+                  errors, files, null, options, null, files.getJavaFileObjectsFromPaths(sources))
+              .call();
+      assertThat(compiled).as(errors::toString).isTrue();
+    }
+  }
+
+  private static boolean git(List<String> arguments) throws IOException, InterruptedException {
+    ProcessBuilder builder = new ProcessBuilder("git", "-C", "..");
+    builder.command().addAll(arguments);
+    Process git =
+        builder.redirectErrorStream(true).redirectOutput(CACHE.resolve("git.log").toFile()).start();
+    try {
+      assertThat(git.waitFor(1, TimeUnit.MINUTES)).as("git %s ends", arguments).isTrue();
+      return git.exitValue() == 0;
+    } finally {
+      git.destroyForcibly();
+    }
+  }
+}

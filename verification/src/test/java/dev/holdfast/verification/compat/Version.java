@@ -1,0 +1,124 @@
+package dev.holdfast.verification.compat;
+
+import dev.holdfast.DistributedCountDownLatch;
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedReadWriteLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The two versions that run side by side. The release has a class loader that sees no current
+ * module; proxies expose its objects through the current interfaces. Arguments must be JDK types.
+ */
+enum Version {
+  RELEASED,
+  CURRENT;
+
+  private static final List<Class<?>> ADAPTED =
+      List.of(
+          DistributedCountDownLatch.class,
+          DistributedLock.class,
+          DistributedReadWriteLock.class,
+          DistributedSemaphore.class,
+          Lease.class,
+          LockClient.class,
+          Permits.class,
+          GuardedWrites.class);
+
+  // Guarded by Version.class.
+  private static ClassLoader released;
+
+  Version other() {
+    return this == RELEASED ? CURRENT : RELEASED;
+  }
+
+  LockClient connect(String uri) throws Exception {
+    Class<?> api = load(LockClient.class);
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    // The Redis driver loads classes through the context class loader, which its threads inherit.
+    thread.setContextClassLoader(api.getClassLoader());
+    try {
+      return (LockClient) adapt(api.getMethod("connect", String.class).invoke(null, uri));
+    } finally {
+      thread.setContextClassLoader(before);
+    }
+  }
+
+  GuardedWrites guards() throws Exception {
+    return (GuardedWrites) adapt(load(GuardedWrites.Linked.class).getConstructor().newInstance());
+  }
+
+  /** This version's class of the same name. */
+  Class<?> load(Class<?> type) {
+    try {
+      return this == CURRENT ? type : releasedLoader().loadClass(type.getName());
+    } catch (IOException | InterruptedException | ClassNotFoundException failure) {
+      throw new IllegalStateException("Cannot load the released " + type, failure);
+    }
+  }
+
+  private static synchronized ClassLoader releasedLoader()
+      throws IOException, InterruptedException {
+    if (released == null) {
+      List<Path> entries = new ArrayList<>(List.of(Release.classes(), ClassPath.tests()));
+      entries.addAll(ClassPath.libraries());
+      List<URL> urls = new ArrayList<>();
+      for (Path entry : entries) {
+        urls.add(entry.toUri().toURL());
+      }
+      released =
+          new URLClassLoader(
+              "released", urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    }
+    return released;
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // The proxy's caller gets the future.
+  private Object adapt(Object value) {
+    if (this == CURRENT || value == null) {
+      return value;
+    }
+    if (value instanceof Optional<?> optional) {
+      return optional.map(this::adapt);
+    }
+    if (value instanceof CompletableFuture<?> future) {
+      return future.thenApply(this::adapt);
+    }
+    for (Class<?> type : ADAPTED) {
+      Class<?> counterpart = load(type);
+      if (counterpart.isInstance(value)) {
+        return Proxy.newProxyInstance(
+            type.getClassLoader(), new Class<?>[] {type}, forwardTo(value, counterpart));
+      }
+    }
+    return value;
+  }
+
+  private InvocationHandler forwardTo(Object target, Class<?> type) {
+    return (proxy, method, arguments) -> {
+      Class<?> owner = method.getDeclaringClass() == Object.class ? Object.class : type;
+      try {
+        return adapt(
+            owner
+                .getMethod(method.getName(), method.getParameterTypes())
+                .invoke(target, arguments));
+      } catch (InvocationTargetException failure) {
+        throw failure.getCause();
+      }
+    };
+  }
+}
