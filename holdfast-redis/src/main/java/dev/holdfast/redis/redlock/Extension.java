@@ -97,11 +97,16 @@ final class Extension {
     if (answer != null) {
       node.answered();
     }
-    boolean missing =
-        answer == ExtendPlain.Answer.NONE
-            || (answer == ExtendPlain.Answer.EXTENDED && unverified.test(node.index()));
+    boolean missing = missing(node, answer);
     if (missing) {
-      var unused = succeeded.thenRun(() -> restore.accept(node, link));
+      var unused =
+          succeeded.thenRun(
+              () -> {
+                // The key may have been verified in the meantime.
+                if (missing(node, answer)) {
+                  restore.accept(node, link);
+                }
+              });
     }
     if (ended) {
       return;
@@ -120,6 +125,11 @@ final class Extension {
       failures.add(parts.reason(node.voteless(link)));
     }
     decide();
+  }
+
+  private boolean missing(Node node, ExtendPlain.@Nullable Answer answer) {
+    return answer == ExtendPlain.Answer.NONE
+        || (answer == ExtendPlain.Answer.EXTENDED && unverified.test(node.index()));
   }
 
   private void overdue() {
