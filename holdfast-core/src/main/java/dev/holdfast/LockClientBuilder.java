@@ -230,7 +230,8 @@ public final class LockClientBuilder {
   /**
    * Certificates for connections over TLS that are not in files, such as those of a key store or of
    * a framework. They win over the options {@code ca}, {@code cert} and {@code key} of the address.
-   * The in-process store has no use for them.
+   * The factories are asked for their managers for each new connection. The in-process store has no
+   * use for them.
    *
    * @param keys has the client's own certificate and its key; null for none
    * @param issuers decides whom to trust; null for those that the JVM trusts

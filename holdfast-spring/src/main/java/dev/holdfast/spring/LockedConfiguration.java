@@ -1,5 +1,6 @@
 package dev.holdfast.spring;
 
+import dev.holdfast.spring.intercept.ClientShutdown;
 import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockTaker;
 import dev.holdfast.spring.intercept.LockedAdvisor;
@@ -63,5 +64,12 @@ public class LockedConfiguration {
       ObjectProvider<LockedSettings> settings) {
     return new LockedChecks(
         factory, methods, () -> settings.getIfAvailable(LockedSettings::defaults).warn());
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static ClientShutdown holdfastClientShutdown(
+      ConfigurableListableBeanFactory factory, GuardedCalls calls) {
+    return new ClientShutdown(factory, calls);
   }
 }

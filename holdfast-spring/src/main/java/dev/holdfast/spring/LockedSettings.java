@@ -13,7 +13,7 @@ import org.springframework.core.Ordered;
  * @param order where the lock stands among the advice of a method; transactions have {@link
  *     Ordered#LOWEST_PRECEDENCE}, so any smaller number is outside of them
  * @param warn whether methods that look guarded and are not are warned of
- * @param shutdownTimeout how long the end of the application waits for guarded methods
+ * @param shutdownTimeout how long the end of the application waits for lock holders
  */
 public record LockedSettings(
     String keyPrefix, Duration defaultWait, int order, boolean warn, Duration shutdownTimeout) {

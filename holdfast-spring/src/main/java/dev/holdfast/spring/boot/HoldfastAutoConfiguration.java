@@ -1,5 +1,6 @@
 package dev.holdfast.spring.boot;
 
+import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.LockListener;
@@ -13,7 +14,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
-import org.springframework.boot.ssl.SslManagerBundle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
@@ -39,6 +39,11 @@ public class HoldfastAutoConfiguration {
         properties.spring().order(),
         properties.spring().warnOnUnproxied(),
         notNegative("shutdown-timeout", properties.shutdownTimeout()));
+  }
+
+  @Bean
+  DurationUnits holdfastDurationUnits(Environment environment) {
+    return new DurationUnits(environment);
   }
 
   private static Duration notNegative(String name, Duration value) {
@@ -68,28 +73,33 @@ public class HoldfastAutoConfiguration {
     LockClient holdfastLockClient(
         HoldfastProperties properties,
         StoreChoice choice,
+        ObjectProvider<CredentialsSupplier> credentials,
+        ObjectProvider<SslBundles> bundles,
         ObjectProvider<LockListener> listeners,
         ObjectProvider<LockClientCustomizer> customizers,
         Environment environment) {
       Store store = choice.get();
-      LockClientBuilder builder = LockClient.builder(store.url());
+      LockClientBuilder builder = LockClient.builder(store.urlWith(properties.redis().eviction()));
       try {
         builder
             .clientName(name(properties, environment))
             .defaultWait(notNegative("default-wait", properties.defaultWait()))
+            // ClientShutdown does it, after the web server has answered its last requests.
+            .shutdownHook(false)
+            .shutdownGrace(notNegative("shutdown-timeout", properties.shutdownTimeout()))
             .lazyConnect(!properties.failFast());
         Duration ttl = properties.session().ttl();
         if (ttl != null) {
           builder.sessionTtl(ttl);
         }
         if (store.ssl() != null) {
-          SslManagerBundle managers = store.ssl().getManagers();
-          builder.tls(managers.getKeyManagerFactory(), managers.getTrustManagerFactory());
+          ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), builder);
         }
         HoldfastProperties.Redis redis = properties.redis();
         if (redis.minReplicas() != 0) {
           builder.minReplicas(redis.minReplicas(), redis.minReplicasTimeout());
         }
+        credentials.ifAvailable(builder::credentials);
         listeners.orderedStream().forEach(builder::listener);
         customizers.orderedStream().forEach(it -> it.customize(builder));
         return builder.connect();

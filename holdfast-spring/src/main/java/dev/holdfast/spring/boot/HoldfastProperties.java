@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -20,7 +21,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param keyPrefix Text that the names of the locks of all guarded methods begin with.
  * @param failFast Whether the application must not start without its store.
  * @param defaultWait Time that calls wait for a lock when they name no wait.
- * @param shutdownTimeout Time that the end of the application waits for guarded methods.
+ * @param shutdownTimeout Time that the end of the application waits for lock holders.
  * @param session What concerns the session in the store.
  * @param redis What only a Redis has.
  * @param spring What concerns proxies.
@@ -64,9 +65,43 @@ public record HoldfastProperties(
    *
    * @param minReplicas Number of replicas that must have a grant before it counts.
    * @param minReplicasTimeout Time that they may take.
+   * @param eviction What to do if Redis may evict locks. Overrides the option in the address.
    */
   public record Redis(
-      @DefaultValue("0") int minReplicas, @DefaultValue("1s") Duration minReplicasTimeout) {}
+      @DefaultValue("0") int minReplicas,
+      @DefaultValue("1s") Duration minReplicasTimeout,
+      @Nullable Eviction eviction) {
+
+    /**
+     * Binds the properties.
+     *
+     * @param minReplicas how many replicas must have a grant
+     * @param minReplicasTimeout how long they may take
+     * @param eviction null for the option in the address
+     */
+    @ConstructorBinding
+    public Redis {}
+
+    /**
+     * Leaves eviction to the option in the address.
+     *
+     * @param minReplicas how many replicas must have a grant
+     * @param minReplicasTimeout how long they may take
+     */
+    public Redis(int minReplicas, Duration minReplicasTimeout) {
+      this(minReplicas, minReplicasTimeout, null);
+    }
+  }
+
+  /** What to do if the eviction policy of Redis may delete locks. */
+  public enum Eviction {
+    /** Warn in the log and in the health details. */
+    WARN,
+    /** Refuse the server. */
+    REFUSE,
+    /** Accept the risk silently. */
+    IGNORE
+  }
 
   /**
    * What concerns proxies.

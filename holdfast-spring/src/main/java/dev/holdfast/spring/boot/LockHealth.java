@@ -5,6 +5,7 @@ import dev.holdfast.ClientStatus.Session;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,10 @@ public record LockHealth(boolean up, Map<String, Object> details) {
     details.put("degraded", reason != null);
     if (reason != null) {
       details.put("reason", reason);
+    }
+    List<String> warnings = client.storeWarnings();
+    if (!warnings.isEmpty()) {
+      details.put("warnings", warnings);
     }
     return new LockHealth(failure == null || !status.sessions().isEmpty(), details);
   }

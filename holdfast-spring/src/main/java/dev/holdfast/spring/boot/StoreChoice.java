@@ -3,6 +3,8 @@ package dev.holdfast.spring.boot;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.ssl.SslBundle;
@@ -28,6 +30,16 @@ final class StoreChoice {
 
     static Store of(RedisAddress redis) {
       return new Store(redis.url(), redis.ssl());
+    }
+
+    /** The address with the property's {@code eviction} option in place of its own, if Redis. */
+    String urlWith(HoldfastProperties.@Nullable Eviction eviction) {
+      if (eviction == null || !(kind(url).equals("redis") || kind(url).startsWith("redlock"))) {
+        return url;
+      }
+      String option = "eviction=" + eviction.name().toLowerCase(Locale.ROOT);
+      Matcher own = Pattern.compile("(?<=[?&])eviction=[^&]*").matcher(url);
+      return own.find() ? own.replaceFirst(option) : url + (url.contains("?") ? '&' : '?') + option;
     }
 
     @Override

@@ -21,6 +21,7 @@ import org.springframework.aop.ProxyMethodInvocation;
  * @param client has the lock
  * @param name the lock's name
  * @param waitFor how long it waits for the lock
+ * @param nested whether the publisher of another guarded method has subscribed to it
  */
 record Call(
     MethodInvocation invocation,
@@ -28,7 +29,12 @@ record Call(
     LockedMethod method,
     LockClient client,
     String name,
-    Duration waitFor) {
+    Duration waitFor,
+    boolean nested) {
+
+  Call asNested() {
+    return new Call(invocation, target, method, client, name, waitFor, true);
+  }
 
   DistributedLock lock() {
     return method.lock(client, name);

@@ -5,10 +5,12 @@ import dev.holdfast.Lease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
@@ -23,15 +25,33 @@ public final class GuardedCalls implements SmartLifecycle {
 
   private static final Logger LOGGER = System.getLogger(GuardedCalls.class.getName());
 
+  /**
+   * A call in progress.
+   *
+   * @param thread runs the whole call; null if the work continues on other threads
+   */
+  private record Running(long sinceNanos, @Nullable Thread thread) {
+
+    /** False if it is itself stopping the application, and so cannot end first. */
+    boolean canEnd() {
+      return thread == null
+          || (thread != Thread.currentThread()
+              && Arrays.stream(thread.getStackTrace())
+                  .noneMatch(frame -> frame.getClassName().equals("java.lang.Shutdown")));
+    }
+  }
+
   private final Supplier<Duration> shutdownTimeout;
   private final ReentrantLock guard = new ReentrantLock();
   private final Condition changed = guard.newCondition();
   // Guarded by guard.
-  private final IdentityHashMap<Lease, Long> underWaySinceNanos = new IdentityHashMap<>();
+  private final IdentityHashMap<Lease, Running> underWay = new IdentityHashMap<>();
   // Guarded by guard.
   private boolean started;
   // Guarded by guard.
   private boolean stopping;
+  // Written by stop(), which Spring skips after a failed start; read when beans are destroyed.
+  private volatile Duration timeoutLeft = Duration.ZERO;
 
   /**
    * Lets calls in at once.
@@ -66,15 +86,17 @@ public final class GuardedCalls implements SmartLifecycle {
    * A method begins to run under a lease.
    *
    * @param nested whether it is called by another one, which must be able to end
-   * @throws ClientClosedException if the application stops and it is not
+   * @param synchronous whether its work ends when the method returns
+   * @throws ClientClosedException if the application stops and it is not nested
    */
-  void begin(Lease lease, String store, boolean nested) {
+  void begin(Lease lease, String store, boolean nested, boolean synchronous) {
     guard.lock();
     try {
       if (!nested) {
         refuseAtTheEnd(lease.name(), store);
       }
-      underWaySinceNanos.put(lease, System.nanoTime());
+      Thread thread = synchronous ? Thread.currentThread() : null;
+      underWay.put(lease, new Running(System.nanoTime(), thread));
     } finally {
       guard.unlock();
     }
@@ -84,8 +106,8 @@ public final class GuardedCalls implements SmartLifecycle {
   Duration heldFor(Lease lease) {
     guard.lock();
     try {
-      Long sinceNanos = underWaySinceNanos.get(lease);
-      return sinceNanos == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - sinceNanos);
+      Running call = underWay.get(lease);
+      return call == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - call.sinceNanos());
     } finally {
       guard.unlock();
     }
@@ -95,7 +117,7 @@ public final class GuardedCalls implements SmartLifecycle {
   void end(Lease lease) {
     guard.lock();
     try {
-      underWaySinceNanos.remove(lease);
+      underWay.remove(lease);
       changed.signalAll();
     } finally {
       guard.unlock();
@@ -123,15 +145,16 @@ public final class GuardedCalls implements SmartLifecycle {
     guard.lock();
     try {
       long nanos = shutdownTimeout.get().toNanos();
-      while (!underWaySinceNanos.isEmpty() && nanos > 0) {
+      while (nanos > 0 && underWay.values().stream().anyMatch(Running::canEnd)) {
         nanos = changed.awaitNanos(nanos);
       }
-      if (!underWaySinceNanos.isEmpty()) {
+      timeoutLeft = Duration.ofNanos(Math.max(0, nanos));
+      if (nanos <= 0 && !underWay.isEmpty()) {
         LOGGER.log(
             Level.WARNING,
             "The application stops with {0} guarded calls under way, after {1}; their locks are"
-                + " released with the client",
-            underWaySinceNanos.size(),
+                + " left to expire unless they finish before the client shuts down",
+            underWay.size(),
             shutdownTimeout.get());
       }
     } catch (InterruptedException interrupted) {
@@ -139,6 +162,11 @@ public final class GuardedCalls implements SmartLifecycle {
     } finally {
       guard.unlock();
     }
+  }
+
+  /** The part of the shutdown timeout that {@link #stop} has not used. */
+  Duration timeoutLeft() {
+    return timeoutLeft;
   }
 
   @Override

@@ -69,7 +69,7 @@ public final class LockedInterceptor implements MethodInterceptor {
         settings.get().keyPrefix()
             + method.name().of(target, invocation.getArguments(), targetClass);
     Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
-    Call call = new Call(invocation, target, method, client, name, wait);
+    Call call = new Call(invocation, target, method, client, name, wait, false);
     return switch (method.result()) {
       case VALUE -> value(call);
       case STAGE -> StageCalls.stage(this, call);
@@ -139,14 +139,18 @@ public final class LockedInterceptor implements MethodInterceptor {
    * way.
    */
   void refuseAtTheEnd(Call call) {
-    if (!HeldLocks.any()) {
+    if (!call.nested() && !HeldLocks.any()) {
       calls.refuseAtTheEnd(call.name(), call.client().store());
     }
   }
 
   /** The method runs from now on, until {@link #release}. */
   void begin(Call call, Lease lease) {
-    calls.begin(lease, call.client().store(), HeldLocks.any());
+    calls.begin(
+        lease,
+        call.client().store(),
+        call.nested() || HeldLocks.any(),
+        call.method().result() == LockedMethod.Result.VALUE);
   }
 
   static @Nullable Object busy(Call call) throws Throwable {

@@ -24,6 +24,9 @@ final class ReactiveCalls {
   /** Where Micrometer keeps the observation of a subscriber. */
   private static final String OBSERVATION = "micrometer.observation";
 
+  /** In the context of work under a lock, whose nested calls are admitted during a shutdown. */
+  private static final String LOCKED = "holdfast.locked";
+
   /** Tells a lock that was not to be had from the same failure within the work. */
   private static final class Busy extends RuntimeException {
 
@@ -90,6 +93,16 @@ final class ReactiveCalls {
   }
 
   static Mono<?> mono(LockedInterceptor interceptor, Call call) {
+    return Mono.deferContextual(
+        context -> lockedMono(interceptor, context.hasKey(LOCKED) ? call.asNested() : call));
+  }
+
+  static Flux<?> flux(LockedInterceptor interceptor, Call call) {
+    return Flux.deferContextual(
+        context -> lockedFlux(interceptor, context.hasKey(LOCKED) ? call.asNested() : call));
+  }
+
+  private static Mono<Object> lockedMono(LockedInterceptor interceptor, Call call) {
     return Mono.usingWhen(
             ask(interceptor, call),
             asked ->
@@ -97,10 +110,11 @@ final class ReactiveCalls {
                     .granted(interceptor.taker(), call)
                     .flatMap(lease -> Mono.from(asked.run(() -> work(interceptor, call, lease)))),
             asked -> asked.end(lease -> release(interceptor, call, lease)))
+        .contextWrite(context -> context.put(LOCKED, true))
         .onErrorResume(Busy.class, busy -> Mono.from(instead(call, busy)));
   }
 
-  static Flux<?> flux(LockedInterceptor interceptor, Call call) {
+  private static Flux<Object> lockedFlux(LockedInterceptor interceptor, Call call) {
     return Flux.usingWhen(
             ask(interceptor, call),
             asked ->
@@ -108,6 +122,7 @@ final class ReactiveCalls {
                     .granted(interceptor.taker(), call)
                     .flatMapMany(lease -> asked.run(() -> work(interceptor, call, lease))),
             asked -> asked.end(lease -> release(interceptor, call, lease)))
+        .contextWrite(context -> context.put(LOCKED, true))
         .onErrorResume(Busy.class, busy -> instead(call, busy));
   }
 
@@ -128,7 +143,14 @@ final class ReactiveCalls {
             ? proxied.invocableClone(call.invocation().getArguments().clone())
             : call.invocation();
     Call again =
-        new Call(own, call.target(), call.method(), call.client(), call.name(), call.waitFor());
+        new Call(
+            own,
+            call.target(),
+            call.method(),
+            call.client(),
+            call.name(),
+            call.waitFor(),
+            call.nested());
     try {
       interceptor.begin(call, lease);
       Object published = again.inside(lease);

@@ -7,6 +7,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -154,5 +155,22 @@ class PropertiesTest {
         .run(
             context ->
                 assertThat(TestContexts.analysis(context).getDescription()).contains("nothing"));
+  }
+
+  @Test
+  void durationWithoutAUnit_meansMilliseconds_withAWarning() {
+    try (Warnings warnings = new Warnings("boot.DurationUnits")) {
+      RUNNER
+          .withPropertyValues(
+              "holdfast.shutdownTimeout=20", "holdfast.default-wait=0", "holdfast.session.ttl=5s")
+          .run(
+              context ->
+                  assertThat(context.getBean(LockedSettings.class).shutdownTimeout())
+                      .hasMillis(20));
+      assertThat(warnings.texts())
+          .singleElement()
+          .asString()
+          .contains("holdfast.shutdown-timeout", "20s");
+    }
   }
 }

@@ -1,0 +1,115 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.LockClientBuilder;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.security.KeyStore;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.KeyManagerFactorySpi;
+import javax.net.ssl.ManagerFactoryParameters;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.TrustManagerFactorySpi;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.boot.ssl.SslManagerBundle;
+
+/**
+ * Key and trust manager factories that follow the reloads of an SSL bundle. Stores ask them for
+ * their managers whenever they open a connection.
+ */
+final class ReloadingTls {
+
+  private record Factories(KeyManagerFactory keys, TrustManagerFactory issuers) {
+    static Factories of(SslBundle bundle) {
+      SslManagerBundle managers = bundle.getManagers();
+      return new Factories(managers.getKeyManagerFactory(), managers.getTrustManagerFactory());
+    }
+  }
+
+  private static final Logger LOGGER = System.getLogger(ReloadingTls.class.getName());
+
+  // Written by Spring's file watcher, so that the network threads that read it load no files.
+  private volatile Factories current;
+
+  private ReloadingTls(Factories initial) {
+    current = initial;
+  }
+
+  /** Configures a client with a bundle, and with its updates if it is a registered one. */
+  static void apply(SslBundle bundle, @Nullable SslBundles registry, LockClientBuilder builder) {
+    Factories initial = Factories.of(bundle);
+    ReloadingTls tls = new ReloadingTls(initial);
+    if (registry != null) {
+      // Connection details provide the bundle but not its name.
+      for (String name : registry.getBundleNames()) {
+        if (registry.getBundle(name).equals(bundle)) {
+          registry.addBundleUpdateHandler(name, updated -> tls.reload(name, updated));
+        }
+      }
+    }
+    KeyManagerFactory keys = initial.keys();
+    TrustManagerFactory issuers = initial.issuers();
+    builder.tls(
+        keys == null
+            ? null
+            : new KeyManagerFactory(tls.new Keys(), keys.getProvider(), keys.getAlgorithm()) {},
+        issuers == null
+            ? null
+            : new TrustManagerFactory(
+                tls.new Issuers(), issuers.getProvider(), issuers.getAlgorithm()) {});
+  }
+
+  private void reload(String name, SslBundle updated) {
+    try {
+      current = Factories.of(updated);
+    } catch (RuntimeException unusable) {
+      LOGGER.log(
+          Level.WARNING,
+          "The reloaded SSL bundle '"
+              + name
+              + "' is unusable; the lock client keeps the previous one",
+          unusable);
+    }
+  }
+
+  private static UnsupportedOperationException initialized() {
+    return new UnsupportedOperationException("The SSL bundle has initialized this factory");
+  }
+
+  private final class Keys extends KeyManagerFactorySpi {
+    @Override
+    protected KeyManager[] engineGetKeyManagers() {
+      return current.keys().getKeyManagers();
+    }
+
+    @Override
+    protected void engineInit(KeyStore store, char[] password) {
+      throw initialized();
+    }
+
+    @Override
+    protected void engineInit(ManagerFactoryParameters parameters) {
+      throw initialized();
+    }
+  }
+
+  private final class Issuers extends TrustManagerFactorySpi {
+    @Override
+    protected TrustManager[] engineGetTrustManagers() {
+      return current.issuers().getTrustManagers();
+    }
+
+    @Override
+    protected void engineInit(KeyStore store) {
+      throw initialized();
+    }
+
+    @Override
+    protected void engineInit(ManagerFactoryParameters parameters) {
+      throw initialized();
+    }
+  }
+}

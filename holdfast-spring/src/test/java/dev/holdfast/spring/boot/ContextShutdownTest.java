@@ -1,0 +1,133 @@
+package dev.holdfast.spring.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.spring.Locked;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ConfigurableApplicationContext;
+import reactor.core.publisher.Mono;
+
+/** Closing the context never releases a lock that is in use. */
+class ContextShutdownTest {
+
+  private static final Duration LONG = Duration.ofSeconds(20);
+
+  private final String store = "memory://" + UUID.randomUUID();
+  private final LockClient other = LockClient.connect(store);
+
+  static class Work {
+    @Locked("stage")
+    public CompletableFuture<String> stage(CompletableFuture<String> work) {
+      return work;
+    }
+
+    @Locked("mono")
+    public Mono<String> mono(Mono<String> work) {
+      return work;
+    }
+
+    @Locked(name = "job", atLeast = "1h")
+    public Mono<String> job() {
+      return Mono.just("done");
+    }
+  }
+
+  @AfterEach
+  void close() {
+    other.close();
+  }
+
+  private ApplicationContextRunner runner(String timeout) {
+    return TestContexts.runner()
+        .withBean(Work.class)
+        .withPropertyValues("holdfast.url=" + store, "holdfast.shutdown-timeout=" + timeout);
+  }
+
+  private static Future<Boolean> beginClosing(ConfigurableApplicationContext context) {
+    FutureTask<Boolean> closed = new FutureTask<>(context::close, true);
+    Thread thread = new Thread(closed);
+    thread.start();
+    await()
+        .atMost(LONG)
+        .until(() -> closed.isDone() || thread.getState() == Thread.State.TIMED_WAITING);
+    return closed;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void programmaticHolder_isWaitedFor(boolean ownBean) {
+    ApplicationContextRunner runner = runner("1h");
+    (ownBean ? runner.withBean(LockClient.class, () -> LockClient.connect(store)) : runner)
+        .run(
+            context -> {
+              Lease lease = TestContexts.client(context).lock("k").acquire(LONG);
+              Future<Boolean> closed = beginClosing(context);
+              assertThat(other.lock("k").tryLock()).isFalse();
+              lease.close();
+              assertThat(closed).succeedsWithin(LONG);
+            });
+  }
+
+  @Test
+  void reactiveCall_canMakeNestedCalls_andAMinimumTimeIsNotWaitedFor() {
+    runner("1h")
+        .run(
+            context -> {
+              Work bean = context.getBean(Work.class);
+              CompletableFuture<String> work = new CompletableFuture<>();
+              CompletableFuture<String> result =
+                  bean.mono(Mono.fromFuture(work).then(bean.job())).toFuture();
+              await().atMost(LONG).until(() -> work.getNumberOfDependents() > 0);
+              Future<Boolean> closed = beginClosing(context);
+              work.complete("first");
+              assertThat(result).succeedsWithin(LONG);
+              assertThat(closed).succeedsWithin(LONG);
+              assertThat(other.list("*")).isEmpty();
+            });
+  }
+
+  @Test
+  void callsThatOutlastTheTimeout_areReportedLost_andNotReleased() {
+    runner("10ms")
+        .run(
+            context -> {
+              CompletableFuture<String> work = new CompletableFuture<>();
+              CompletableFuture<String> mono =
+                  context.getBean(Work.class).mono(Mono.fromFuture(work)).toFuture();
+              await().atMost(LONG).until(() -> work.getNumberOfDependents() > 0);
+              CompletableFuture<String> stage = context.getBean(Work.class).stage(work);
+              context.close();
+
+              assertThat(other.list("*")).hasSize(2);
+              work.complete("late");
+              for (CompletableFuture<String> call : List.of(stage, mono)) {
+                assertThat(call)
+                    .failsWithin(LONG)
+                    .withThrowableThat()
+                    .withRootCauseInstanceOf(LockLostException.class);
+              }
+            });
+  }
+
+  @Test
+  void clientWithoutADestroyMethod_staysOpen() {
+    runner("1h")
+        .withBean(LockClient.class, () -> other, bean -> bean.setDestroyMethodName(""))
+        .run(context -> assertThat(context).hasNotFailed());
+    assertThat(other.lock("k").tryLock()).isTrue();
+  }
+}
