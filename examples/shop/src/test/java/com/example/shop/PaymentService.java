@@ -11,6 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /** The service of a bank, which can be told to take its time. */
 final class PaymentService implements AutoCloseable {
@@ -24,8 +25,15 @@ final class PaymentService implements AutoCloseable {
   private final AtomicInteger numbers = new AtomicInteger();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final HttpServer server;
+  private final Consumer<String> whileCharging;
 
   PaymentService() throws IOException {
+    this(customer -> {});
+  }
+
+  /** Calls {@code whileCharging} with the customer, while the shop waits for the answer. */
+  PaymentService(Consumer<String> whileCharging) throws IOException {
+    this.whileCharging = whileCharging;
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setExecutor(threads);
     server.createContext("/payments", this::answer);
@@ -47,6 +55,7 @@ final class PaymentService implements AutoCloseable {
         slowOneBegan.countDown();
         awaitUninterrupted();
       }
+      whileCharging.accept(customer);
       paid.add(customer);
       byte[] number = (customer + "-" + numbers.incrementAndGet()).getBytes();
       exchange.sendResponseHeaders(200, number.length);
