@@ -19,8 +19,6 @@
     <doclint.packages>dev.holdfast.etcd</doclint.packages>
     <automatic.module.name>dev.holdfast.etcd</automatic.module.name>
     <injected.time.skip>false</injected.time.skip>
-    <!-- Its contract suites wait most of the time. -->
-    <test.forks>4</test.forks>
     <!-- Only tests use it, as a user of a lease's entry would. -->
     <jetcd.version>0.8.7</jetcd.version>
   </properties>

@@ -19,8 +19,8 @@
     <doclint.packages>dev.holdfast.redis</doclint.packages>
     <automatic.module.name>dev.holdfast.redis</automatic.module.name>
     <injected.time.skip>false</injected.time.skip>
-    <!-- Its contract suites wait most of the time. -->
-    <test.forks>5</test.forks>
+    <!-- Its tests wait most of the time. -->
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>

@@ -16,8 +16,6 @@
   <description>The contract that every store passes, as a test suite</description>
 
   <properties>
-    <!-- The contract suite waits most of the time. -->
-    <test.forks>3</test.forks>
     <!-- Simulations compute all the time. -->
     <test.jvm/>
     <doclint.packages>dev.holdfast.tck</doclint.packages>

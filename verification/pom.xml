@@ -19,6 +19,8 @@
     <automatic.module.name>dev.holdfast.verification</automatic.module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
     <japicmp.version>0.27.0</japicmp.version>
+    <!-- It is built last and alone, and its tests wait most of the time. -->
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>

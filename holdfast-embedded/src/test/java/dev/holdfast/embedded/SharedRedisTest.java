@@ -22,10 +22,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every test has a state folder, and so a server, of its own. */
+@Tag("slow")
 class SharedRedisTest {
 
   private static final Duration SOON = Duration.ofSeconds(20);

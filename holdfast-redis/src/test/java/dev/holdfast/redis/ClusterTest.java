@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Slots that move, wholly or in part, and primaries that change. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
+@Tag("slow")
 class ClusterTest {
 
   private static final ShardKeys KEYS = ShardKeys.inCluster("hf", 0);

@@ -22,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** What is granted counts only when replicas have it, and leaves nothing behind otherwise. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
+@Tag("slow")
 class ReplicasTest {
 
   /** Less than the ten seconds for which replicas would be waited for, and more than a pause. */

@@ -23,9 +23,11 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The primary is found through sentinels, and followed. */
+@Tag("slow")
 class SentinelTest {
 
   private static RedisSentinel group;

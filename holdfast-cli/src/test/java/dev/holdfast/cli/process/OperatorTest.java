@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operator looks at what others hold, and takes it away. */
+@Tag("slow")
 class OperatorTest {
 
   private static final String HOLDS = "echo token $HOLDFAST_TOKEN ready; exec sleep 600";

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a command sees when its store fails. */
+@Tag("slow")
 class StoreFaultTest {
 
   private static final String TELLS_OF_TERM =
@@ -54,7 +55,6 @@ class StoreFaultTest {
   }
 
   @Test
-  @Tag("slow")
   void plainLock_deletedAndTakenByAnother_isLost() throws Exception {
     try (RedisServer server = RedisServer.start()) {
       String url = "redis-plain://127.0.0.1:" + server.port() + Holdfast.PATIENT;

@@ -3,11 +3,13 @@ package dev.holdfast.demo.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What can't be shown is refused before anything is started. */
+@Tag("slow")
 class RefusalTest {
 
   @TempDir Path folder;

@@ -10,6 +10,8 @@ final class Exemption {
   /** Class name to reason. */
   static final Map<String, String> FROM_NO_THREAD_AND_NO_LOCK =
       Map.of(
+          "dev.holdfast.redis.connection.HostLookup",
+          "The JVM's resolver blocks, and must not delay renewals on a network thread.",
           "dev.holdfast.memory.MemorySpace",
           "It stands for the server, which makes one command after the other; nobody else can.",
           "dev.holdfast.memory.MemorySpaces",

@@ -17,10 +17,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What locking costs the server, counted by the server itself. */
 @SuppressWarnings("LockNotBeforeTry") // Between lock and unlock only counters are read.
+@Tag("slow")
 class CommandCountTest {
 
   /** So long that no renewal and no slow check comes in between. */

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * it. With {@code -Dnames=1000000} it takes a few minutes.
  */
 @Timeout(480)
+@Tag("slow")
 class ManyNamesTest {
 
   private static final int NAMES = Integer.getInteger("names", 250_000);
