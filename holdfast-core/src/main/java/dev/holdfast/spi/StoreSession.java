@@ -18,9 +18,8 @@ import java.util.concurrent.CompletionStage;
  *
  * <p><b>Sending again.</b> Every call but {@link #close} may be repeated without changing more than
  * it did the first time; the store never repeats one by itself. The caller keeps at most one call
- * about a request in flight. Calls are delivered in the order in which they were made, as long as
- * the connection lasts; what was sent over an earlier connection has no effect once a newer one is
- * attached.
+ * about a request in flight. Calls that are in flight together may execute in any order. What was
+ * sent over an earlier connection has no effect once a newer one is attached.
  *
  * <p>Thread-safe; no method blocks.
  */
