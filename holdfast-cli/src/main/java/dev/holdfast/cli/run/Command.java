@@ -64,7 +64,7 @@ final class Command {
 
   /** Sends KILL to it and its descendants; repeat it for any that were forking. */
   void kill() {
-    tree.scan();
+    tree.scanOnce();
     process.destroyForcibly();
     tree.kill();
   }

@@ -2,11 +2,11 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Notices;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -32,8 +32,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Guarding {
 
-  /** The exit codes for HUP, INT, QUIT, KILL and TERM. */
-  private static final Set<Integer> ENDED_BY_SIGNAL = Set.of(129, 130, 131, 137, 143);
+  /** Java, like a shell, reports death by signal N as this exit code plus N. */
+  private static final int SIGNAL_BASE = 128;
+
+  private static final int SIGNAL_MAX = 31;
 
   /** A TERM to our process group can end the command before our own handler has run. */
   private static final Duration SIGNAL_DELAY = Duration.ofMillis(200);
@@ -96,7 +98,7 @@ final class Guarding {
       if (event instanceof Event.CommandEnded end) {
         ended = end;
         endedNanos = System.nanoTime();
-        if (ENDED_BY_SIGNAL.contains(end.exitCode())) {
+        if (end.exitCode() > SIGNAL_BASE && end.exitCode() <= SIGNAL_BASE + SIGNAL_MAX) {
           terminate();
         }
       } else if (event instanceof Event.Signalled signalled) {
@@ -108,6 +110,10 @@ final class Guarding {
       command.track();
       if (ended != null && mayRelease()) {
         return ended.exitCode();
+      }
+      // Waiting for unkillable processes protects nothing once the store has let the lock go.
+      if (warned && lease.lossReason().filter(reason -> reason != LossReason.REVOKED).isPresent()) {
+        return ExitCode.LOST.code();
       }
     }
   }

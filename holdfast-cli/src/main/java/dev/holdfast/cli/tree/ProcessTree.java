@@ -154,6 +154,11 @@ public final class ProcessTree {
     }
   }
 
+  /** A scan that may miss processes which are forking, for when the lease is about to end. */
+  public void scanOnce() {
+    new Pass().run();
+  }
+
   /** One listing of {@code /proc}. */
   private final class Pass {
 

@@ -117,6 +117,14 @@ class ProcessTreeTest {
     assertThat(treeIsAlive()).isFalse();
   }
 
+  @Test
+  void forwardedSignalKillsTheShell_treeIsEnded() throws Exception {
+    Holdfast run = ready(run(TREE, "--url", "memory:", "--kill-after", "0"));
+    run.signal("USR1");
+    run.awaitEnd().expect(138);
+    assertThat(treeIsAlive()).isFalse();
+  }
+
   /** A new embedded server would grant the lock at once. */
   @Test
   void killOfItsOnlyUser_embeddedServerOutlivesTheTree() throws Exception {
