@@ -20,6 +20,9 @@ final class Hold {
   private long ttlSinceNanos = sinceNanos;
   private long count = 1;
   private boolean lossObserved;
+  // The TTL that a re-entry without one has suspended, and the count at which it restarts.
+  private Duration suspendedTtl = Expiry.NEVER;
+  private long suspendedAtCount;
 
   /** A retired hold that the thread has not unlocked; it is current again after this one. */
   private @Nullable Hold previous;
@@ -57,8 +60,13 @@ final class Hold {
    * @return false if the lock is no longer held
    */
   boolean reenter(Duration atLeast) {
+    Duration before = ttl;
     if (!lease.isHeld() || (atLeast.compareTo(remaining()) > 0 && !expireAfter(atLeast))) {
       return false;
+    }
+    if (ttl.equals(Expiry.NEVER) && !before.equals(Expiry.NEVER)) {
+      suspendedTtl = before;
+      suspendedAtCount = count;
     }
     count++;
     return true;
@@ -125,6 +133,10 @@ final class Hold {
   void unlock() {
     count--;
     if (count > 0 && !retired) {
+      if (count == suspendedAtCount && ttl.equals(Expiry.NEVER)) {
+        // A lease that has ended is reported by the last unlock.
+        boolean unused = expireAfter(suspendedTtl);
+      }
       return;
     }
     // Stops the clock first: close() would not tell that the time had come.

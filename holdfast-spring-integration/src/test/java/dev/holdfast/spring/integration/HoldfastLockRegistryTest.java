@@ -148,13 +148,14 @@ class HoldfastLockRegistryTest {
   }
 
   @Test
-  void reentryWithoutATtl_keepsATimedLockUntilItIsUnlocked() throws Exception {
+  void reentryWithoutATtl_suspendsTheTtlUntilItsUnlock() throws Exception {
     lock.lock();
     registry.renewLock(key, Duration.ofSeconds(1));
     lock.lock();
     assertThat(elsewhere.tryLock(1_100, TimeUnit.MILLISECONDS)).isFalse();
     lock.unlock();
-    lock.unlock();
+    assertThat(elsewhere.tryLock(30, TimeUnit.SECONDS)).isTrue();
+    elsewhere.unlock();
   }
 
   @Test
