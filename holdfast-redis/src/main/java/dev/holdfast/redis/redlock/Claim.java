@@ -204,6 +204,7 @@ final class Claim {
     phase = Phase.HELD;
     sinceWallMillis = parts.context().time().wallMillis();
     parts.holds(keys().value(), this);
+    keys().spreadSoon();
     next.end();
     if (asks.isEmpty()) {
       session.granted(request, new Grant(keys().number(), true));

@@ -4,6 +4,7 @@ import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.script.ExtendPlain;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Serial;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -20,12 +21,16 @@ import java.util.function.Consumer;
  */
 final class OwnKeys {
 
+  /** Time for the losers of a split vote to release their keys. */
+  private static final Duration SPREAD_DELAY = Duration.ofMillis(200);
+
   private final RedlockParts parts;
   private final Serial serial;
   private final String lockName;
   private final Term term;
   private final Cleanup cleanup;
   private final Round round;
+  private final SerialTimer spread;
   private final BitSet touched = new BitSet();
   private final BitSet unverified = new BitSet();
   // At most one restoration per node is in flight, so none can arrive after its verification.
@@ -45,6 +50,7 @@ final class OwnKeys {
     this.term = term;
     this.cleanup = cleanup;
     this.round = over;
+    this.spread = new SerialTimer(parts, serial);
     parts.nodes().forEach(node -> touched.set(node.index(), over.mayHold(node.index())));
   }
 
@@ -78,6 +84,20 @@ final class OwnKeys {
               end.accept(result);
             })
         .begin(value(), millis, number());
+  }
+
+  /** Adds the nodes that rivals had, so that a bare majority does not last until a renewal. */
+  void spreadSoon() {
+    if (parts.nodes().size() > parts.quorum()) {
+      spread.set(
+          SPREAD_DELAY,
+          () -> {
+            if (round.contested() && live()) {
+              // The next renewal reports a loss.
+              extend(result -> {});
+            }
+          });
+    }
   }
 
   private boolean live() {
@@ -137,6 +157,7 @@ final class OwnKeys {
   /** Frees all; completes as {@link Freeing} does. */
   CompletableFuture<ReleaseAnswer> free() {
     released = true;
+    spread.cancel();
     return new Freeing(parts, serial, lockName, unverified::get)
         .begin(touched, node -> cleanup.free(node, round));
   }

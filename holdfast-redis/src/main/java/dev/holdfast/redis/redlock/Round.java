@@ -60,6 +60,7 @@ final class Round {
   private @Nullable Link[] links;
   private NodeTime.Wait limit;
   private boolean ended;
+  private boolean contested;
 
   Round(
       RedlockParts parts,
@@ -139,6 +140,7 @@ final class Round {
 
   private void answered(Node node, TakePlain.@Nullable Answer answer, @Nullable Throwable failure) {
     unanswered.remove(node);
+    contested |= answer instanceof TakePlain.Answer.Held;
     if (answer != null) {
       node.answered();
     }
@@ -268,6 +270,11 @@ final class Round {
   /** Gives up; the end is not told. */
   void abandon() {
     stop();
+  }
+
+  /** Whether a node had another's key, counting late replies, or has not replied yet. */
+  boolean contested() {
+    return contested || !unanswered.isEmpty();
   }
 
   /** The request to a node, if it is still in flight. */

@@ -119,6 +119,18 @@ class LeaseKeysTest {
   }
 
   @Test
+  void bareMajority_gainsTheOtherNodes_withoutARenewal() throws Exception {
+    open(3);
+    nodes.command(2, "SET", KEY, "rival");
+    HeldRequest extension = proxies.get(2).hold(EXTEND);
+    assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
+    extension.awaitCaught(PATIENCE);
+    delete(2);
+    extension.release();
+    await().untilAsserted(() -> assertThat(nodes.value(2, KEY)).isEqualTo(nodes.value(0, KEY)));
+  }
+
+  @Test
   void keysLostOneAtATime_areRestored_andCountAgain() throws Exception {
     hold(3);
     for (int node = 0; node < 3; node++) {
