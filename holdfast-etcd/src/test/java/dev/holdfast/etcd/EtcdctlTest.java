@@ -26,9 +26,11 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code etcdctl lock}, etcd's own lock service and we exclude each other. */
+@Tag("slow")
 class EtcdctlTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Connections that break, fall silent, or can't be made, over both protocol versions. */
 @ParameterizedClass
 @ValueSource(strings = {"auto", "resp2"})
+@Tag("slow")
 class ReconnectTest {
 
   /** A busy machine may take its time, unless a test is about that. */

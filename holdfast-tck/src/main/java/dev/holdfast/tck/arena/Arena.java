@@ -31,6 +31,9 @@ public final class Arena implements AutoCloseable {
   /** That of all others, unless a test says otherwise: no pause of a busy machine ends them. */
   public static final Duration STEADY_TTL = Duration.ofSeconds(9);
 
+  /** Nothing renews a visitor's session, so it must outlast the test. */
+  public static final Duration VISITOR_TTL = Duration.ofMinutes(2);
+
   private final StorePool pool;
   private final StoreUnderTest store;
   private boolean ended;
@@ -158,7 +161,7 @@ public final class Arena implements AutoCloseable {
    * @return the visitor, closed when the test has ended
    */
   public Visitor visitor() {
-    return visitor(Duration.ofSeconds(30));
+    return visitor(VISITOR_TTL);
   }
 
   /**

@@ -290,7 +290,7 @@ final class LatchContract {
   @Test
   @Needs(Capability.UNITS)
   void semaphoreOfTheSameName_isAnotherThing() {
-    Visitor permits = arena.visitor(Duration.ofSeconds(30), arena.semaphore());
+    Visitor permits = arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
     long round = latch.begins(2);
     permits.change(Action.SET, 1);
     Ask lock = arena.visitor().ask();

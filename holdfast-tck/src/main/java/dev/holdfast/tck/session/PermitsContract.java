@@ -21,7 +21,6 @@ import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.Ask;
 import dev.holdfast.tck.arena.ContractExtension;
 import dev.holdfast.tck.arena.Visitor;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -43,7 +42,7 @@ final class PermitsContract {
   }
 
   private Visitor visitor() {
-    return arena.visitor(Duration.ofSeconds(30), arena.semaphore());
+    return arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
   }
 
   @AfterEach

@@ -92,12 +92,12 @@ final class RevokeSharedContract {
 
   @Test
   void permits_areShownWithWhoHasThem_andGivenBackByForce() throws Exception {
-    Visitor visitor = arena.visitor(Duration.ofSeconds(30), arena.semaphore());
+    Visitor visitor = arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
     visitor.change(Action.SET, CAPACITY);
     assertThat(operator.list(arena.name())).isEmpty();
     Ask three = visitor.ask(3);
     three.granted();
-    Ask two = arena.visitor(Duration.ofSeconds(30), arena.semaphore()).ask(2);
+    Ask two = arena.visitor(Arena.VISITOR_TTL, arena.semaphore()).ask(2);
     assertThat(listed().kind()).isEqualTo(LockKind.SEMAPHORE);
     assertThat(shown().capacity()).isEqualTo(CAPACITY);
     assertThat(shown().holders()).singleElement().matches(holder -> holder.units() == 3);

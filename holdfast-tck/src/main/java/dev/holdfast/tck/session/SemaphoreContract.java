@@ -38,7 +38,7 @@ final class SemaphoreContract {
   }
 
   private Visitor visitor() {
-    return arena.visitor(Duration.ofSeconds(30), arena.semaphore());
+    return arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
   }
 
   private int available() {

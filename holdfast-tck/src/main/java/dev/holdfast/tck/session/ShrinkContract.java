@@ -107,7 +107,7 @@ final class ShrinkContract {
 
   @Test
   void permits_areReturnedInPart() {
-    Visitor visitor = arena.visitor(Duration.ofSeconds(30), arena.semaphore());
+    Visitor visitor = arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
     visitor.change(Action.SET, 5);
     Ask big = visitor.ask(5);
     Ask waiter = visitor.ask(2);
