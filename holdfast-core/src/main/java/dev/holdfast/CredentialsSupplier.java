@@ -11,7 +11,8 @@ public interface CredentialsSupplier {
    * thread that may block; connections that are opened at the same time share one call.
    *
    * <p>If the call throws, or takes more than ten seconds, that connection attempt fails and the
-   * client retries as it does after a network error.
+   * client retries as it does after a network error. The exception's message is not logged, because
+   * it may contain a secret.
    *
    * @return the current credentials
    * @throws IOException if they cannot be obtained now

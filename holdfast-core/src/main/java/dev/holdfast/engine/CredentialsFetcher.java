@@ -72,8 +72,10 @@ final class CredentialsFetcher implements CredentialsSource {
     try {
       return result.complete(Objects.requireNonNull(supplier.get(), "the supplier returned null"));
     } catch (IOException | RuntimeException | LinkageError failure) {
-      // Only the type: the application's message may quote the secret.
-      return fail(result, "failed with " + failure.getClass().getName(), failure);
+      // Only the type and stack: the application's messages may quote the secret.
+      Exception redacted = new Exception(failure.getClass().getName());
+      redacted.setStackTrace(failure.getStackTrace());
+      return fail(result, "failed with " + failure.getClass().getName(), redacted);
     }
   }
 

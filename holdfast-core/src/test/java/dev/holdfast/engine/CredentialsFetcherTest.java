@@ -64,6 +64,8 @@ class CredentialsFetcherTest {
         .cause()
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("IOException")
+        .hasMessageNotContaining("s3cret")
+        .rootCause()
         .hasMessageNotContaining("s3cret");
     assertThat(new Credentials("app", "s3cret").toString()).doesNotContain("s3cret");
   }
