@@ -205,7 +205,8 @@ public interface DistributedLock extends Lock {
   Condition newCondition();
 
   /**
-   * Whether the calling thread owns the lock and its lease is valid now. Never blocks.
+   * Whether the calling thread owns the lock and its lease is valid now. Does not block, except
+   * just after a jump of the wall clock, when it waits up to the command timeout for the store.
    *
    * <p>False is final, so the thread may skip {@link #unlock} and lock again later. For that reason
    * a multi-lock that has lost a member releases its other members when it returns false.

@@ -6,11 +6,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 
 /** Blocks a caller's thread until a stage is done, with a bound and without being interrupted. */
 final class Blocking {
 
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
   private Blocking() {}
+
+  /** Waits for a condition; false if the deadline passes, or {@code abort} completes, first. */
+  static boolean poll(
+      BooleanSupplier condition, CompletableFuture<?> abort, long deadlineNanos, TimeSource time) {
+    while (!condition.getAsBoolean()) {
+      long remainingNanos = deadlineNanos - time.nanos();
+      if (remainingNanos <= 0 || await(abort, Math.min(POLL_NANOS, remainingNanos), time)) {
+        return false;
+      }
+    }
+    return true;
+  }
 
   /**
    * Waits for a stage. An interrupt stays pending.

@@ -40,7 +40,6 @@ final class ClientLifecycle {
   private static final Logger LOGGER = System.getLogger(HoldfastClient.class.getName());
   private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long LAST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   // Not the client's clock: an injected one may stand still, and the JVM must exit regardless.
   private final TimeSource time = new SystemTime();
@@ -107,8 +106,13 @@ final class ClientLifecycle {
   }
 
   void shutdown(Duration grace) {
-    long deadlineNanos = time.nanos() + Waits.checkedNanos(grace);
+    long graceNanos = Waits.checkedNanos(grace);
+    long deadlineNanos = time.nanos() + graceNanos;
     Drain drain = drain();
+    if (!poll(() -> !drain.advance(), deadlineNanos - graceNanos / 2)) {
+      // A long-lived handle must not let new work begin just before the deadline.
+      drain.admitHoldersOnly();
+    }
     boolean inTime = poll(() -> !drain.advance(), deadlineNanos);
     if (!inTime || drain.inUse().isEmpty() || !ShutdownHook.jvmExiting()) {
       finish(drain, deadlineNanos);
@@ -196,14 +200,7 @@ final class ClientLifecycle {
 
   /** False if the deadline passed, or another thread terminated the client, first. */
   private boolean poll(BooleanSupplier condition, long deadlineNanos) {
-    while (!condition.getAsBoolean()) {
-      long remainingNanos = deadlineNanos - time.nanos();
-      if (remainingNanos <= 0
-          || Blocking.await(terminated, Math.min(POLL_NANOS, remainingNanos), time)) {
-        return false;
-      }
-    }
-    return true;
+    return Blocking.poll(condition, terminated, deadlineNanos, time);
   }
 
   private String store() {

@@ -23,7 +23,7 @@ final class Drain {
   private final Collection<LocalQueue> queues;
   // The handles that were open when the shutdown began. Later ones admit only their own thread:
   // otherwise a client under load would never become idle.
-  private final List<EngineLease> handles;
+  private volatile List<EngineLease> handles;
   private final boolean programEnded;
 
   Drain(Collection<LocalQueue> queues) {
@@ -59,7 +59,8 @@ final class Drain {
   }
 
   /**
-   * Rejects the waiters that no holder needs, and releases locks whose owners can never run again.
+   * Rejects the waiters that no holder needs, and releases locks that a finished program left
+   * behind.
    *
    * @return whether a lease is left whose holder can be expected to release it
    */
@@ -72,8 +73,8 @@ final class Drain {
       Thread owner = lease.ask().owner();
       if (!stopped.computeIfAbsent(lease.ask().caller(), this::stopped)) {
         expected |= owner == null || (owner.isAlive() && owner != Thread.currentThread());
-      } else if (owner != null) {
-        // Not a handle, which may have been passed to a thread that still runs.
+      } else if (owner != null && !owner.isAlive()) {
+        // Other threads may still work under a handle, or for an owner that called System.exit.
         release(lease);
       }
     }
@@ -82,6 +83,11 @@ final class Drain {
 
   private boolean stopped(Thread thread) {
     return thread.isAlive() ? ShutdownHook.calledExit(thread) : programEnded;
+  }
+
+  /** From now on, only threads that hold a lease may acquire. */
+  void admitHoldersOnly() {
+    handles = List.of();
   }
 
   /** Releases the locks that the calling thread owns. */

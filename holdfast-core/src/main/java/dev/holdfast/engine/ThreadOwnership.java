@@ -11,7 +11,9 @@ import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.queue.ThreadHold;
 import dev.holdfast.engine.queue.Unlock;
+import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.TimeSource;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;
@@ -63,15 +65,24 @@ final class ThreadOwnership {
     if (hold == null) {
       return false;
     }
-    if (held(hold) != null) {
+    if (held(hold) != null || (!ended(hold) && awaitConfirmation(hold))) {
       return true;
     }
     if (!ended(hold)) {
-      // Only in doubt after a clock jump. If it were confirmed, nobody might ever unlock it.
+      // If it were confirmed later, nobody might ever unlock it.
       hold.lease().queue().expire(hold.lease());
     }
     observeLoss(hold);
     return false;
+  }
+
+  /** After a jump of the wall clock, only the store knows whether a hold is still valid. */
+  private boolean awaitConfirmation(ThreadHold hold) {
+    TimeSource time = new SystemTime();
+    long deadlineNanos = time.nanos() + client.context().store().commandTimeout().toNanos();
+    Blocking.poll(
+        () -> held(hold) != null || ended(hold), new CompletableFuture<>(), deadlineNanos, time);
+    return held(hold) != null;
   }
 
   /** Whether a hold's lease is over, even if nothing has marked it as lost yet. */

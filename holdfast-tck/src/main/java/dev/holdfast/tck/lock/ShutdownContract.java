@@ -118,6 +118,24 @@ final class ShutdownContract {
   }
 
   @Test
+  void longLivedHandle_stopsAdmittingOtherThreadsBeforeTheDeadline() throws Exception {
+    Lease term = client.lock(name).acquire(LONG);
+    try (Lease busy = other.lock(name + "-busy").acquire(LONG)) {
+      CompletableFuture<Boolean> waiting = arena.actor().starts(client.lock(busy.name())::lock);
+      CompletableFuture<Boolean> done =
+          arena.actor().starts(() -> client.shutdown(Duration.ofSeconds(8)));
+
+      assertThat(waiting)
+          .failsWithin(LONG)
+          .withThrowableThat()
+          .withCauseInstanceOf(ClientClosedException.class);
+      assertThat(term.isHeld()).isTrue();
+      term.close();
+      assertThat(done).succeedsWithin(LONG);
+    }
+  }
+
+  @Test
   void lingeringLeaseAndIncompleteMultiLock_areReleasedWithoutWaiting() throws Exception {
     assertThat(client.lock(name).acquire(LONG).linger(GRACE)).isTrue();
     DistributedLock busy = other.lock(name + "-b");

@@ -57,7 +57,25 @@ class UnconfirmedTest {
   }
 
   @Test
-  void unlockSkippedAfterAClockStep_leavesNothingHeld() throws Exception {
+  void ownershipCheckAfterAClockStep_waitsForTheStore_andKeepsTheLock() throws Exception {
+    DistributedLock lock = client.lock("k");
+    ExecutorService owner = Executors.newSingleThreadExecutor();
+    try {
+      Future<?> locked = owner.submit(lock::lock);
+      await().until(() -> time.runUntil(locked::isDone, Duration.ZERO));
+      time.advance(Duration.ofSeconds(1));
+      time.stepWall(Duration.ofSeconds(2));
+      Future<Boolean> held = owner.submit(lock::isHeldByCurrentThread);
+      await().until(() -> time.runUntil(held::isDone, Duration.ZERO));
+
+      assertThat(held.get()).isTrue();
+    } finally {
+      owner.shutdownNow();
+    }
+  }
+
+  @Test
+  void unlockSkippedAfterAnUnconfirmedClockStep_leavesNothingHeld() throws Exception {
     DistributedLock lock = client.lock("k");
     ExecutorService owner = Executors.newSingleThreadExecutor();
     try {

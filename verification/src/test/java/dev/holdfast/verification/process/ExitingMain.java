@@ -33,8 +33,8 @@ public final class ExitingMain {
       System.out.println("ready");
     }
     client.lock("owned").lock();
+    onExit(() -> System.out.println("exiting"));
     if (program == Program.WORKS) {
-      onExit(() -> System.out.println("exiting"));
       onExit(client::close);
     }
     System.out.println("ready");

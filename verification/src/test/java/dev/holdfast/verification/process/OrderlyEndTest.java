@@ -88,19 +88,21 @@ class OrderlyEndTest {
   void exitInsideACriticalSection_doesNotHang(ExitingMain.Program program) {
     assertThat(start(program, HOUR, HOUR).awaitExit(Slack.LONG)).isZero();
 
-    assertThat(other.lock("owned").isLocked()).isFalse();
+    assertThat(other.lock("owned").isLocked())
+        .as("the caller of exit may have workers")
+        .isEqualTo(program == ExitingMain.Program.CALLS_EXIT);
     assertThat(other.lock("handle").isLocked()).as("may be in use by another thread").isTrue();
   }
 
   @Test
   void exit_keepsAHandleThatAnotherHookWorksUnder() throws Exception {
     LineProcess holder = start(ExitingMain.Program.PASSES_HANDLE_AND_EXITS, HOUR, HOUR);
-    other.lock("owned").acquire(Slack.LONG).close();
+    holder.await("exiting", Slack.LONG);
 
     assertThat(other.lock("handle").tryLock(Duration.ofMillis(300))).isFalse();
     holder.send("finish");
     holder.await("nested", Slack.LONG);
     holder.awaitExit(Slack.LONG);
-    assertThat(other.list("*")).isEmpty();
+    assertThat(other.lock("handle").isLocked()).isFalse();
   }
 }
