@@ -6,6 +6,7 @@ import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.session.SessionKeeper;
 import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
 import java.lang.System.Logger;
@@ -179,6 +180,12 @@ final class ClientLifecycle {
                 + inUse.get(0).queue().resource().name()
                 + "'",
         parts.sessionTtl());
+    if (parts.options().shutdownHook() && ShutdownHook.jvmExiting()) {
+      // The logging framework's own hook has usually closed its handlers by now.
+      System.err.printf(
+          "holdfast: the JVM exits with unreleased leases in %s; they expire within %s%n",
+          store(), DurationText.of(parts.sessionTtl()));
+    }
     keepers.forEach(keeper -> open.add(keeper.abandon()));
     inUse.forEach(lease -> Optional.ofNullable(lease.lossTold()).ifPresent(open::add));
     open.addAll(parts.context().callbacks().flush());

@@ -36,6 +36,7 @@ final class Guarding {
   private static final int SIGNAL_BASE = 128;
 
   private static final int SIGNAL_MAX = 31;
+  private static final int SIGPIPE = 13;
 
   /** A TERM to our process group can end the command before our own handler has run. */
   private static final Duration SIGNAL_DELAY = Duration.ofMillis(200);
@@ -98,7 +99,7 @@ final class Guarding {
       if (event instanceof Event.CommandEnded end) {
         ended = end;
         endedNanos = System.nanoTime();
-        if (end.exitCode() > SIGNAL_BASE && end.exitCode() <= SIGNAL_BASE + SIGNAL_MAX) {
+        if (endedBySignal(end.exitCode())) {
           terminate();
         }
       } else if (event instanceof Event.Signalled signalled) {
@@ -116,6 +117,12 @@ final class Guarding {
         return ExitCode.LOST.code();
       }
     }
+  }
+
+  /** SIGPIPE does not count: it is how a pipeline into {@code head} ends normally. */
+  private static boolean endedBySignal(int exitCode) {
+    int signal = exitCode - SIGNAL_BASE;
+    return signal > 0 && signal <= SIGNAL_MAX && signal != SIGPIPE;
   }
 
   private boolean mayRelease() {

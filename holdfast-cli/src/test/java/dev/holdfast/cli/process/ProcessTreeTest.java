@@ -169,9 +169,10 @@ class ProcessTreeTest {
         .toList();
   }
 
-  @Test
-  void normalExit_killsNothing() throws Exception {
-    run("sh work child & started child; exit 3").run().expect(3);
+  @ParameterizedTest
+  @ValueSource(ints = {3, 141})
+  void normalExit_killsNothing(int code) throws Exception {
+    run("sh work child & started child; exit " + code).run().expect(code);
     // The server ends only after the watchdog.
     Waiting.until(
         Holdfast.SOON, () -> !Files.exists(folder.resolve("state/run")), () -> "the server to end");

@@ -136,7 +136,8 @@ public final class RedisOptions {
       // It is not shown: it may be the password.
       throw new IllegalArgumentException(
           "The address names a user without a password: write USER:PASSWORD@HOST, USER:@HOST for"
-              + " one that needs none, or :PASSWORD@HOST for the default user");
+              + " one that needs none, or :PASSWORD@HOST for the default user; or use a"
+              + " credentials supplier (CLI: --password-file)");
     }
     if (options.text("sentinelUser").isPresent() && options.text("sentinelPassword").isEmpty()) {
       throw new IllegalArgumentException("The option sentinelUser needs a sentinelPassword");

@@ -66,6 +66,7 @@ class OrderlyEndTest {
     holder.child().signal("TERM");
 
     holder.await("lost", Slack.LONG);
+    holder.awaitError(line -> line.endsWith("they expire within 1h"), Slack.LONG);
     holder.awaitExit(Slack.LONG);
     assertThat(other.list("*")).hasSize(2);
   }
