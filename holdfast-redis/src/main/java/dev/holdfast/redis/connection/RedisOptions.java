@@ -72,7 +72,8 @@ public final class RedisOptions {
           "sentinelPassword",
           "minReplicas",
           "minReplicasTimeout",
-          "eviction");
+          "eviction",
+          "layout");
   private static final List<String> SENTINEL_ONLY = List.of("sentinelUser", "sentinelPassword");
   private static final Duration REPLICAS_TIMEOUT = Duration.ofSeconds(1);
   private static final int PORT = 6379;
@@ -90,6 +91,7 @@ public final class RedisOptions {
   private final Protocol protocol;
   private final Verify verify;
   private final Eviction eviction;
+  private final boolean redissonLayout;
   private final boolean credentialsSupplied;
   private final int minReplicas;
   private final Duration minReplicasTimeout;
@@ -125,6 +127,16 @@ public final class RedisOptions {
           case "ignore" -> Eviction.IGNORE;
           default -> throw choice("eviction", "warn, refuse, ignore");
         };
+    this.redissonLayout =
+        switch (options.text("layout").orElse("native")) {
+          case "native" -> false;
+          case "redisson" -> true;
+          default -> throw choice("layout", "native, redisson");
+        };
+    if (topology == Topology.INDEPENDENT && options.text("layout").isPresent()) {
+      throw new IllegalArgumentException(
+          "Option 'layout' applies only to redis://, redis-sentinel:// and redis-cluster://");
+    }
     this.minReplicas = minReplicas(options.text(MIN_REPLICAS).orElse("0"));
     this.minReplicasTimeout = options.timeout(MIN_REPLICAS_TIMEOUT, REPLICAS_TIMEOUT);
     if (options.text(MIN_REPLICAS).isEmpty() && options.text(MIN_REPLICAS_TIMEOUT).isPresent()) {
@@ -346,6 +358,11 @@ public final class RedisOptions {
   /** How long they may take. */
   public Duration minReplicasTimeout() {
     return minReplicasTimeout;
+  }
+
+  /** Whether locks are shared with Redisson's {@code RLock}. */
+  public boolean redissonLayout() {
+    return redissonLayout;
   }
 
   /** What all keys begin with, inside of the braces. */
