@@ -15,10 +15,10 @@ import java.util.concurrent.locks.Lock;
  *
  * <ul>
  *   <li><b>as a {@link Lock}</b>: owned by the thread that locked it, reentrant, released by {@link
- *       #unlock()} of the same thread. Reentry costs no round trip.
+ *       #unlock()} of the same thread. Reentry costs no round trip. {@link #currentLease()} has the
+ *       fencing token.
  *   <li><b>as a handle</b>: {@link #acquire} and its relatives return a {@link Lease}, which any
- *       thread may use and close; not reentrant. The way for asynchronous code, and for whoever
- *       needs the fencing token.
+ *       thread may use and close; not reentrant. The way for asynchronous code.
  * </ul>
  *
  * <p><b>What it promises</b> and what no lock can promise stands at {@link Lease}. <b>Lost
@@ -103,6 +103,25 @@ public interface DistributedLock extends Lock {
   void lock();
 
   /**
+   * Like {@link #lock()}, with a lease time.
+   *
+   * @param leaseTime how long the lease lasts, positive; or -1, which is the same as omitting it:
+   *     the lease is renewed, unless this is a {@link #leaseTime} view
+   * @param unit its unit
+   * @throws IllegalArgumentException if the lease time is neither positive nor -1
+   * @throws LockLostException as for {@link #lock()}
+   * @throws StoreUnavailableException after 30 seconds without contact to the store
+   */
+  default void lock(long leaseTime, TimeUnit unit) {
+    withLeaseTime(leaseTime, unit).lock();
+  }
+
+  private DistributedLock withLeaseTime(long leaseTime, TimeUnit unit) {
+    Objects.requireNonNull(unit, "unit");
+    return leaseTime == -1 ? this : leaseTime(Duration.ofNanos(unit.toNanos(leaseTime)));
+  }
+
+  /**
    * As {@link #lock()}, but ends with an exception when the thread is interrupted, before the call
    * or while it waits. A grant that crosses the interrupt is given back.
    *
@@ -112,6 +131,20 @@ public interface DistributedLock extends Lock {
    */
   @Override
   void lockInterruptibly() throws InterruptedException;
+
+  /**
+   * Like {@link #lockInterruptibly()}, with a lease time.
+   *
+   * @param leaseTime as for {@link #lock(long, TimeUnit)}
+   * @param unit its unit
+   * @throws InterruptedException if the thread was interrupted; nothing remains in the store
+   * @throws IllegalArgumentException if the lease time is neither positive nor -1
+   * @throws LockLostException as for {@link #lock()}
+   * @throws StoreUnavailableException after 30 seconds without contact to the store
+   */
+  default void lockInterruptibly(long leaseTime, TimeUnit unit) throws InterruptedException {
+    withLeaseTime(leaseTime, unit).lockInterruptibly();
+  }
 
   /**
    * Takes the lock if it is free now and nobody waits for it.
@@ -140,12 +173,13 @@ public interface DistributedLock extends Lock {
    * Waits for the lock at most so long, for a lease that is not renewed.
    *
    * @param wait the longest wait; zero or negative means not to wait
-   * @param leaseTime how long the lease lasts, positive
+   * @param leaseTime how long the lease lasts, positive; or -1, as for {@link #lock(long,
+   *     TimeUnit)}
    * @param unit the unit of both
    * @return true if the calling thread owns the lock; false if somebody else held it, or if the
    *     store took longer to answer than the lease lasts
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
-   * @throws IllegalArgumentException if the lease time is zero or negative
+   * @throws IllegalArgumentException if the lease time is neither positive nor -1
    * @throws LockLostException as for {@link #lock()}
    * @throws StoreUnavailableException if the store could not be reached during the wait
    */
@@ -222,6 +256,22 @@ public interface DistributedLock extends Lock {
    *     acquire a new lease
    */
   int getHoldCount();
+
+  /**
+   * The lease that the calling thread acquired with {@code lock} or {@code tryLock}, for its
+   * fencing token and loss notification. Reentry keeps the same lease. Never blocks.
+   *
+   * <p>The result may be passed to other threads, but cannot be closed: {@link #unlock} releases
+   * it.
+   *
+   * @return the lease while {@link #getHoldCount} is positive, even if it was lost; otherwise empty
+   * @throws UnsupportedOperationException if this lock does not come from a {@link LockClient} and
+   *     does not implement the method
+   */
+  default Optional<Lease> currentLease() {
+    throw new UnsupportedOperationException(
+        getClass().getName() + " does not expose the lease of '" + name() + "'");
+  }
 
   /**
    * Asks whether anyone holds the lock, here or elsewhere.

@@ -3,6 +3,7 @@ package dev.holdfast;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A number of permits, shared by all processes that use the same store and the same name: at most
@@ -207,6 +208,20 @@ public interface DistributedSemaphore {
    * @throws StoreUnavailableException if the store could not be reached during the wait
    */
   Optional<Permits> tryAcquire(int permits, Duration wait) throws InterruptedException;
+
+  /**
+   * Like {@link #tryAcquire(int, Duration)}, with the same exceptions.
+   *
+   * @param permits how many, at least 1
+   * @param wait the longest wait; zero or negative means not to wait
+   * @param unit its unit
+   * @return the permits, to be closed; empty if they did not become free
+   * @throws InterruptedException if the thread was interrupted; nothing remains in the store
+   */
+  default Optional<Permits> tryAcquire(int permits, long wait, TimeUnit unit)
+      throws InterruptedException {
+    return tryAcquire(permits, Duration.ofNanos(Math.max(0, unit.toNanos(wait))));
+  }
 
   /**
    * Takes all permits that are free now, if nobody waits. An interrupt stays pending.

@@ -100,7 +100,7 @@ final class EngineLock implements DistributedLock {
 
   @Override
   public boolean tryLock(long wait, long leaseTime, TimeUnit unit) throws InterruptedException {
-    Optional<Duration> bound = Optional.of(Waits.checkedLeaseTime(leaseTime, unit));
+    Optional<Duration> bound = Waits.checkedLeaseTime(leaseTime, unit).or(options::leaseTime);
     return own(ask(Waits.nanos(wait, unit), bound, true), true);
   }
 
@@ -163,6 +163,11 @@ final class EngineLock implements DistributedLock {
   @Override
   public int getHoldCount() {
     return ownership.count();
+  }
+
+  @Override
+  public Optional<Lease> currentLease() {
+    return ownership.lease().map(LeaseView::ofThread);
   }
 
   // ---- as a handle -------------------------------------------------------------------------

@@ -2,7 +2,6 @@ package dev.holdfast.engine;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
-import dev.holdfast.spi.StoreLease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -54,7 +53,7 @@ final class MultiLease implements Lease {
 
   @Override
   public List<Lease> members() {
-    return leases.stream().<Lease>map(MemberLease::new).toList();
+    return leases.stream().map(LeaseView::ofMember).toList();
   }
 
   @Override
@@ -118,69 +117,5 @@ final class MultiLease implements Lease {
   @Override
   public String toString() {
     return "Lease[" + name + (isHeld() ? ", held]" : ", over]");
-  }
-
-  /** One lease of several, to be looked at. */
-  private record MemberLease(LeaseHandle lease) implements Lease, StoreLease {
-
-    @Override
-    public String name() {
-      return lease.name();
-    }
-
-    @Override
-    public long fencingToken() {
-      return lease.fencingToken();
-    }
-
-    @Override
-    public boolean isHeld() {
-      return lease.isHeld();
-    }
-
-    @Override
-    public Duration remaining() {
-      return lease.remaining();
-    }
-
-    @Override
-    public void requireRemaining(Duration atLeast) {
-      lease.requireRemaining(atLeast);
-    }
-
-    @Override
-    public void onLost(Runnable listener) {
-      lease.onLost(listener);
-    }
-
-    @Override
-    public Optional<LossReason> lossReason() {
-      return lease.lossReason();
-    }
-
-    @Override
-    public boolean closeAfter(Duration time) {
-      throw notAlone();
-    }
-
-    @Override
-    public Optional<OwnRequest> ownRequest() {
-      return lease.ownRequest();
-    }
-
-    @Override
-    public void close() {
-      throw notAlone();
-    }
-
-    private UnsupportedOperationException notAlone() {
-      return new UnsupportedOperationException(
-          "The lease of '" + name() + "' is one of several that were taken together: close those");
-    }
-
-    @Override
-    public String toString() {
-      return lease.toString();
-    }
   }
 }

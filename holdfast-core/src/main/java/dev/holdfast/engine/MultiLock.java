@@ -106,7 +106,7 @@ final class MultiLock implements DistributedLock {
 
   @Override
   public boolean tryLock(long wait, long leaseTime, TimeUnit unit) throws InterruptedException {
-    Optional<Duration> bound = Optional.of(Waits.checkedLeaseTime(leaseTime, unit));
+    Optional<Duration> bound = Waits.checkedLeaseTime(leaseTime, unit);
     return own(Waits.nanos(wait, unit), bound, true);
   }
 
@@ -184,6 +184,15 @@ final class MultiLock implements DistributedLock {
   @Override
   public int getHoldCount() {
     return members.stream().mapToInt(EngineLock::getHoldCount).min().orElse(0);
+  }
+
+  @Override
+  public Optional<Lease> currentLease() {
+    List<LeaseHandle> leases =
+        members.stream().flatMap(member -> member.ownership().lease().stream()).toList();
+    return leases.size() == members.size()
+        ? Optional.of(LeaseView.ofThread(new MultiLease(name(), leases)))
+        : Optional.empty();
   }
 
   // ---- as a handle -------------------------------------------------------------------------

@@ -16,6 +16,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -99,6 +100,12 @@ final class ThreadOwnership {
   @Nullable ThreadHold holdToUnlock() {
     LocalQueue queue = client.queue(resource);
     return queue == null ? null : queue.holdToUnlock(Thread.currentThread(), mode);
+  }
+
+  /** The calling thread's lease, valid or lost. The caller must not close it. */
+  Optional<LeaseHandle> lease() {
+    return Optional.ofNullable(count() > 0 ? holdToUnlock() : null)
+        .map(hold -> new LeaseHandle(client, hold.lease()));
   }
 
   int count() {

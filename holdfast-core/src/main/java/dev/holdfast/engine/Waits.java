@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Checks and saturates durations at the door, so that nothing inside can overflow. */
@@ -43,17 +44,16 @@ final class Waits {
     return leaseTime.compareTo(MAX) > 0 ? MAX : leaseTime;
   }
 
-  /** A lease time in a unit. */
-  static Duration checkedLeaseTime(long leaseTime, TimeUnit unit) {
+  /** A lease time in a unit; empty for -1. */
+  static Optional<Duration> checkedLeaseTime(long leaseTime, TimeUnit unit) {
     Objects.requireNonNull(unit, "unit");
+    if (leaseTime == -1) {
+      return Optional.empty();
+    }
     if (leaseTime <= 0) {
       throw new IllegalArgumentException(
-          "A lease time must be positive: "
-              + leaseTime
-              + " "
-              + unit
-              + ". For a lease that the session keeps, leave it out.");
+          "A lease time must be positive, or -1 for a renewed lease: " + leaseTime + " " + unit);
     }
-    return checkedLeaseTime(Duration.ofNanos(Math.min(NANOS_MAX, unit.toNanos(leaseTime))));
+    return Optional.of(checkedLeaseTime(Duration.ofNanos(unit.toNanos(leaseTime))));
   }
 }

@@ -49,6 +49,14 @@ final class PermitsInUseContract {
   }
 
   @Test
+  void waitInAUnit_acquires_andANegativeOneDoesNotWait() throws Exception {
+    try (Permits two = semaphore.tryAcquire(2, 20, TimeUnit.SECONDS).orElseThrow()) {
+      assertThat(two.count()).isEqualTo(2);
+      assertThat(other.tryAcquire(2, -1, TimeUnit.SECONDS)).isEmpty();
+    }
+  }
+
+  @Test
   void permits_areHeldTogether_untilThereAreNone() throws Exception {
     try (Permits one = semaphore.acquire();
         Permits two = other.acquire(2)) {

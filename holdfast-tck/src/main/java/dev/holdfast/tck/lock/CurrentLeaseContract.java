@@ -1,0 +1,96 @@
+package dev.holdfast.tck.lock;
+
+import static dev.holdfast.tck.arena.Patience.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.tck.arena.Arena;
+import dev.holdfast.tck.arena.ContractExtension;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The lease of a thread that uses {@code lock} or {@code tryLock}. */
+@ExtendWith(ContractExtension.class)
+final class CurrentLeaseContract {
+
+  private static final Duration LEASE_TIME = Duration.ofSeconds(2);
+
+  private final Arena arena;
+  private final LockClient client;
+  private final DistributedLock lock;
+
+  CurrentLeaseContract(Arena arena) {
+    this.arena = arena;
+    this.client = arena.client(options -> options.sessionTtl(Arena.STEADY_TTL));
+    this.lock = client.lock(arena.name());
+  }
+
+  @Test
+  void lease_belongsToTheThread_untilItsLastUnlock() {
+    assertThat(lock.currentLease()).isEmpty();
+    lock.lock();
+    Lease lease = lock.currentLease().orElseThrow();
+    lock.lock();
+    assertThat(lock.currentLease().map(Lease::fencingToken)).contains(lease.fencingToken());
+    assertThat(CompletableFuture.supplyAsync(lock::currentLease).join()).isEmpty();
+    assertThatThrownBy(lease::close).hasMessageContaining("unlock()");
+    assertThatThrownBy(lease.members().get(0)::close).hasMessageContaining("unlock()");
+    lock.unlock();
+    assertThat(lease.isHeld()).isTrue();
+    lock.unlock();
+
+    assertThat(lease.isHeld()).isFalse();
+    assertThat(lock.currentLease()).isEmpty();
+    lock.lock();
+    assertThat(lock.currentLease().orElseThrow().fencingToken())
+        .isGreaterThan(lease.fencingToken());
+    lock.unlock();
+  }
+
+  @Test
+  void expiredLease_notifies_andKeepsItsToken() {
+    lock.lock(LEASE_TIME.toMillis(), TimeUnit.MILLISECONDS);
+    Lease lease = lock.currentLease().orElseThrow();
+    AtomicInteger losses = new AtomicInteger();
+    lease.onLost(losses::incrementAndGet);
+
+    await("the notification").until(() -> losses.get() == 1);
+    assertThat(lock.currentLease().map(Lease::isHeld)).contains(false);
+    assertThat(lock.currentLease().map(Lease::fencingToken)).contains(lease.fencingToken());
+    assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
+  }
+
+  @Test
+  void leaseTimeOfMinusOne_isRenewed_alsoForAMultiLock() throws Exception {
+    DistributedLock second = client.lock(arena.name() + "-b");
+    DistributedLock third = client.lock(arena.name() + "-c");
+    DistributedLock all = client.multiLock(lock, second, third);
+    lock.lockInterruptibly(-1, TimeUnit.MILLISECONDS);
+    assertThat(second.tryLock(20_000, -1, TimeUnit.MILLISECONDS)).isTrue();
+    assertThat(all.currentLease()).isEmpty();
+    assertThat(all.tryLock(20_000, -1, TimeUnit.MILLISECONDS)).isTrue();
+
+    Lease lease = all.currentLease().orElseThrow();
+    assertThat(lease.members()).hasSize(3);
+    assertThat(third.currentLease().map(Lease::fencingToken))
+        .contains(lease.fencingToken(third.name()));
+    AtomicReference<Duration> previous = new AtomicReference<>(lease.remaining());
+    await("a renewal")
+        .until(
+            () -> {
+              Duration remaining = lease.remaining();
+              return remaining.compareTo(previous.getAndSet(remaining)) > 0;
+            });
+    List.of(all, second, lock).forEach(DistributedLock::unlock);
+  }
+}
