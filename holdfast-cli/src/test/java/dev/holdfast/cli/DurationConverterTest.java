@@ -19,6 +19,8 @@ class DurationConverterTest {
     "2m, PT2M",
     "1h, PT1H",
     "PT1M30S, PT1M30S",
+    "1m30s, PT90S",
+    "1.5s, PT1.5S",
     "0s, PT0S",
     "876000h, P36500D",
     "999999999h, P36500D",
@@ -29,10 +31,10 @@ class DurationConverterTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"10", "-1s", "1.5s", "", "s", "1 s", "10S", "1d", "PT-5S", "forever"})
+  @ValueSource(strings = {"10", "-1s", "", "s", "PT-5S", "forever"})
   void convert_refusesClearly(String text) {
     assertThatThrownBy(() -> new DurationConverter().convert(text))
         .isInstanceOf(TypeConversionException.class)
-        .hasMessageStartingWith("'" + text + "' is not a duration; write 500ms, 10s, 2m, 1h");
+        .hasMessageStartingWith("'" + text + "' is not a duration");
   }
 }

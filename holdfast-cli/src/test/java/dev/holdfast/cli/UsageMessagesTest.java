@@ -47,10 +47,8 @@ class UsageMessagesTest {
           x -E many            | --busy-exit-code: 'many' is not an exit code; write 0 to 255
           x -E 256             | --busy-exit-code: '256' is not an exit code; write 0 to 255
           x -E=-1              | --busy-exit-code: '-1' is not an exit code; write 0 to 255
-          x --kill-after -1s   | --kill-after: '-1s' is not a duration; write 500ms, 10s, 2m, 1h, \
-          or ISO 8601 such as PT1M30S
-          x --lease 10         | --lease: '10' is not a duration; write 500ms, 10s, 2m, 1h, \
-          or ISO 8601 such as PT1M30S
+          x --kill-after -1s   | --kill-after: '-1s' is not a duration: it is negative
+          x --lease 10         | --lease: '10' is not a duration: it has no unit; write 10s or 10ms
           """)
   void run_saysWhatToWriteInstead(String line, String message) {
     assertThat(messageOfRun(line)).isEqualTo(message);

@@ -1,45 +1,117 @@
 package dev.holdfast.spi;
 
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
 import java.time.Duration;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * How people write a duration in an address, a property or on a command line: a whole number with
- * its unit, as in {@code 500ms}, {@code 10s}, {@code 2m} or {@code 1h}. A number without a unit is
- * refused, because half of its readers take it for seconds and the other half for milliseconds.
+ * The duration grammar of addresses, properties, annotations and the command line.
+ *
+ * <p>A duration is one or more numbers with units, largest unit first ({@code 500ms}, {@code 1.5s},
+ * {@code 1m30s}), or ISO 8601 ({@code PT30S}). The units are {@code d}, {@code h}, {@code m},
+ * {@code s}, {@code ms}, {@code us} and {@code ns}, in either case. Only zero needs no unit: any
+ * other bare number could mean seconds or milliseconds.
  */
 public final class DurationText {
 
-  private static final Pattern FORM = Pattern.compile("([0-9]{1,9})(ms|s|m|h)");
+  private record Unit(String suffix, BigInteger nanos) {
+    Unit(String suffix, TimeUnit unit) {
+      this(suffix, BigInteger.valueOf(unit.toNanos(1)));
+    }
+  }
+
+  private static final Unit SECOND = new Unit("s", TimeUnit.SECONDS);
+  private static final Unit MILLISECOND = new Unit("ms", TimeUnit.MILLISECONDS);
+  private static final List<Unit> UNITS =
+      List.of(
+          new Unit("d", TimeUnit.DAYS),
+          new Unit("h", TimeUnit.HOURS),
+          new Unit("m", TimeUnit.MINUTES),
+          SECOND,
+          MILLISECOND,
+          new Unit("us", TimeUnit.MICROSECONDS),
+          new Unit("ns", TimeUnit.NANOSECONDS));
+  private static final String NUMBER = "([0-9]++(?:\\.[0-9]++)?|\\.[0-9]++)";
+
+  /** One optional group for each of {@link #UNITS}. */
+  private static final Pattern TERMS =
+      Pattern.compile(
+          UNITS.stream()
+              .map(unit -> "(?:\\s*+" + NUMBER + "\\s*+" + unit.suffix() + ")?")
+              .collect(Collectors.joining("", "[+-]?+(?=.)", "")),
+          Pattern.CASE_INSENSITIVE);
 
   private DurationText() {}
 
   /**
-   * Reads a duration.
+   * Parses a duration, ignoring surrounding whitespace.
    *
    * @param what what it is for, as a message would name it: {@code ttl}
-   * @param text a whole number of up to nine digits, and {@code ms}, {@code s}, {@code m} or {@code
-   *     h}
-   * @return the duration, which may be zero
-   * @throws IllegalArgumentException if the text has another form; the message names what and text
+   * @param text the duration
+   * @return the duration, which may be zero but not negative
+   * @throws IllegalArgumentException if the text is not a duration; the message names what, text
+   *     and the cause
    */
   public static Duration parse(String what, String text) {
-    Matcher form = FORM.matcher(text);
-    if (!form.matches()) {
-      throw new IllegalArgumentException(
-          what
-              + "="
-              + text
-              + " is not a duration; write a whole number with its unit: 500ms, 10s, 2m or 1h");
+    return parse(text, cause -> new IllegalArgumentException(what + "=" + text + " " + cause));
+  }
+
+  /**
+   * Parses a duration for a caller that has its own kind of error.
+   *
+   * @param text as for {@link #parse(String, String)}
+   * @param error creates the exception from a phrase that starts with "is not a duration"
+   * @return the duration, which may be zero but not negative
+   */
+  public static Duration parse(String text, Function<String, RuntimeException> error) {
+    String stripped = PastedText.strip(text);
+    String cause;
+    try {
+      Duration duration = signed(stripped);
+      if (!duration.isNegative()) {
+        return duration;
+      }
+      cause = ": it is negative";
+    } catch (ArithmeticException overflow) {
+      cause = ": it is too large";
+    } catch (DateTimeParseException malformed) {
+      cause =
+          stripped.matches(NUMBER)
+              ? ": it has no unit; write %ss or %sms".formatted(stripped, stripped)
+              : PastedText.stray(stripped, 0, stripped.length()).map(": it has "::concat).orElse("")
+                  + "; write 500ms, 1.5s, 1m30s, 2h or PT30S";
     }
-    long number = Long.parseLong(form.group(1));
-    return switch (form.group(2)) {
-      case "ms" -> Duration.ofMillis(number);
-      case "s" -> Duration.ofSeconds(number);
-      case "m" -> Duration.ofMinutes(number);
-      default -> Duration.ofHours(number);
-    };
+    throw error.apply("is not a duration" + cause);
+  }
+
+  private static Duration signed(String text) {
+    if (text.matches("0+")) {
+      return Duration.ZERO;
+    }
+    Matcher terms = TERMS.matcher(text);
+    if (!terms.matches()) {
+      return Duration.parse(text);
+    }
+    BigDecimal nanos = BigDecimal.ZERO;
+    for (int i = 0; i < UNITS.size(); i++) {
+      String number = terms.group(i + 1);
+      if (number != null) {
+        nanos = nanos.add(new BigDecimal(number).multiply(new BigDecimal(UNITS.get(i).nanos())));
+      }
+    }
+    // Rounded up, because zero often has a meaning of its own.
+    BigInteger[] parts =
+        nanos.setScale(0, RoundingMode.UP).toBigInteger().divideAndRemainder(SECOND.nanos());
+    Duration duration = Duration.ofSeconds(parts[0].longValueExact(), parts[1].longValue());
+    return text.startsWith("-") ? duration.negated() : duration;
   }
 
   /**
@@ -64,21 +136,28 @@ public final class DurationText {
   }
 
   /**
-   * Writes a duration in the largest unit that leaves a whole number. What is below a millisecond
-   * is cut off.
+   * Formats a duration in the largest unit, up to hours, that leaves a whole number. Fractions of a
+   * millisecond are dropped unless they are all there is.
    *
-   * @param duration not negative
+   * @param duration any duration
    * @return for example {@code 90s}
    */
   public static String of(Duration duration) {
-    long millis = duration.toMillis();
-    if (millis == 0 || millis % 1000 != 0) {
-      return millis + "ms";
+    if (duration.isZero()) {
+      return "0ms";
     }
-    long seconds = millis / 1000;
-    if (seconds % 3600 == 0) {
-      return seconds / 3600 + "h";
-    }
-    return seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
+    BigInteger exact =
+        BigInteger.valueOf(duration.toSeconds())
+            .multiply(SECOND.nanos())
+            .add(BigInteger.valueOf(duration.toNanosPart()));
+    BigInteger truncated = exact.subtract(exact.remainder(MILLISECOND.nanos()));
+    BigInteger nanos = truncated.signum() == 0 ? exact : truncated;
+    Unit largest =
+        UNITS.stream()
+            .skip(1)
+            .filter(unit -> nanos.remainder(unit.nanos()).signum() == 0)
+            .findFirst()
+            .orElseThrow();
+    return nanos.divide(largest.nanos()) + largest.suffix();
   }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class DurationTextTest {
 
@@ -18,6 +17,18 @@ class DurationTextTest {
     "2m, PT2M",
     "1h, PT1H",
     "090s, PT90S",
+    "0, PT0S",
+    "PT30S, PT30S",
+    "pt1m30s, PT90S",
+    "1m30s, PT90S",
+    "1h 30m, PT90M",
+    "1m5ms, PT60.005S",
+    "1.5s, PT1.5S",
+    ".5h, PT30M",
+    "' 10 S ', PT10S",
+    "+1d, PT24H",
+    "5us, PT0.000005S",
+    "0.1ns, PT0.000000001S",
     "999999999h, PT999999999H"
   })
   void parse_numberWithUnit_isThatDuration(String text, Duration expected) {
@@ -25,14 +36,26 @@ class DurationTextTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {"", "10", "s", "-1s", "+1s", "1.5s", "10 s", "10S", "1d", "PT1S", "1234567890s"})
-  void parse_anotherForm_throwsIllegalArgumentException(String text) {
+  @CsvSource({
+    "'', write 500ms",
+    "+, write 500ms",
+    "s, write 500ms",
+    "30s1m, write 500ms",
+    "1s1s, write 500ms",
+    "1m30, write 500ms",
+    "'1,500s', write 500ms",
+    "P1M, write 500ms",
+    "10, has no unit; write 10s or 10ms",
+    "-1s, negative",
+    "PT-1S, negative",
+    "9999999999999999999d, too large",
+    "\"5s\", a quotation mark at position 1"
+  })
+  void parse_anotherForm_namesTheCause(String text, String cause) {
     assertThatThrownBy(() -> DurationText.parse("ttl", text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage(
-            "ttl=%s is not a duration; write a whole number with its unit: 500ms, 10s, 2m or 1h",
-            text);
+        .hasMessageStartingWith("ttl=" + text + " is not a duration")
+        .hasMessageContaining(cause);
   }
 
   @ParameterizedTest
@@ -44,7 +67,11 @@ class DurationTextTest {
     "PT1M30S, 90s",
     "PT2M, 2m",
     "PT1H, 1h",
-    "PT0.0009S, 0ms"
+    "PT24H, 24h",
+    "PT1.0009S, 1s",
+    "PT0.0009S, 900us",
+    "PT-1.5S, -1500ms",
+    "PT9223372036854775807S, 9223372036854775807s"
   })
   void of_duration_usesTheLargestWholeUnit(Duration duration, String expected) {
     assertThat(DurationText.of(duration)).isEqualTo(expected);

@@ -63,7 +63,7 @@ class ParserPropertiesTest {
   @Property(seed = "4")
   void anyDurationText_isNotNegative_orRejectedByName(@ForAll("durations") String text) {
     try {
-      assertThat(DurationText.parse("ttl", text).toMillis()).isNotNegative();
+      assertThat(DurationText.parse("ttl", text).toSeconds()).isNotNegative();
     } catch (IllegalArgumentException rejected) {
       assertThat(rejected).hasMessageStartingWith("ttl=" + text);
     }

@@ -4,6 +4,7 @@ import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.LockListener;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.boot.StoreChoice.Store;
@@ -49,7 +50,8 @@ public class HoldfastAutoConfiguration {
   private static Duration notNegative(String name, Duration value) {
     if (value.isNegative()) {
       throw new HoldfastConfigurationException(
-          "holdfast." + name + " is negative: " + value, "Give it a duration such as 5s, or 0.");
+          "holdfast." + name + " is negative: " + DurationText.of(value),
+          "Give it a duration such as 5s, or 0.");
     }
     return value;
   }
