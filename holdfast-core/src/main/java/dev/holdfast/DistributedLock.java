@@ -74,6 +74,26 @@ public interface DistributedLock extends Lock {
   DistributedLock leaseTime(Duration leaseTime);
 
   /**
+   * The same lock with a minimum hold time: after each acquisition through the view, the lock stays
+   * held for at least this long, even if it is released, the client is closed or the process
+   * crashes. For jobs that must run once per period.
+   *
+   * <p>The minimum is in the store before the caller gets the lease, and a release does not wait
+   * for it. Longer work continues under the ordinary lease. Reentry ignores it, and a cancelled
+   * acquisition removes it. {@link LockClient#revoke} ends it early. With a third-party store that
+   * cannot enforce it, it lasts only while the client is open.
+   *
+   * @param minimum counted from the acquisition; zero for none
+   * @return a view with the option set
+   * @throws IllegalArgumentException if it is negative or longer than the lease time
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default DistributedLock atLeast(Duration minimum) {
+    throw new UnsupportedOperationException(
+        getClass().getName() + " does not support a minimum hold time");
+  }
+
+  /**
    * The same lock, with a text that operators see beside the holder or waiter.
    *
    * @param note the text, at most 256 characters

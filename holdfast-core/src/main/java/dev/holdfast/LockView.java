@@ -2,14 +2,18 @@ package dev.holdfast;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * One lock, semaphore or latch as the store sees it: who holds it and who waits, in order.
  *
  * <p>A picture of one moment, already old when it is looked at; no decision about exclusion may
- * rest on it. Holders whose session has ended are not shown. Immutable.
+ * rest on it. Holders whose session has ended are shown only during their minimum hold. Immutable.
  *
  * @param name the name
  * @param kind what it is
@@ -97,6 +101,10 @@ public record LockView(
   public record Holder(
       Party party, Instant since, Duration remaining, long fencingToken, int units) {
 
+    // Part of the note, because a new component would break record patterns.
+    private static final Pattern MINIMUM_HOLD =
+        Pattern.compile("\\[(holder gone, )?minimum hold until (\\S+)]$");
+
     /**
      * A request that holds all units.
      *
@@ -107,6 +115,54 @@ public record LockView(
      */
     public Holder(Party party, Instant since, Duration remaining, long fencingToken) {
       this(party, since, remaining, fencingToken, ALL_UNITS);
+    }
+
+    /**
+     * For stores: this holder with its minimum hold, which is appended to the party's note.
+     *
+     * @param now the current time
+     * @param left the rest of the minimum hold time; positive
+     * @param holderGone whether the holder has released the lock or its session has ended
+     * @return a holder whose remaining time includes the minimum
+     */
+    public Holder withMinimumHold(Instant now, Duration left, boolean holderGone) {
+      String note =
+          party.note()
+              + (party.note().isEmpty() ? "[" : " [")
+              + (holderGone ? "holder gone, " : "")
+              + "minimum hold until "
+              + now.plus(left).truncatedTo(ChronoUnit.SECONDS)
+              + "]";
+      return new Holder(
+          new Party(party.client(), party.host(), party.pid(), party.thread(), note),
+          since,
+          holderGone || left.compareTo(remaining) > 0 ? left : remaining,
+          fencingToken,
+          units);
+    }
+
+    /**
+     * When the {@linkplain DistributedLock#atLeast minimum hold} ends, as the party's note says.
+     *
+     * @return the time, in whole seconds; empty if there is no minimum hold
+     */
+    public Optional<Instant> minimumHoldUntil() {
+      Matcher hold = MINIMUM_HOLD.matcher(party.note());
+      try {
+        return hold.find() ? Optional.of(Instant.parse(hold.group(2))) : Optional.empty();
+      } catch (DateTimeParseException applicationText) {
+        return Optional.empty();
+      }
+    }
+
+    /**
+     * Whether only the minimum hold is left.
+     *
+     * @return true if the holder has released the lock or its session has ended
+     */
+    public boolean minimumHoldOnly() {
+      Matcher hold = MINIMUM_HOLD.matcher(party.note());
+      return hold.find() && hold.group(1) != null;
     }
   }
 

@@ -12,7 +12,9 @@ import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -69,12 +71,35 @@ final class Acquisition {
     if (withdrawal != null) {
       Blocking.await(withdrawal, Rollback.WITHDRAWAL_NANOS, time);
     }
+    if (waiter.state() == Waiter.State.GIVEN && !ask.atLeast().isZero()) {
+      storeMinimum(waiter, queue, interruptible);
+    }
     tell(outcome(waiter));
     HoldfastException failure = waiter.failure();
     if (waiter.state() == Waiter.State.FAILED && failure != null) {
       throw Failures.forCaller(failure, resource);
     }
     return waiter;
+  }
+
+  private void storeMinimum(Waiter waiter, LocalQueue queue, boolean interruptible)
+      throws InterruptedException {
+    CompletableFuture<Optional<HoldfastException>> stored =
+        client.minimumHolds().store(waiter.lease());
+    Optional<HoldfastException> failure;
+    try {
+      failure = interruptible ? stored.get() : stored.join();
+    } catch (InterruptedException interrupt) {
+      giveUp(waiter, queue);
+      throw interrupt;
+    } catch (ExecutionException unexpected) {
+      failure = Optional.of(Failures.of(unexpected, client.store()));
+    }
+    if (failure.isPresent()) {
+      Blocking.await(Rollback.release(waiter.lease()), Rollback.WITHDRAWAL_NANOS, time);
+      tell(AcquireOutcome.FAILED);
+      throw Failures.forCaller(failure.get(), resource);
+    }
   }
 
   /** Returns whether the thread was interrupted; the flag is cleared then. */

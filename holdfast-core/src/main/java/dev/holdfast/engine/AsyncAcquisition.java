@@ -7,6 +7,7 @@ import dev.holdfast.engine.queue.Ask;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.session.EngineContext;
+import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -37,10 +38,32 @@ final class AsyncAcquisition<T> {
   }
 
   CompletableFuture<T> start() {
-    var unusedEnd = pending.start().thenAccept(done -> context.callbacks().run(() -> finish(done)));
+    var unusedEnd = pending.start().thenAccept(this::ended);
     // Cancelled, or completed by the application in another way, as orTimeout does.
     var unusedResult = result.whenComplete((lease, failure) -> pending.withdraw());
     return result;
+  }
+
+  private void ended(Waiter waiter) {
+    if (waiter.state() != Waiter.State.GIVEN) {
+      context.callbacks().run(() -> finish(waiter));
+      return;
+    }
+    var unused =
+        client
+            .minimumHolds()
+            .store(waiter.lease())
+            .thenAccept(
+                failure ->
+                    context
+                        .callbacks()
+                        .run(() -> failure.ifPresentOrElse(this::rollBack, () -> finish(waiter))));
+  }
+
+  private void rollBack(HoldfastException failure) {
+    PendingAcquisition.giveBack(pending.lease());
+    pending.tell(AcquireOutcome.FAILED);
+    result.completeExceptionally(Failures.forCaller(failure, resource));
   }
 
   private void finish(Waiter waiter) {

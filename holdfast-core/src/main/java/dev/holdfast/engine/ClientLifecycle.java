@@ -100,6 +100,9 @@ final class ClientLifecycle {
       List<CompletableFuture<?>> open = new ArrayList<>();
       queues.forEach(queue -> open.addAll(queue.close()));
       open.addAll(latches.close());
+      List<CompletableFuture<?>> minimums = new ArrayList<>();
+      queues.forEach(queue -> minimums.addAll(queue.settleMinimums()));
+      await("removing minimum holds", minimums, limitNanos);
       // Sent right behind the releases and executed after them: whatever they missed is free.
       keepers.forEach(keeper -> open.add(keeper.close()));
       disconnect(open, limitNanos);
@@ -163,6 +166,7 @@ final class ClientLifecycle {
 
   private void settle(Drain drain, long limitNanos) {
     drain.releaseLingering();
+    queues.forEach(LocalQueue::settleMinimums);
     poll(drain::settled, limitNanos);
   }
 

@@ -49,19 +49,28 @@ final class EngineLock implements DistributedLock {
 
   @Override
   public DistributedLock fair() {
-    return with(new LockOptions(true, options.leaseTime(), options.note()));
+    return with(new LockOptions(true, options.leaseTime(), options.note(), options.atLeast()));
   }
 
   @Override
   public DistributedLock leaseTime(Duration leaseTime) {
     Optional<Duration> bound = Optional.of(Objects.requireNonNull(leaseTime, "leaseTime"));
-    return with(new LockOptions(options.fair(), bound, options.note()));
+    return with(new LockOptions(options.fair(), bound, options.note(), options.atLeast()));
+  }
+
+  @Override
+  public DistributedLock atLeast(Duration minimum) {
+    return with(new LockOptions(options.fair(), options.leaseTime(), options.note(), minimum));
   }
 
   @Override
   public DistributedLock note(String note) {
     return with(
-        new LockOptions(options.fair(), options.leaseTime(), Objects.requireNonNull(note, "note")));
+        new LockOptions(
+            options.fair(),
+            options.leaseTime(),
+            Objects.requireNonNull(note, "note"),
+            options.atLeast()));
   }
 
   private DistributedLock with(LockOptions changed) {
@@ -278,7 +287,9 @@ final class EngineLock implements DistributedLock {
         owned ? thread : null,
         thread,
         thread.getName(),
-        options.note());
+        options.note(),
+        Waits.checkedMinimum(options.atLeast(), leaseTime),
+        null);
   }
 
   // ---- as a member of a multi-lock ----------------------------------------------------------

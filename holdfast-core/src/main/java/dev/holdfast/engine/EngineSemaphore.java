@@ -40,13 +40,17 @@ final class EngineSemaphore implements DistributedSemaphore {
   @Override
   public DistributedSemaphore leaseTime(Duration leaseTime) {
     Optional<Duration> bound = Optional.of(Objects.requireNonNull(leaseTime, "leaseTime"));
-    return with(new LockOptions(options.fair(), bound, options.note()));
+    return with(new LockOptions(options.fair(), bound, options.note(), Duration.ZERO));
   }
 
   @Override
   public DistributedSemaphore note(String note) {
     return with(
-        new LockOptions(options.fair(), options.leaseTime(), Objects.requireNonNull(note, "note")));
+        new LockOptions(
+            options.fair(),
+            options.leaseTime(),
+            Objects.requireNonNull(note, "note"),
+            Duration.ZERO));
   }
 
   private DistributedSemaphore with(LockOptions changed) {

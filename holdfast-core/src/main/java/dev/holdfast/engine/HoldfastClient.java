@@ -55,6 +55,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   private final Latches latches = new Latches(this);
   private final LostHolds lostHolds = new LostHolds();
   private final ClosingTasks closingTasks = new ClosingTasks();
+  private final MinimumHolds minimumHolds = new MinimumHolds(this);
   private final ClientLifecycle lifecycle;
 
   HoldfastClient(ClientParts parts) {
@@ -122,7 +123,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     if (Objects.requireNonNull(candidate, "candidate").isEmpty()) {
       throw new IllegalArgumentException("A candidate's text must not be empty");
     }
-    return candidate(name, new LockOptions(true, Optional.empty(), candidate));
+    return candidate(name, new LockOptions(true, Optional.empty(), candidate, Duration.ZERO));
   }
 
   private LeaderElection candidate(String name, LockOptions options) {
@@ -307,5 +308,9 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   @Override
   public String toString() {
     return "LockClient[%s at %s%s]".formatted(name(), store(), closed() ? ", closed" : "");
+  }
+
+  MinimumHolds minimumHolds() {
+    return minimumHolds;
   }
 }

@@ -105,6 +105,11 @@ final class LeaseHandle implements Lease, StoreLease {
     return lease.queue().ownRequest(lease);
   }
 
+  @Override
+  public boolean holdAtLeast(Duration minimum) {
+    return client.minimumHolds().replace(lease, minimum);
+  }
+
   /**
    * Begins to give the lease back, for a caller that gives back others before it waits for the
    * outcomes.

@@ -10,14 +10,16 @@ import java.util.Optional;
  * @param fair strict order
  * @param leaseTime the bound of leases, unless a method names another
  * @param note the text for people
+ * @param atLeast the minimum hold time; zero for none
  */
-record LockOptions(boolean fair, Optional<Duration> leaseTime, String note) {
+record LockOptions(boolean fair, Optional<Duration> leaseTime, String note, Duration atLeast) {
 
-  static final LockOptions NONE = new LockOptions(false, Optional.empty(), "");
+  static final LockOptions NONE = new LockOptions(false, Optional.empty(), "", Duration.ZERO);
   static final int NOTE_MAX = 256;
 
   LockOptions {
     leaseTime = leaseTime.map(Waits::checkedLeaseTime);
+    atLeast = Waits.checkedMinimum(atLeast, leaseTime);
     if (note.length() > NOTE_MAX) {
       throw new IllegalArgumentException(
           "A note has at most " + NOTE_MAX + " characters; this one has " + note.length());
@@ -27,6 +29,7 @@ record LockOptions(boolean fair, Optional<Duration> leaseTime, String note) {
   /** What differs from the defaults, to stand behind other text; empty when nothing does. */
   String inWords() {
     return (fair ? ", fair" : "")
-        + leaseTime.map(time -> ", lease time " + DurationText.of(time)).orElse("");
+        + leaseTime.map(time -> ", lease time " + DurationText.of(time)).orElse("")
+        + (atLeast.isZero() ? "" : ", at least " + DurationText.of(atLeast));
   }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   for each member in order: ask for it and wait, as long as the whole wait lasts
  *   not granted, failed or given up: give back what was taken, and end
- *   all granted, and none lost meanwhile: set the bounds of their leases, and end
+ *   all granted, and none lost meanwhile: store minimum hold times, set lease times, and end
  *   one lost meanwhile: give back what was taken, and begin again
  * </pre>
  *
@@ -81,6 +81,8 @@ final class MultiAcquisition {
   private final List<PendingAcquisition> taken = new ArrayList<>();
   private int first;
   private int rounds;
+  // How many of those taken need no further call for their minimum hold time.
+  private int stored;
   // Whether the next member is asked for alone, because it was not granted with others.
   private boolean alone;
   // Takes back what is asked for; null while a step is under way.
@@ -134,10 +136,21 @@ final class MultiAcquisition {
       } else if (taken.size() < wanted.size()) {
         next = prepare();
       } else {
+        while (stored < taken.size() && taken.get(stored).lease().ask().atLeast().isZero()) {
+          stored++;
+        }
         Wanted lost = lost();
         List<PendingAcquisition> all = List.copyOf(taken);
-        status = lost == null ? Status.TAKEN : status;
-        next = lost == null ? () -> succeed(all) : () -> beginAgain(lost);
+        if (lost != null) {
+          next = () -> beginAgain(lost);
+        } else if (stored < all.size()) {
+          int index = stored++;
+          Wanted member = wanted.get((first + index) % wanted.size());
+          next = () -> storeMinimum(member, all.get(index).lease());
+        } else {
+          status = Status.TAKEN;
+          next = () -> succeed(all);
+        }
       }
     } finally {
       guard.unlock();
@@ -164,6 +177,15 @@ final class MultiAcquisition {
     PendingAcquisition asking = new PendingAcquisition(member.client(), member.resource(), ask);
     withdrawal = asking::withdraw;
     return () -> ask(next, asking);
+  }
+
+  private void storeMinimum(Wanted one, EngineLease lease) {
+    var unused =
+        one.member()
+            .client()
+            .minimumHolds()
+            .store(lease)
+            .thenAccept(failure -> failure.ifPresentOrElse(why -> end(one, why), this::step));
   }
 
   private void beginAgain(Wanted lost) {
@@ -383,6 +405,7 @@ final class MultiAcquisition {
     try {
       unwanted = new ArrayList<>(taken);
       taken.clear();
+      stored = 0;
     } finally {
       guard.unlock();
     }

@@ -70,6 +70,11 @@ final class MultiLock implements DistributedLock {
     return with(member -> member.note(note));
   }
 
+  @Override
+  public DistributedLock atLeast(Duration minimum) {
+    return with(member -> member.atLeast(minimum));
+  }
+
   private DistributedLock with(UnaryOperator<DistributedLock> option) {
     return of(client, members.stream().map(option).toList());
   }
@@ -316,6 +321,7 @@ final class MultiLock implements DistributedLock {
   private Wanted wanted(
       EngineLock member, long waitNanos, Optional<Duration> leaseTime, boolean owned) {
     Optional<Duration> bound = leaseTime.or(() -> member.options().leaseTime());
+    Waits.checkedMinimum(member.options().atLeast(), bound);
     // Without a wait nothing passes between the first grant and the last, so it goes along.
     Optional<Duration> atOnce = waitNanos > NO_WAIT ? Optional.empty() : bound;
     Ask ask = member.ask(waitNanos, atOnce, owned);

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   TELLING --not held--> NOT_HELD
+ *     '--only a minimum hold was left--> RELEASED
  *     '--noted, by force--> the request is released for its client --> RELEASED
  *     '--noted--> TOLD --told again after a pause: still noted--> TOLD
  *                   |--not held any more--> RELEASED
@@ -85,6 +86,8 @@ final class Revoking {
       onFailure(failure);
     } else if (answer instanceof RevokeAnswer.Noted noted) {
       onNoted(noted);
+    } else if (answer instanceof RevokeAnswer.HoldEnded) {
+      result.complete(RevokeOutcome.RELEASED);
     } else {
       result.complete(notes == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
     }

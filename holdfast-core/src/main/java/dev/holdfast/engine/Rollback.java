@@ -5,6 +5,7 @@ import dev.holdfast.ClientClosedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.spi.Scheduler.Timer;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +27,7 @@ final class Rollback {
 
   /** Releases a lease that the application has never seen. */
   static CompletableFuture<?> release(EngineLease lease) {
+    MinimumHold.discard(lease);
     Thread owner = lease.ask().owner();
     CompletableFuture<?> release =
         owner == null

@@ -56,4 +56,20 @@ final class Waits {
     }
     return Optional.of(checkedLeaseTime(Duration.ofNanos(unit.toNanos(leaseTime))));
   }
+
+  /** A minimum hold time that fits into the lease time. */
+  static Duration checkedMinimum(Duration minimum, Optional<Duration> leaseTime) {
+    if (Objects.requireNonNull(minimum, "minimum").isNegative()) {
+      throw new IllegalArgumentException("A minimum hold time must not be negative: " + minimum);
+    }
+    Duration capped = minimum.compareTo(MAX) > 0 ? MAX : minimum;
+    if (capped.compareTo(leaseTime.orElse(MAX)) > 0) {
+      throw new IllegalArgumentException(
+          "The minimum hold time "
+              + minimum
+              + " is longer than the lease time "
+              + leaseTime.orElse(MAX));
+    }
+    return capped;
+  }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.memory;
 
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.LatchRequest;
@@ -135,6 +136,14 @@ final class MemorySession implements StoreSession {
       ResourceId resource, RequestId request, Duration leaseTime) {
     return call(
         resource.name(), turn -> turn.model().settle(turn.now(), id, resource, request, leaseTime));
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId request, Duration minimum) {
+    return call(
+        resource.name(),
+        turn -> turn.model().holdAtLeast(turn.now(), id, resource, request, minimum));
   }
 
   @Override

@@ -7,7 +7,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The spaces of this JVM by name. A space lasts while somebody uses it, and after that while a
- * session lives in it: a client that vanished without closing its session still holds its locks.
+ * session or a minimum hold lives in it: a client that vanished without closing its session still
+ * holds its locks.
  */
 final class MemorySpaces {
 
@@ -40,6 +41,7 @@ final class MemorySpaces {
 
   private static boolean isAbandoned(MemorySpace space) {
     return space.changeUsers(0) == 0
-        && space.command(turn -> turn.model().sessions(turn.now())).isEmpty();
+        && space.command(turn -> turn.model().sessions(turn.now())).isEmpty()
+        && space.command(turn -> turn.model().locks(turn.now())).isEmpty();
   }
 }

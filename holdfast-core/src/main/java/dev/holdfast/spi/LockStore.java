@@ -200,7 +200,8 @@ public interface LockStore {
   /**
    * Has the client that holds a resource give a lease up. The note of it is kept with the holder's
    * session until the client acknowledges; the resource passes on when the client releases it, or
-   * with the session's end. Asking again tells the client again and changes nothing more.
+   * with the session's end. Asking again tells the client again and changes nothing more. The
+   * grant's minimum hold, if it has one, is removed at once.
    *
    * @param resource what is held
    * @param sequence the sequence of the grant; no other grant is affected

@@ -16,4 +16,7 @@ public sealed interface RevokeAnswer {
 
   /** No live holder has the sequence. */
   record NotHeld() implements RevokeAnswer {}
+
+  /** Only the grant's minimum hold was left. It is removed, and waiters are served. */
+  record HoldEnded() implements RevokeAnswer {}
 }

@@ -31,7 +31,8 @@ public interface SessionListener {
   /**
    * A queued request waits no more, because its semaphore has fewer permits now than it asks for,
    * or none; or because the store could not keep its grant as safely as was asked for. Whoever asks
-   * again about it hears the reason, also if this message was lost.
+   * again about it hears the reason, also if this message was lost. Also sent to a request that
+   * keeps waiting, so that it asks again and learns when a minimum hold ends.
    *
    * @param id the request
    */

@@ -121,6 +121,26 @@ public interface StoreSession {
   CompletionStage<SettleAnswer> settle(ResourceId resource, RequestId id, Duration leaseTime);
 
   /**
+   * Sets the minimum hold time of a request that holds a lock. Until it has passed, the request's
+   * units are granted to nobody else, even after {@link #release} or the end of the session. It
+   * never shortens the lease, and may end with the request's lease time.
+   *
+   * <p>Each call replaces the previous minimum. A release answers as if there were none. {@link
+   * LockStore#inspect} shows it with {@link dev.holdfast.LockView.Holder#withMinimumHold}, and
+   * {@link LockStore#revoke} removes it. May be in flight together with other calls about the
+   * request, except its release.
+   *
+   * @param resource the lock
+   * @param id the request
+   * @param minimum counted from the arrival of the call, at most 36,500 days; zero removes it
+   * @return whether it is stored, as durably as a grant
+   */
+  default CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    return CompletableFuture.completedFuture(HoldAnswer.UNSUPPORTED);
+  }
+
+  /**
    * Lets a request hold fewer units than it does, and hands on what becomes free: a writer becomes
    * a reader, with no moment between; a semaphore's holder returns a part of its permits. Its
    * sequence and its bound stay. It never gets more: what it has is kept if it has fewer.

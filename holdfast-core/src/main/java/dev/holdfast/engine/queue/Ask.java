@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param caller the acquiring thread; a handle may have been passed on since
  * @param thread the asking thread's name, for people
  * @param note a text for people
+ * @param atLeast the minimum hold time; zero for none
  * @param part its part in a call for several requests; null to be asked for alone
  */
 public record Ask(
@@ -33,6 +34,7 @@ public record Ask(
     Thread caller,
     String thread,
     String note,
+    Duration atLeast,
     Together.@Nullable Part part) {
 
   /** Asks alone. */
@@ -58,19 +60,42 @@ public record Ask(
         caller,
         thread,
         note,
+        Duration.ZERO,
         null);
   }
 
   /** The same, waited for until another moment. */
   public Ask until(long otherDeadlineNanos) {
     return new Ask(
-        units, mayWait, false, otherDeadlineNanos, fair, leaseTime, owner, caller, thread, note);
+        units,
+        mayWait,
+        false,
+        otherDeadlineNanos,
+        fair,
+        leaseTime,
+        owner,
+        caller,
+        thread,
+        note,
+        atLeast,
+        null);
   }
 
   /** The same, at once or not at all, together with others. */
   public Ask together(Together.Part itsPart) {
     return new Ask(
-        units, false, false, deadlineNanos, fair, leaseTime, owner, caller, thread, note, itsPart);
+        units,
+        false,
+        false,
+        deadlineNanos,
+        fair,
+        leaseTime,
+        owner,
+        caller,
+        thread,
+        note,
+        atLeast,
+        itsPart);
   }
 
   /** The same with another text for people. */
@@ -85,7 +110,9 @@ public record Ask(
         owner,
         caller,
         thread,
-        otherNote);
+        otherNote,
+        atLeast,
+        null);
   }
 
   /** The request to the store for it. */

@@ -95,18 +95,19 @@ final class ExclusiveCore extends QueueCore {
   CompletableFuture<ReleaseOutcome> giveBack(EngineLease lease, Effects effects) {
     long nowNanos = context.time().nanos();
     expireIfOver(lease, nowNanos, effects);
+    CompletableFuture<ReleaseOutcome> released = lease.request().released();
     if (lease.open()) {
       lease.release();
       current = null;
       if (handedOn(lease, nowNanos, effects)) {
         return CompletableFuture.completedFuture(ReleaseOutcome.HANDED_ON);
       }
-      lease.request().withdraw(effects);
+      released = lease.request().release(effects);
     } else {
       endWork(lease, effects);
     }
     goOn(effects);
-    return lease.request().released();
+    return released;
   }
 
   /** The thread goes on reading: its lease stays, and the store lets other readers in. */
@@ -135,6 +136,7 @@ final class ExclusiveCore extends QueueCore {
     if (next == null
         || !lease.mayBeHandedOn()
         || next.ask().leaseTime().isPresent()
+        || !next.ask().atLeast().isZero()
         || !request.handoffAllowed(lease.handoffs(), nowNanos)) {
       return false;
     }

@@ -6,6 +6,7 @@ import dev.holdfast.engine.session.Silence;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreLease.OwnRequest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -45,6 +46,8 @@ public final class LocalQueue {
   private final Cores cores;
   // Guarded by guard: requests that the store may know of.
   private int openRequests;
+  // Guarded by guard: those of open requests.
+  private final List<MinimumHold> minimums = new ArrayList<>();
   // Guarded by guard.
   private boolean retired;
 
@@ -69,6 +72,10 @@ public final class LocalQueue {
   /** The lock. */
   public ResourceId resource() {
     return resource;
+  }
+
+  List<MinimumHold> minimums() {
+    return minimums;
   }
 
   Silence silence() {
@@ -104,7 +111,7 @@ public final class LocalQueue {
   }
 
   /** As {@link #step}, with a result. */
-  private <T extends @Nullable Object> T call(Function<Effects, T> transition) {
+  <T extends @Nullable Object> T call(Function<Effects, T> transition) {
     Effects effects = new Effects();
     T result;
     guard.lock();
@@ -401,5 +408,23 @@ public final class LocalQueue {
    */
   public List<CompletableFuture<ReleaseOutcome>> close() {
     return call(cores::close);
+  }
+
+  /**
+   * Sends the releases that were delayed for a minimum hold time.
+   *
+   * @return those, and the releases that first remove a minimum, which needs an open session
+   */
+  public List<CompletableFuture<ReleaseOutcome>> settleMinimums() {
+    return call(
+        effects -> {
+          List<CompletableFuture<ReleaseOutcome>> releases = new ArrayList<>();
+          for (MinimumHold minimum : List.copyOf(minimums)) {
+            if (minimum.endDelay(effects) || !minimum.kept()) {
+              releases.add(minimum.released());
+            }
+          }
+          return releases;
+        });
   }
 }

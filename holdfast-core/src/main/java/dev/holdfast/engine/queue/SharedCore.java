@@ -96,10 +96,9 @@ final class SharedCore extends QueueCore {
     if (lease.open()) {
       lease.release();
       drop(lease);
-      lease.request().withdraw(effects);
-    } else {
-      endWork(lease, effects);
+      return lease.request().release(effects);
     }
+    endWork(lease, effects);
     return lease.request().released();
   }
 

@@ -99,6 +99,18 @@ final class StoreCalls {
                 queue.step(effects -> answers.onReleased(answer, failure, effects)));
   }
 
+  void releaseAfter(CompletableFuture<?> ready, ClientSession session) {
+    var unused =
+        ready.whenComplete(
+            (done, failure) -> {
+              if (failure == null) {
+                release(session);
+              } else {
+                queue.step(effects -> answers.onReleased(null, failure, effects));
+              }
+            });
+  }
+
   void shrink(ClientSession session, int left) {
     session
         .store()

@@ -51,6 +51,7 @@ final class StoreRequest implements StoreCalls.Answers {
   private int units;
   // Null as long as it was never to keep fewer units than granted.
   private @Nullable Shrinking shrinking;
+  private @Nullable MinimumHold minimum;
   private boolean inFlight;
   // Whether the call in flight refreshes the record of a lease, rather than asking for one.
   private boolean refreshing;
@@ -337,6 +338,30 @@ final class StoreRequest implements StoreCalls.Answers {
 
   // ---- releasing ---------------------------------------------------------------------------
 
+  /** Its minimum hold, created on first use. */
+  MinimumHold minimum() {
+    if (minimum == null) {
+      minimum = new MinimumHold(queue, this);
+      queue.minimums().add(minimum);
+    }
+    return minimum;
+  }
+
+  void discardMinimum() {
+    if (minimum != null) {
+      minimum.discard();
+    }
+  }
+
+  /** Its holder releases it. */
+  CompletableFuture<ReleaseOutcome> release(Effects effects) {
+    if (minimum != null && minimum.delayRelease()) {
+      return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
+    }
+    withdraw(effects);
+    return released();
+  }
+
   /** Takes the request back, as soon as no call about it is on its way. */
   void withdraw(Effects effects) {
     if (withdrawn || state == RequestState.DONE) {
@@ -365,7 +390,12 @@ final class StoreRequest implements StoreCalls.Answers {
     inFlight = true;
     releasing.sent();
     ClientSession joined = session();
-    effects.add(() -> calls.release(joined));
+    if (minimum == null) {
+      effects.add(() -> calls.release(joined));
+    } else {
+      CompletableFuture<?> ready = minimum.beforeRelease(effects);
+      effects.add(() -> calls.releaseAfter(ready, joined));
+    }
   }
 
   @Override
@@ -402,6 +432,10 @@ final class StoreRequest implements StoreCalls.Answers {
     effects.add(() -> released().complete(outcome));
     if (shrinking != null) {
       shrinking.end(outcome, effects);
+    }
+    if (minimum != null) {
+      minimum.endDelay(effects);
+      queue.minimums().remove(minimum);
     }
     queue.requestEnds();
   }
@@ -555,6 +589,7 @@ final class StoreRequest implements StoreCalls.Answers {
       if (!revocation.means(lease.token())) {
         return false;
       }
+      discardMinimum();
       takenAway = lease;
       new TakenAway(queue, lease).begin(core, revocation, effects);
     } else if (takenAway == null || revocation.force()) {

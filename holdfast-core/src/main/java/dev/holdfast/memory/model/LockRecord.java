@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * One lock or semaphore: how many units it has, who holds them and who waits. Touched by {@link
  * LockSpace} and {@link HandOn} only.
  *
- * <p>Requests of ended sessions are taken out where the end is noticed, so everything here is
- * alive; a lock without a holder but with a queue is one whose holder has died unnoticed by those
- * who wait, or whose waiters' clients do not listen.
+ * <p>Requests of ended sessions are taken out where the end is noticed, so everything here is alive
+ * or within its minimum hold time; a lock without a holder but with a queue is one whose holder has
+ * died unnoticed by those who wait, or whose waiters' clients do not listen.
  */
 final class LockRecord {
 

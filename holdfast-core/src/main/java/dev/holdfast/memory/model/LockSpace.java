@@ -4,6 +4,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.LockView.Party;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.ListPage;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -62,7 +64,10 @@ public final class LockSpace {
   private final HandOn handOn;
   private final Map<String, SessionRecord> sessions = new LinkedHashMap<>();
   private final Map<ResourceId, LockRecord> locks = new HashMap<>();
+  // Locks that a minimum hold has kept after their holder left.
+  private final Set<ResourceId> abandoned = new HashSet<>();
   private final LatchTable latches;
+  private int sweepAtSize;
 
   /** No session ends before this moment; meaningless without sessions. */
   private long nextEndNanos;
@@ -241,13 +246,50 @@ public final class LockSpace {
           lives ? Outcome.NOT_HOLDING : Outcome.GONE, lock != null && lock.heldByOther(id));
     }
     RequestRecord own = lock.find(id);
+    boolean found = own != null && !own.leaseRemaining(now).isZero();
     if (own != null) {
-      lock.remove(own);
+      leave(now, lock, own);
     }
     handOn.serve(now, seen, lock, null);
     dropUnused(lock);
-    return new ReleaseAnswer(
-        own == null ? Outcome.NOT_HOLDING : Outcome.RELEASED, lock.heldByOther(id));
+    return new ReleaseAnswer(found ? Outcome.RELEASED : Outcome.NOT_HOLDING, lock.heldByOther(id));
+  }
+
+  private void leave(Moment now, LockRecord lock, RequestRecord request) {
+    if (request.abandon(now)) {
+      abandoned.add(lock.resource);
+      // Waiters ask again, and so learn when the minimum hold ends.
+      lock.waiters().forEach(waiter -> messages.refused(waiter.session.id, waiter.request.id()));
+    } else {
+      lock.remove(request);
+    }
+  }
+
+  /** Sets, replaces or removes the minimum hold time of a granted request. */
+  public HoldAnswer holdAtLeast(
+      Moment now, String sessionId, ResourceId resource, RequestId id, Duration minimum) {
+    RequestRecord holder = holder(now, sessionId, resource, id);
+    if (holder == null) {
+      return HoldAnswer.NOT_HOLDING;
+    }
+    if (abandoned.size() >= sweepAtSize) {
+      dropEndedMinimums(now);
+    }
+    holder.holdAtLeast(now, minimum);
+    return HoldAnswer.STORED;
+  }
+
+  /** Nothing else would remove the hold of a name that is never used again. */
+  private void dropEndedMinimums(Moment now) {
+    for (ResourceId resource : List.copyOf(abandoned)) {
+      LockRecord lock = locks.get(resource);
+      if (lock != null) {
+        HandOn.dropEndedLeases(now, lock);
+        dropUnused(lock);
+      }
+    }
+    abandoned.retainAll(locks.keySet());
+    sweepAtSize = 2 * abandoned.size();
   }
 
   /**
@@ -293,7 +335,7 @@ public final class LockSpace {
       Moment now, String sessionId, ResourceId resource, RequestId id) {
     LockRecord lock = living(now, sessionId) == null ? null : locks.get(resource);
     RequestRecord holder = lock == null ? null : lock.holder(id);
-    return holder == null || holder.remaining(now).isZero() ? null : holder;
+    return holder == null || holder.leaseRemaining(now).isZero() ? null : holder;
   }
 
   /** Changes the permits of a semaphore, and serves or refuses those who wait. */
@@ -346,8 +388,14 @@ public final class LockSpace {
     noticeEnds(now);
     LockRecord lock = locks.get(resource);
     RequestRecord holder = lock == null ? null : lock.holder(now, sequence);
-    if (holder == null) {
+    if (lock == null || holder == null) {
       return new RevokeAnswer.NotHeld();
+    }
+    holder.holdAtLeast(now, Duration.ZERO);
+    if (holder.remaining(now).isZero()) {
+      handOn.serve(now, 0, lock, null);
+      dropUnused(lock);
+      return new RevokeAnswer.HoldEnded();
     }
     RequestId id = holder.request.id();
     Revocation note = new Revocation(id, resource, token, force, by);
@@ -368,7 +416,7 @@ public final class LockSpace {
   public void close(Moment now, String sessionId) {
     SessionRecord session = living(now, sessionId);
     if (session != null) {
-      end(session);
+      end(now, session);
     }
   }
 
@@ -441,6 +489,7 @@ public final class LockSpace {
   /** The locks and semaphores that are held or waited for. */
   public List<ResourceId> locks(Moment now) {
     noticeEnds(now);
+    dropEndedMinimums(now);
     return locks.values().stream()
         .filter(lock -> !lock.isIdle())
         .map(lock -> lock.resource)
@@ -467,7 +516,7 @@ public final class LockSpace {
     if (sessions.isEmpty() || now.until(nextEndNanos) > 0) {
       return;
     }
-    List.copyOf(sessions.values()).stream().filter(s -> s.hasEnded(now)).forEach(this::end);
+    List.copyOf(sessions.values()).stream().filter(s -> s.hasEnded(now)).forEach(s -> end(now, s));
     long soonest = Long.MAX_VALUE;
     for (SessionRecord session : sessions.values()) {
       soonest = Math.min(soonest, now.until(session.deadlineNanos));
@@ -475,13 +524,13 @@ public final class LockSpace {
     nextEndNanos = now.nanos() + soonest;
   }
 
-  private void end(SessionRecord session) {
+  private void end(Moment now, SessionRecord session) {
     sessions.remove(session.id);
     latches.end(session);
     for (RequestRecord request : List.copyOf(session.requests.values())) {
       LockRecord lock = locks.get(request.request.resource());
       if (lock != null) {
-        lock.remove(request);
+        leave(now, lock, request);
         dropUnused(lock);
       }
     }

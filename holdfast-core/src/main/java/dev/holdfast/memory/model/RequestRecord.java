@@ -23,11 +23,15 @@ final class RequestRecord {
   private long sequence;
   private boolean bounded;
   private long deadlineNanos;
+  private long minimumEndNanos;
+  // Released, or its session has ended: only the minimum hold keeps it.
+  private boolean abandoned;
 
   RequestRecord(Request request, SessionRecord session, Moment now) {
     this.request = request;
     this.session = session;
     this.since = now.wall();
+    this.minimumEndNanos = now.nanos();
     this.units = request.units();
   }
 
@@ -60,16 +64,36 @@ final class RequestRecord {
   }
 
   /** How long the lease lasts if nobody renews the session; zero when its own bound has passed. */
-  Duration remaining(Moment now) {
-    long nanos = now.until(session.deadlineNanos);
+  Duration leaseRemaining(Moment now) {
+    long nanos = abandoned ? 0 : now.until(session.deadlineNanos);
     if (bounded) {
       nanos = Math.min(nanos, now.until(deadlineNanos));
     }
     return Duration.ofNanos(Math.max(0, nanos));
   }
 
+  /** How long it keeps its units: until both the lease and the minimum hold have ended. */
+  Duration remaining(Moment now) {
+    return Duration.ofNanos(Math.max(leaseRemaining(now).toNanos(), now.until(minimumEndNanos)));
+  }
+
+  void holdAtLeast(Moment now, Duration minimum) {
+    minimumEndNanos = now.nanos() + minimum.toNanos();
+  }
+
+  /** Ends the lease; returns whether a minimum hold remains. */
+  boolean abandon(Moment now) {
+    abandoned = true;
+    return now.until(minimumEndNanos) > 0;
+  }
+
   Holder asHolder(Moment now) {
-    return new Holder(party(), since, remaining(now), Token.of(sequence, 0), units);
+    Duration lease = leaseRemaining(now);
+    Holder holder = new Holder(party(), since, lease, Token.of(sequence, 0), units);
+    long minimum = now.until(minimumEndNanos);
+    return minimum > 0
+        ? holder.withMinimumHold(now.wall(), Duration.ofNanos(minimum), lease.isZero())
+        : holder;
   }
 
   Waiter asWaiter() {

@@ -20,7 +20,7 @@ public enum Call {
   TOGETHER,
   /** {@code StoreSession.release}. */
   RELEASE,
-  /** {@code StoreSession.settle}. */
+  /** {@code StoreSession.settle} and {@code StoreSession.holdAtLeast}. */
   SETTLE,
   /** {@code StoreSession.shrink}. */
   SHRINK,

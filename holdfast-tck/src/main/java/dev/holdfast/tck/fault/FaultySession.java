@@ -1,5 +1,6 @@
 package dev.holdfast.tck.fault;
 
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
@@ -188,6 +189,16 @@ final class FaultySession implements StoreSession {
         resource.name(),
         store.commandTimeout(),
         () -> delegate().settle(resource, id, leaseTime));
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    return call(
+        Call.SETTLE,
+        resource.name(),
+        store.commandTimeout(),
+        () -> delegate().holdAtLeast(resource, id, minimum));
   }
 
   @Override

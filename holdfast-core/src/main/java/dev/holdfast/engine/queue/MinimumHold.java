@@ -1,0 +1,137 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.session.Failures;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.Scheduler.Timer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The minimum hold time of one request. It is provisional until the acquisition has succeeded: a
+ * release before that removes it from the store first. If the store cannot enforce it, the release
+ * is delayed instead.
+ *
+ * <p>Guarded by the queue. Calls to the store are chained, so they cannot overtake each other.
+ */
+public final class MinimumHold {
+
+  private final LocalQueue queue;
+  private final StoreRequest request;
+  private CompletableFuture<?> lastCall = CompletableFuture.completedFuture(true);
+  private boolean committed;
+  private boolean discarded;
+  // In the past unless the store cannot enforce the minimum.
+  private long releaseNanos;
+  private @Nullable Timer delayedRelease;
+
+  MinimumHold(LocalQueue queue, StoreRequest request) {
+    this.queue = queue;
+    this.request = request;
+    this.releaseNanos = queue.context().time().nanos();
+  }
+
+  /** Sets or replaces the minimum of a lease. Takes the guard. */
+  public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimum) {
+    return lease
+        .queue()
+        .call(
+            effects -> {
+              if (!lease.open()) {
+                return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
+              }
+              lease.keepRequest();
+              // Threads that counted on a local handoff must queue in the store.
+              lease.request().core().goOn(effects);
+              return lease.request().minimum().send(minimum, effects);
+            });
+  }
+
+  /** Lets the minimum outlive the lease; false if the lease has ended. Takes the guard. */
+  public static boolean commit(EngineLease lease) {
+    return lease
+        .queue()
+        .call(
+            effects -> {
+              if (lease.open()) {
+                lease.request().minimum().committed = true;
+              }
+              return lease.open();
+            });
+  }
+
+  /** Makes the lease's release remove the minimum. Takes the guard. */
+  public static void discard(EngineLease lease) {
+    lease.queue().step(effects -> lease.request().discardMinimum());
+  }
+
+  void discard() {
+    discarded = true;
+  }
+
+  boolean kept() {
+    return committed && !discarded;
+  }
+
+  CompletableFuture<ReleaseOutcome> released() {
+    return request.released();
+  }
+
+  private CompletableFuture<HoldAnswer> send(Duration minimum, Effects effects) {
+    CompletableFuture<Boolean> unguarded = new CompletableFuture<>();
+    effects.add(() -> unguarded.complete(true));
+    CompletableFuture<HoldAnswer> call =
+        CompletableFuture.allOf(lastCall, unguarded)
+            .thenCompose(
+                ready ->
+                    request
+                        .session()
+                        .store()
+                        .holdAtLeast(request.resource(), request.id(), minimum))
+            .thenApply(answer -> answered(answer, minimum));
+    lastCall = call.handle((answer, failure) -> true);
+    return call;
+  }
+
+  private HoldAnswer answered(HoldAnswer answer, Duration minimum) {
+    long delayNanos = answer == HoldAnswer.UNSUPPORTED ? minimum.toNanos() : 0;
+    queue.step(effects -> releaseNanos = queue.context().time().nanos() + delayNanos);
+    return answer;
+  }
+
+  /** Completes when the release may be sent; fails if it has to be retried. */
+  CompletableFuture<?> beforeRelease(Effects effects) {
+    if (kept()) {
+      return lastCall;
+    }
+    // A refusal would repeat, and must not keep the lock held for ever.
+    return send(Duration.ZERO, effects)
+        .exceptionallyCompose(
+            failure ->
+                Failures.cause(failure) instanceof StoreRefusedException
+                    ? CompletableFuture.completedFuture(HoldAnswer.UNSUPPORTED)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Schedules the release if the client has to enforce the minimum; false otherwise. */
+  boolean delayRelease() {
+    long leftNanos = releaseNanos - queue.context().time().nanos();
+    if (!kept() || leftNanos <= 0 || queue.home().closed()) {
+      return false;
+    }
+    delayedRelease =
+        queue.context().scheduler().schedule(() -> queue.step(request::withdraw), leftNanos);
+    return true;
+  }
+
+  /** Sends a delayed release now; false if there is none. */
+  boolean endDelay(Effects effects) {
+    if (delayedRelease == null) {
+      return false;
+    }
+    delayedRelease.cancel();
+    request.withdraw(effects);
+    return true;
+  }
+}

@@ -1,0 +1,311 @@
+package dev.holdfast.tck.lock;
+
+import static dev.holdfast.tck.arena.Patience.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedReadWriteLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockView.Holder;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.RevokeOutcome;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.StoreLease;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
+import dev.holdfast.tck.arena.Arena;
+import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fault.BadNetwork;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** {@link DistributedLock#atLeast}. Skipped for stores without {@code holdAtLeast}. */
+@ExtendWith(ContractExtension.class)
+final class MinimumHoldContract {
+
+  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration WAIT = Duration.ofSeconds(20);
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  private final Arena arena;
+  private final String name;
+  private final LockClient operator;
+  private final LockClient client;
+  private final DistributedLock lock;
+  private final DistributedLock other;
+
+  MinimumHoldContract(Arena arena) {
+    this.arena = arena;
+    this.name = arena.name();
+    // With this TTL, a waiter that depended on its periodic check would time out.
+    this.operator = arena.client(options -> options.sessionTtl(ttl(arena)));
+    this.client = arena.client(options -> options.sessionTtl(ttl(arena)));
+    this.lock = client.lock(name);
+    this.other = operator.lock(name);
+  }
+
+  private static Duration ttl(Arena arena) {
+    return arena.store().capabilities().contains(Capability.QUEUE)
+        ? Arena.VISITOR_TTL
+        : Arena.STEADY_TTL;
+  }
+
+  @BeforeEach
+  void requireSupport() {
+    Visitor visitor = arena.visitor();
+    HoldAnswer answer =
+        Visitor.await(visitor.session().holdAtLeast(arena.resource(), visitor.freshId(), HOUR));
+    assumeTrue(answer != HoldAnswer.UNSUPPORTED);
+    assertThat(answer).isEqualTo(HoldAnswer.NOT_HOLDING);
+  }
+
+  private Holder holder() {
+    List<Holder> holders = other.inspect().holders();
+    assertThat(holders).hasSize(1);
+    return holders.get(0);
+  }
+
+  private void endHold(String lockName, long token) throws InterruptedException {
+    assertThat(operator.revoke(lockName, token, RevokeMode.LEASE, Duration.ZERO))
+        .isEqualTo(RevokeOutcome.RELEASED);
+  }
+
+  /** A lower bound, which a slow machine cannot break. */
+  private static void assertPassed(Duration minimum, long sinceNanos) {
+    assertThat(Duration.ofNanos(System.nanoTime() - sinceNanos)).isGreaterThanOrEqualTo(minimum);
+  }
+
+  @Test
+  void outlivesReleaseAndClose_thenEnds() throws Exception {
+    long start = System.nanoTime();
+    Lease lease = lock.atLeast(SHORT).acquire(WAIT);
+    lease.close();
+    assertThat(lease.isHeld()).isFalse();
+    client.close();
+    try (Lease next = other.acquire(WAIT)) {
+      assertPassed(SHORT, start);
+      assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
+    }
+  }
+
+  @Test
+  void waiterOfTheSameClient_getsNoHandoff() throws Exception {
+    Lease first = lock.acquire(WAIT);
+    CompletableFuture<Lease> job = lock.atLeast(SHORT).acquireAsync(WAIT);
+    CompletableFuture<Lease> next = lock.acquireAsync(WAIT);
+    long start = System.nanoTime();
+    first.close();
+    job.get().close();
+    next.get().close();
+    assertPassed(SHORT, start);
+  }
+
+  @Test
+  @Needs(Capability.QUEUE)
+  void waiterThatQueuedEarlier_isServedWhenItEnds() throws Exception {
+    Lease first = arena.client().lock(name).acquire(WAIT);
+    CompletableFuture<Lease> job = lock.fair().atLeast(SHORT).acquireAsync(WAIT);
+    arena.awaitQueue(1);
+    CompletableFuture<Lease> next = other.fair().acquireAsync(WAIT);
+    arena.awaitQueue(2);
+    long start = System.nanoTime();
+    first.close();
+    job.get().close();
+    next.get().close();
+    assertPassed(SHORT, start);
+  }
+
+  @Test
+  void longerWork_continuesUnderTheRenewedLease() throws Exception {
+    Duration minimum = Arena.TTL.plus(SHORT);
+    try (Lease lease = arena.client(arena.network()).lock(name).atLeast(minimum).acquire(WAIT)) {
+      assertThat(other.tryAcquire(minimum.plus(SHORT))).isEmpty();
+      assertThat(lease.isHeld()).isTrue();
+      assertThat(holder().minimumHoldUntil()).isEmpty();
+      assertThat(holder().remaining()).isLessThan(minimum);
+    }
+    other.acquire(WAIT).close();
+  }
+
+  @Test
+  void outlivesASessionThatExpiresInMidJob() throws Exception {
+    Duration minimum = Arena.TTL.plus(SHORT).plus(SHORT);
+    BadNetwork network = arena.network();
+    DistributedLock job = arena.client(network).lock(name).atLeast(minimum);
+    long start = System.nanoTime();
+    Lease lease = job.acquire(WAIT);
+    network.store().disconnect();
+    other.acquire(WAIT).close();
+    assertPassed(minimum, start);
+    assertThat(lease.isHeld()).isFalse();
+    network.store().reconnect();
+  }
+
+  @Test
+  void leaseTime_endsTheLease_andMustCoverTheMinimum() throws Exception {
+    assertThatThrownBy(() -> lock.atLeast(SHORT.negated()))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> lock.atLeast(HOUR).leaseTime(SHORT))
+        .hasMessageContaining("longer than the lease time");
+    assertThatThrownBy(() -> client.multiLock(lock).atLeast(HOUR).tryLock(WAIT, SHORT))
+        .hasMessageContaining("longer than the lease time");
+    Lease lease = lock.atLeast(SHORT).leaseTime(Arena.TTL).acquire(WAIT);
+    other.acquire(WAIT).close();
+    assertThat(lease.isHeld()).isFalse();
+  }
+
+  @Test
+  void reentry_ignoresIt() throws Exception {
+    lock.lock();
+    assertThat(lock.atLeast(HOUR).tryLock()).isTrue();
+    lock.unlock();
+    lock.unlock();
+    other.acquire(WAIT).close();
+  }
+
+  @Test
+  void canBeReplaced_byAShorterOne() throws Exception {
+    Lease lease = lock.atLeast(HOUR).acquire(WAIT);
+    long start = System.nanoTime();
+    assertThat(((StoreLease) lease).holdAtLeast(SHORT)).isTrue();
+    lease.close();
+    assertThat(((StoreLease) lease).holdAtLeast(HOUR)).isFalse();
+    other.acquire(WAIT).close();
+    assertPassed(SHORT, start);
+  }
+
+  @Test
+  void cancelledAfterItWasStored_leavesNoHold() throws Exception {
+    CompletableFuture<Runnable> delivery = new CompletableFuture<>();
+    LockClient paused = arena.client(options -> options.callbackExecutor(delivery::complete));
+    CompletableFuture<Lease> job = paused.lock(name).atLeast(HOUR).acquireAsync(WAIT);
+    assertThat(delivery).succeedsWithin(WAIT);
+    assertThat(holder().remaining()).isGreaterThan(HOUR.dividedBy(2));
+    assertThat(job.cancel(false)).isTrue();
+    arena.actor().does(delivery.get()::run);
+    other.acquire(WAIT).close();
+  }
+
+  @Test
+  void multiLockThatIsRolledBack_leavesNoHold() throws Exception {
+    try (Lease busy = operator.lock(name + "-b").acquire(WAIT)) {
+      assertThat(
+              client
+                  .multiLock(lock, client.lock(busy.name()))
+                  .atLeast(HOUR)
+                  .tryLock(Duration.ofMillis(100)))
+          .isFalse();
+    }
+    other.acquire(WAIT).close();
+  }
+
+  @Test
+  @Needs(Capability.OPERATOR)
+  void multiLock_holdsEveryMember() throws Exception {
+    Lease both = client.multiLock(lock, client.lock(name + "-b")).atLeast(HOUR).acquire(WAIT);
+    both.close();
+    for (Lease member : both.members()) {
+      assertThat(client.lock(member.name()).tryLock()).isFalse();
+      endHold(member.name(), member.fencingToken());
+    }
+  }
+
+  @Test
+  @Needs({Capability.OPERATOR, Capability.SESSIONS})
+  void isShown_andRevokeEndsItAfterTheClientClosed() throws Exception {
+    Lease lease = lock.note("report").atLeast(Duration.ofDays(400)).acquire(WAIT);
+    assertThat(holder().minimumHoldUntil()).isPresent();
+    assertThat(holder().minimumHoldOnly()).isFalse();
+    assertThat(other.inspect().queue()).isEmpty();
+    client.close();
+    CompletableFuture<Lease> next = other.acquireAsync(WAIT);
+    arena.awaitQueue(1);
+
+    Holder listed = operator.list(name).toList().get(0).holder().orElseThrow();
+    for (Holder shown : List.of(holder(), listed)) {
+      assertThat(shown.minimumHoldOnly()).isTrue();
+      assertThat(shown.remaining()).isGreaterThan(Duration.ofDays(399));
+      assertThat(shown.fencingToken()).isEqualTo(lease.fencingToken());
+      assertThat(shown.party().client()).isEqualTo("client-2");
+      assertThat(shown.party().note()).startsWith("report [");
+    }
+    endHold(name, lease.fencingToken());
+    next.get().close();
+  }
+
+  @Test
+  @Needs({Capability.OPERATOR, Capability.END_SESSION})
+  void revoke_endsItWhenTheSessionIsGone() throws Exception {
+    BadNetwork network = arena.network();
+    Lease lease = arena.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
+    arena.endSessions(network);
+    await("the loss").until(() -> !lease.isHeld());
+    assertThat(holder().minimumHoldOnly()).isTrue();
+    endHold(name, lease.fencingToken());
+    other.acquire(Duration.ZERO).close();
+  }
+
+  @Test
+  @Needs(Capability.OPERATOR)
+  void revoke_waitsForAHolderThatStillWorks() throws Exception {
+    Lease lease = lock.atLeast(HOUR).acquire(WAIT);
+    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    lease.onLost(stopped::join);
+    try {
+      assertThat(operator.revoke(name, lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
+          .isEqualTo(RevokeOutcome.PENDING);
+      await("the loss").until(() -> !lease.isHeld());
+      assertThat(other.tryLock()).isFalse();
+    } finally {
+      stopped.complete(true);
+    }
+    other.acquire(WAIT).close();
+  }
+
+  @Test
+  @Needs(Capability.OPERATOR)
+  void revokeByForce_endsItWithoutTheHolder() throws Exception {
+    BadNetwork network = arena.network();
+    Lease lease = arena.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
+    network.store().disconnect();
+    assertThat(operator.revoke(name, lease.fencingToken(), RevokeMode.FORCE, WAIT))
+        .isEqualTo(RevokeOutcome.RELEASED);
+    other.acquire(Duration.ZERO).close();
+    network.store().reconnect();
+  }
+
+  @Test
+  @Needs({Capability.OPERATOR, Capability.UNITS})
+  void ofAReader_excludesOnlyWriters() throws Exception {
+    Lease lease = client.readWriteLock(name).readLock().atLeast(HOUR).acquire(WAIT);
+    assertThat(holder().minimumHoldOnly()).isFalse();
+    lease.close();
+    assertOnlyWritersAreExcluded();
+  }
+
+  @Test
+  @Needs({Capability.OPERATOR, Capability.UNITS})
+  void ofAWriter_isDowngradedWithIt() throws Exception {
+    DistributedReadWriteLock both = client.readWriteLock(name);
+    both.writeLock().atLeast(HOUR).lock();
+    both.readLock().lock();
+    both.writeLock().unlock();
+    both.readLock().unlock();
+    assertOnlyWritersAreExcluded();
+  }
+
+  private void assertOnlyWritersAreExcluded() throws InterruptedException {
+    operator.readWriteLock(name).readLock().acquire(Duration.ZERO).close();
+    assertThat(other.tryLock()).isFalse();
+    endHold(name, holder().fencingToken());
+    other.acquire(Duration.ZERO).close();
+  }
+}
