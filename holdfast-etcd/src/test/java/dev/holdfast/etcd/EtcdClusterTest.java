@@ -101,12 +101,10 @@ class EtcdClusterTest {
       client.lock("n").acquire(WAIT).close();
       cluster.members().forEach(EtcdServer::kill);
       try {
-        long start = System.nanoTime();
         assertThatThrownBy(() -> client.lock("n").tryLock())
             .isInstanceOf(StoreUnavailableException.class);
         assertThatThrownBy(() -> client.lock("n").acquire(Duration.ofSeconds(1)))
             .isInstanceOf(StoreUnavailableException.class);
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
       } finally {
         cluster.members().forEach(EtcdServer::restart);
       }

@@ -1,6 +1,5 @@
 package dev.holdfast.etcd;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.LockClient;
@@ -40,11 +39,9 @@ class UnreachableTest {
         LockClient client = LockClient.connect(server.uri() + "?timeout=2s&ttl=1m")) {
       client.lock("n").acquire(Duration.ofSeconds(5)).close();
       server.pause();
-      long start = System.nanoTime();
       assertThatThrownBy(() -> client.lock("n").tryLock())
           .isInstanceOf(StoreUnavailableException.class)
           .hasMessageContaining("no answer in 2s");
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(8));
       server.resume();
       client.lock("n").acquire(Duration.ofSeconds(10)).close();
     }

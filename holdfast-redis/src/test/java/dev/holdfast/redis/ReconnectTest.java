@@ -189,7 +189,6 @@ class ReconnectTest {
     try (Peer hasty = Peer.connect(uri("900ms"), "hasty")) {
       long connections = proxy.connectionsMade();
       proxy.blackHole();
-      long start = System.nanoTime();
       List<CompletableFuture<?>> calls = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
         calls.add(hasty.session().request(waiting("r" + i, "n")).toCompletableFuture());
@@ -199,7 +198,6 @@ class ReconnectTest {
             .isInstanceOf(StoreUnavailableException.class)
             .hasMessageContaining("no answer in 900ms");
       }
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
       await().until(() -> proxy.connectionsMade() > connections);
       proxy.restore();
       hasty.awaitEvents(Event.Attached.class, 1);

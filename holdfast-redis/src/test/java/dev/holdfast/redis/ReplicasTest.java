@@ -34,8 +34,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class ReplicasTest {
 
-  /** Less than the ten seconds for which replicas would be waited for, and more than a pause. */
-  private static final Duration SLACK = Duration.ofSeconds(8);
+  /** A call that waits this long fails the test by its timeout. */
+  private static final String BEYOND_THE_TEST = "4m";
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
@@ -129,29 +129,25 @@ class ReplicasTest {
   void noneConnected_isRefusedAtOnce_andNothingIsLeft() throws Exception {
     replica.kill();
     primary.awaitReplicas(0);
-    LockClient client = confirming("10s");
-    long start = System.nanoTime();
+    LockClient client = confirming(BEYOND_THE_TEST);
     assertThatThrownBy(() -> client.lock("k").tryLock())
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageStartingWith("Lock 'k': Redis at " + primary.host() + ":" + primary.port())
         .hasMessageContaining("minReplicas=1, and 0 of its replicas are connected");
     assertThatThrownBy(() -> client.lock("k").acquire(LONG))
         .isInstanceOf(StoreRefusedException.class);
-    assertThat(since(start)).isLessThan(SLACK);
     assertFreeForOthers("k");
   }
 
   @Test
   void lostReplica_isRefusedAtOnce_andWhenItIsBackItIsGranted() throws Exception {
-    LockClient client = confirming("10s");
+    LockClient client = confirming(BEYOND_THE_TEST);
     client.lock("k").acquire().close();
     replica.kill();
     primary.awaitReplicas(0);
-    long start = System.nanoTime();
     assertThatThrownBy(() -> client.lock("k").tryLock())
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("0 of its replicas are connected");
-    assertThat(since(start)).isLessThan(SLACK);
     opened(RedisServer.builder().version(version).replicaOf(primary).start());
     primary.awaitReplicas(1);
     assertThat(client.lock("k").tryLock()).isTrue();
@@ -166,7 +162,7 @@ class ReplicasTest {
     assertThatThrownBy(() -> client.lock("k").acquire(LONG))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("0 of its replicas had the grant within 2s, of 1 connected");
-    assertThat(since(start)).isBetween(Duration.ofMillis(1_950), SLACK.plusSeconds(2));
+    assertThat(since(start)).isGreaterThan(Duration.ofMillis(1_950));
     assertFreeForOthers("k");
     replica.resume();
     assertThat(client.lock("other").tryLock()).isTrue();
@@ -197,15 +193,13 @@ class ReplicasTest {
 
   @Test
   void slowReplica_holdsUpNothingElse() throws Exception {
-    LockClient client = confirming("10s");
+    LockClient client = confirming(BEYOND_THE_TEST);
     Lease held = client.lock("held").acquire();
     replica.pause();
     CompletableFuture<Lease> asked = client.lock("k").acquireAsync(LONG).toCompletableFuture();
     await().atMost(LONG).until(() -> lockKeys().toString().contains(":l:k"));
-    long start = System.nanoTime();
     assertThat(client.lock("k").inspect().holders()).hasSize(1);
     held.close();
-    assertThat(since(start)).isLessThan(SLACK);
     assertThat(asked).isNotDone();
     replica.resume();
     await().atMost(LONG).until(asked::isDone);

@@ -7,7 +7,6 @@ import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,9 +32,6 @@ class ContentionTest {
   }
 
   private static final String HOLDS = "echo ready; exec sleep 600";
-
-  /** Far below the TTL of 30 s, which is what a waiter must not have to wait for. */
-  private static final Duration AT_ONCE = Duration.ofSeconds(10);
 
   @Parameter Store store;
   @TempDir Path folder;
@@ -103,30 +99,26 @@ class ContentionTest {
 
   @Test
   void ctrlCOfTheHolder_letsTheNextInAtOnce() throws Exception {
-    Holdfast holder = startHolder();
-    Holdfast waiter = start("echo in");
+    Holdfast holder = startHolder("--ttl", "1h");
+    Holdfast waiter = start("echo in", "--ttl", "1h");
     waiter.awaitErr("waiting for 'demo'");
-    long pressedNanos = System.nanoTime();
     holder.pressCtrlC();
     waiter.awaitOut("in");
-    assertThat(Duration.ofNanos(System.nanoTime() - pressedNanos)).isLessThan(AT_ONCE);
     holder.awaitEnd().expect(130);
   }
 
   @Test
   void killOfTheHolder_killsItsCommand_andLetsTheNextInWithinTheTtl() throws IOException {
-    Duration ttl = Duration.ofSeconds(12);
-    Holdfast holder = start("echo pid $$ ready; exec sleep 600", "--ttl", ttl.toSeconds() + "s");
+    Holdfast holder = start("echo pid $$ ready; exec sleep 600", "--ttl", "12s");
     holder.awaitOut("ready");
     long commandPid = Long.parseLong(holder.out().strip().replaceAll("[^0-9]", ""));
-    Holdfast waiter = start("echo in");
+    // Its own poll is too rare to help: it must wake when the holder expires.
+    Holdfast waiter = start("echo in", "--ttl", "1h");
     waiter.awaitErr("waiting for 'demo'");
-    long killedNanos = System.nanoTime();
     holder.kill();
     Waiting.until(
         Holdfast.SOON, () -> ProcessHandle.of(commandPid).isEmpty(), () -> "the command to die");
     waiter.awaitOut("in");
-    assertThat(Duration.ofNanos(System.nanoTime() - killedNanos)).isLessThan(ttl.plus(AT_ONCE));
     waiter.awaitEnd().expect(0);
   }
 

@@ -43,12 +43,11 @@ class C017_electionTest {
           .until(() -> !List.of("0", before).contains(raw.leader()));
 
       assertThat(client.lock("k").tryLock(Duration.ofSeconds(1))).isFalse();
-      long start = System.nanoTime();
+      // The new leader grants one TTL plus its election timeout.
+      assertThat(client.lock("k").remaining()).isLessThan(TTL.multipliedBy(2));
       try (Lease lease = client.lock("k").acquire(LONG)) {
         assertThat(lease.isHeld()).isTrue();
       }
-      // One TTL, the election that etcd adds, and the half second between its looks.
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TTL.multipliedBy(3));
     }
   }
 }

@@ -1,10 +1,10 @@
 package dev.holdfast.etcd.cases;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.tck.time.PausableTime;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdServer;
@@ -20,9 +20,11 @@ class C066_lateWatchTest {
   void releasedBeforeTheWatchHasBegun_theWaiterIsServedSoon() throws Exception {
     try (EtcdServer server = EtcdServer.start();
         TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
+        PausableTime time = new PausableTime();
         LockClient a = LockClient.connect(server.uri());
         LockClient b =
             LockClient.builder("etcd://127.0.0.1:" + network.port())
+                .time(time, time)
                 .sessionTtl(Duration.ofMinutes(1))
                 .connect();
         Lease held = a.lock("k").acquire(WAIT)) {
@@ -31,10 +33,10 @@ class C066_lateWatchTest {
       var waiting = b.lock("k").acquireAsync(WAIT).toCompletableFuture();
       // Its entry is there; what it sends next, the watch, arrives 300 ms later.
       await().until(() -> server.raw().keys("hf/lock/k/").size() == 2);
-      long start = System.nanoTime();
-      held.close();
-      waiting.get().close();
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(4));
+      try (var noPolling = time.pauseTimers()) {
+        held.close();
+        waiting.get().close();
+      }
     }
   }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.tck.time.PausableTime;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import java.time.Duration;
@@ -37,30 +38,32 @@ class LostNodesTest {
   }
 
   private LockClient throughProxies(String options) {
-    return LockClient.connect(
-        ways.stream()
-            .map(way -> way.host() + ":" + way.port())
-            .collect(Collectors.joining(",", "redlock://", "?longestTtl=0s" + options)));
+    return LockClient.connect(proxiedUri(options));
   }
 
-  private static long millisSince(long startNanos) {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+  private String proxiedUri(String options) {
+    return ways.stream()
+        .map(way -> way.host() + ":" + way.port())
+        .collect(Collectors.joining(",", "redlock://", "?longestTtl=0s" + options));
   }
 
   @Test
   void blackHoles_delayNothing_andKeepNothing() throws Exception {
-    // Whoever waited for one of them would wait for a node's time.
-    try (LockClient client = throughProxies("&ttl=30s&nodeTimeout=8s&timeout=8s")) {
+    try (PausableTime time = new PausableTime();
+        LockClient client =
+            LockClient.builder(proxiedUri("&ttl=30s&nodeTimeout=8s&timeout=4m"))
+                .time(time, time)
+                .connect()) {
       client.lock("warm").lock();
       client.lock("warm").unlock();
       Lease held = client.lock("held").acquire(Duration.ZERO);
       ways.get(0).blackHole();
       ways.get(3).blackHole();
-      long startNanos = System.nanoTime();
-      client.lock("b").lock();
-      client.lock("b").unlock();
-      held.close();
-      assertThat(millisSince(startNanos)).isLessThan(6_000);
+      try (var noTimeouts = time.pauseTimers()) {
+        client.lock("b").lock();
+        client.lock("b").unlock();
+        held.close();
+      }
       ways.get(0).heal();
       ways.get(3).heal();
       await().until(() -> nodes.holding("b") == 0 && nodes.holding("held") == 0);

@@ -8,6 +8,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.tck.time.PausableTime;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.time.Duration;
@@ -75,15 +76,16 @@ class RedlockCasesTest {
 
   @Test
   void c113_slowNode_doesNotDelayTheTruth() throws Exception {
-    // Whoever waited for the node would wait for its time.
-    try (LockClient a = nodes.connect("&ttl=10s&nodeTimeout=8s&timeout=8s")) {
+    try (PausableTime time = new PausableTime();
+        LockClient a =
+            LockClient.builder(nodes.uri("&ttl=10s&nodeTimeout=8s&timeout=4m"))
+                .time(time, time)
+                .connect()) {
       Lease lease = a.lock("c113").leaseTime(Duration.ofSeconds(3)).acquire(Duration.ZERO);
-      long startNanos = System.nanoTime();
       pausing(2);
-      try {
+      try (var noTimeouts = time.pauseTimers()) {
         assertThat(lease.isHeld()).isTrue();
         await().until(() -> !lease.isHeld());
-        assertThat(millisSince(startNanos)).isLessThan(8_000);
       } finally {
         resuming(2);
       }
@@ -92,15 +94,17 @@ class RedlockCasesTest {
 
   @Test
   void c115_deadNode_eatsNoWait() throws Exception {
-    try (LockClient a = nodes.connect("&ttl=30s&nodeTimeout=8s&timeout=8s")) {
+    try (PausableTime time = new PausableTime();
+        LockClient a =
+            LockClient.builder(nodes.uri("&ttl=30s&nodeTimeout=8s&timeout=4m"))
+                .time(time, time)
+                .connect()) {
       a.lock("warm").lock();
       a.lock("warm").unlock();
       pausing(0);
-      try {
-        long startNanos = System.nanoTime();
+      try (var noTimeouts = time.pauseTimers()) {
         assertThat(a.lock("c115").tryLock(6, TimeUnit.SECONDS)).isTrue();
         a.lock("c115").unlock();
-        assertThat(millisSince(startNanos)).isLessThan(6_000);
       } finally {
         resuming(0);
       }

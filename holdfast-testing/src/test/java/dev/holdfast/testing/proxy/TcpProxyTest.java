@@ -79,16 +79,17 @@ class TcpProxyTest {
       proxy.delay(Direction.TO_SERVER, Duration.ofMillis(150));
       proxy.delay(Direction.TO_CLIENT, Duration.ofMillis(100));
 
+      // If the delays added up, these would exceed the timeout of the test.
       long start = System.nanoTime();
-      for (int i = 0; i < 100; i++) {
+      for (int i = 0; i < 2_000; i++) {
         redis.send("INCR", "counter");
       }
-      for (long i = 1; i <= 100; i++) {
+      for (long i = 1; i <= 2_000; i++) {
         assertThat(redis.receive()).isEqualTo(i);
       }
       Duration took = Duration.ofNanos(System.nanoTime() - start);
 
-      assertThat(took).isBetween(Duration.ofMillis(250), Duration.ofSeconds(5));
+      assertThat(took).isGreaterThan(Duration.ofMillis(250));
     }
   }
 

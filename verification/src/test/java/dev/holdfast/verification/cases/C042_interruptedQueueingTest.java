@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class C042_interruptedQueueingTest {
 
   private static final int ROUNDS = 300;
-  private static final Duration TTL = Duration.ofSeconds(30);
+  private static final Duration TTL = Duration.ofHours(1);
 
   @Test
   void interruptedWhileAsking_nothingIsLeft() throws Exception {
@@ -38,7 +38,7 @@ class C042_interruptedQueueingTest {
         assertThat(t1.result()).isTrue();
       }
       await().atMost(Slack.LONG).untilAsserted(() -> assertThat(scene.lockKeys()).isEmpty());
-      assertThat(b.fairLock("k").tryLock(Slack.MACHINE)).isTrue();
+      assertThat(b.fairLock("k").tryLock(Slack.LONG)).isTrue();
     }
   }
 
@@ -75,7 +75,7 @@ class C042_interruptedQueueingTest {
       assertThat(t2.failure()).isInstanceOf(InterruptedException.class);
       Scene.awaitQueue(b.lock("k"), 0);
       held.unlock();
-      assertThat(b.fairLock("k").tryLock(Slack.MACHINE)).isTrue();
+      assertThat(b.fairLock("k").tryLock(Slack.LONG)).isTrue();
     }
   }
 }

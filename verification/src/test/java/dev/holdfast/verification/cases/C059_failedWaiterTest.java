@@ -8,7 +8,6 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,15 +28,13 @@ class C059_failedWaiterTest {
   void strictOrder_nextIsIn_withinOneTtl() throws Exception {
     try (Scene scene = Scene.set()) {
       DistributedLock a = scene.client(LONG_TTL).lock("k");
-      DistributedLock c = scene.client(Duration.ofSeconds(60)).fairLock("k");
+      DistributedLock c = scene.clientThatNeverPolls().fairLock("k");
       holdAndFailToWait(scene, a, true);
 
       a.unlock();
-      Stopwatch watch = Stopwatch.start();
+      Scene.assertExpiresWithin(TTL, c.inspect());
 
       assertThat(c.tryLock(TTL.plus(Slack.LONG))).isTrue();
-      assertThat(watch.stop("strict order, behind a waiter that failed"))
-          .isLessThan(TTL.plusSeconds(1).plus(Slack.MACHINE));
     }
   }
 

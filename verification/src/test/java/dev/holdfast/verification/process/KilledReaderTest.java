@@ -6,65 +6,62 @@ import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.verification.scenario.RemoteClient;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Readers and writers that are killed hold up others for a TTL and a second at most. */
+/** Readers and writers that are killed hold up others for a TTL at most. */
 // What a failed test still holds is given back when its client is closed.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class KilledReaderTest {
 
   private static final Duration TTL = Duration.ofSeconds(4);
-  private static final Duration MAX = TTL.plusSeconds(1).plus(Slack.MACHINE);
 
   @Test
-  void writerIsIn_withinTheTtlAndASecond() throws Exception {
+  void writerIsIn_whenTheSessionExpires() throws Exception {
     try (Scene scene = Scene.set()) {
       RemoteClient a = scene.process(TTL);
-      DistributedReadWriteLock lock = scene.client(TTL).readWriteLock("k");
+      DistributedReadWriteLock lock = scene.clientThatNeverPolls().readWriteLock("k");
       a.call("t1", "read", "k");
       a.call("t2", "read", "k");
 
       a.process().kill();
-      Stopwatch watch = Stopwatch.start();
+      Scene.assertExpiresWithin(TTL, lock.readLock().inspect());
 
       assertThat(lock.readLock().tryLock()).isTrue();
       lock.readLock().unlock();
-      assertThat(lock.writeLock().tryLock(MAX)).isTrue();
-      watch.stop("kill -9 of two readers, until a writer is in");
+      assertThat(lock.writeLock().tryLock(Slack.LONG)).isTrue();
       lock.writeLock().unlock();
       assertThat(scene.lockKeys()).isEmpty();
     }
   }
 
   @Test
-  void writerThatReadOn_isReplaced_withinTheTtlAndASecond() throws Exception {
+  void writerThatReadOn_isReplaced_whenTheSessionExpires() throws Exception {
     try (Scene scene = Scene.set()) {
       RemoteClient a = scene.process(TTL);
-      DistributedReadWriteLock lock = scene.client(TTL).readWriteLock("k");
+      DistributedReadWriteLock lock = scene.clientThatNeverPolls().readWriteLock("k");
       a.call("t1", "lock", "k");
       a.call("t1", "downgrade", "k");
 
       a.process().kill();
-      Stopwatch watch = Stopwatch.start();
+      Scene.assertExpiresWithin(TTL, lock.readLock().inspect());
 
       assertThat(lock.readLock().tryLock()).isTrue();
       lock.readLock().unlock();
-      assertThat(lock.writeLock().tryLock(MAX)).isTrue();
-      watch.stop("kill -9 of a writer that read on, until the next writer is in");
+      assertThat(lock.writeLock().tryLock(Slack.LONG)).isTrue();
       lock.writeLock().unlock();
       assertThat(scene.lockKeys()).isEmpty();
     }
   }
 
   @Test
-  void readerBehindAWaitingWriterThatIsKilled_isIn_withinTheTtlAndASecond() throws Exception {
+  void readerBehindAWaitingWriterThatIsKilled_isIn_whenTheSessionExpires() throws Exception {
     try (Scene scene = Scene.set()) {
       RemoteClient a = scene.process(TTL);
-      DistributedReadWriteLock lock = scene.client(TTL).readWriteLock("k");
+      DistributedReadWriteLock lock = scene.clientThatNeverPolls().readWriteLock("k");
+      // A dead waiter is detected by the poll of the waiter behind it.
       DistributedReadWriteLock other = scene.client(TTL).readWriteLock("k");
       lock.readLock().lock();
       a.tell("t1 lock k");
@@ -73,16 +70,13 @@ class KilledReaderTest {
           scene.start(
               () -> {
                 other.readLock().lock();
-                return System.nanoTime();
+                return other.readLock().isHeldByCurrentThread();
               });
       Scene.awaitQueue(lock.readLock(), 2);
 
       a.process().kill();
-      Stopwatch watch = Stopwatch.start();
 
-      long inNanos = reader.result();
-      assertThat(watch.until(inNanos, "kill -9 of a waiting writer, until a reader behind is in"))
-          .isLessThan(MAX);
+      assertThat(reader.result()).isTrue();
       assertThat(lock.readLock().isHeldByCurrentThread()).isTrue();
     }
   }

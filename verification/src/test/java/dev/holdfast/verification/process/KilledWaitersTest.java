@@ -9,7 +9,6 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.verification.scenario.RemoteClient;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -23,29 +22,25 @@ class KilledWaitersTest {
 
   private static final int WAITERS = 20;
 
-  /** Longer than any slack, so that it shows when somebody waits for it. */
-  private static final Duration TTL = Duration.ofSeconds(10);
+  private static final Duration BEYOND_THE_TEST = Duration.ofHours(1);
 
   @Test
   void strictOrder_theNextIsIn_withinOneTtl() throws Exception {
-    Duration took = delayOfTheNext("k!fair", WAITERS);
-
-    assertThat(took).isLessThan(TTL.plusSeconds(1).plus(Slack.MACHINE));
+    // One TTL for each dead waiter would exceed the wait for the result.
+    assertNextAcquires("k!fair", WAITERS, Duration.ofSeconds(10));
   }
 
   @Test
   void withoutOrder_theNextIsIn_atOnce() throws Exception {
-    Duration took = delayOfTheNext("k", 1);
-
-    assertThat(took).isLessThan(Slack.MACHINE);
+    assertNextAcquires("k", 1, BEYOND_THE_TEST);
   }
 
   @Test
   void theOnlyWaiterIsKilled_theNextThatAsks_isIn_atOnce() throws Exception {
     try (Scene scene = Scene.set()) {
-      RemoteClient b = scene.process(TTL);
-      LockClient a = scene.client(TTL);
-      LockClient c = scene.client(TTL);
+      RemoteClient b = scene.process(BEYOND_THE_TEST);
+      LockClient a = scene.clientThatNeverPolls();
+      LockClient c = scene.clientThatNeverPolls();
       RawRedis raw = scene.raw();
       a.lock("k").lock();
       b.tell("t1 lock k");
@@ -57,21 +52,17 @@ class KilledWaitersTest {
           .until(
               () -> raw.command("PUBSUB", "CHANNELS") instanceof List<?> left && left.size() == 1);
 
-      Stopwatch watch = Stopwatch.start();
       a.lock("k").unlock();
-      c.lock("k").lock();
-
-      assertThat(watch.stop("release behind the only waiter, which is dead, until the next is in"))
-          .isLessThan(Slack.MACHINE);
+      assertThat(c.lock("k").tryLock(Slack.LONG)).isTrue();
     }
   }
 
   /** Threads that don't ask for strict order share one place in the store's queue. */
-  private static Duration delayOfTheNext(String name, int places) throws Exception {
+  private static void assertNextAcquires(String name, int places, Duration ttl) throws Exception {
     try (Scene scene = Scene.set()) {
-      RemoteClient b = scene.process(TTL);
-      LockClient a = scene.client(TTL);
-      LockClient c = scene.client(TTL);
+      RemoteClient b = scene.process(ttl);
+      LockClient a = scene.clientThatNeverPolls();
+      LockClient c = scene.client(ttl);
       DistributedLock lock = a.lock("k");
       lock.lock();
       for (int i = 0; i < WAITERS; i++) {
@@ -84,15 +75,13 @@ class KilledWaitersTest {
           scene.start(
               () -> {
                 last.lock();
-                return System.nanoTime();
+                return last.isHeldByCurrentThread();
               });
       Scene.awaitQueue(lock, places + 1);
 
-      Stopwatch watch = Stopwatch.start();
       lock.unlock();
 
-      return watch.until(
-          waiter.result(), "release behind " + places + " dead places, until the next is in");
+      assertThat(waiter.result()).isTrue();
     }
   }
 }

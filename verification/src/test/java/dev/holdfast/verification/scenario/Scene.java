@@ -1,7 +1,10 @@
 package dev.holdfast.verification.scenario;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockView;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -102,6 +105,18 @@ public final class Scene implements AutoCloseable {
    */
   public LockClient client(Duration ttl) {
     return client(server.uri(), ttl);
+  }
+
+  /**
+   * A client whose fallback poll comes after any test: only a notification or an expiry wakes it.
+   */
+  public LockClient clientThatNeverPolls() {
+    return client(Duration.ofHours(1));
+  }
+
+  /** Asserts that the store frees the resource within a TTL unless its holders renew. */
+  public static void assertExpiresWithin(Duration ttl, LockView view) {
+    assertThat(view.holders()).allMatch(holder -> holder.remaining().compareTo(ttl) <= 0);
   }
 
   /**

@@ -1,0 +1,64 @@
+package dev.holdfast.tck.time;
+
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.TimeSource;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Real time with timers that can be paused. An operation that completes during a pause has waited
+ * for no timeout or poll, however slow the machine is. Thread-safe; timers run on one thread.
+ */
+public final class PausableTime implements TimeSource, Scheduler, AutoCloseable {
+
+  private final ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(1);
+  // Held by the pausing thread, or by the timer thread while it runs a task.
+  private final ReentrantLock gate = new ReentrantLock();
+
+  /** Creates it with its timers running. */
+  public PausableTime() {}
+
+  /**
+   * Defers all timers.
+   *
+   * @return resumes them when the same thread closes it
+   */
+  public AutoCloseable pauseTimers() {
+    gate.lock();
+    return gate::unlock;
+  }
+
+  @Override
+  public long nanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public long wallMillis() {
+    return System.currentTimeMillis();
+  }
+
+  @Override
+  public Timer schedule(Runnable work, long delayNanos) {
+    ScheduledFuture<?> task = timers.schedule(() -> run(work), delayNanos, TimeUnit.NANOSECONDS);
+    return () -> task.cancel(false);
+  }
+
+  private void run(Runnable work) {
+    gate.lock();
+    try {
+      work.run();
+    } finally {
+      gate.unlock();
+    }
+  }
+
+  @Override
+  public void close() {
+    timers.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    timers.shutdownNow();
+  }
+}
