@@ -47,13 +47,7 @@ public final class Holdfast implements Runnable {
         configured(
             run
                 ? new CommandLine(new RunCommand(words, environment))
-                : new CommandLine(new Holdfast())
-                    .addSubcommand(new RunCommand(words, environment))
-                    .addSubcommand(new ListCommand(environment))
-                    .addSubcommand(new ShowCommand(environment))
-                    .addSubcommand(new ReleaseCommand(environment))
-                    .addSubcommand(new DemoCommand())
-                    .addSubcommand(new CompletionCommand()));
+                : allCommands(words, environment));
     try {
       refuseUnreadable(line, arguments);
       if (run) {
@@ -65,6 +59,16 @@ public final class Holdfast implements Runnable {
       return usageError(e);
     }
     return line.execute((run ? words.ours() : arguments).toArray(String[]::new));
+  }
+
+  static CommandLine allCommands(CommandWords words, Map<String, String> environment) {
+    return new CommandLine(new Holdfast())
+        .addSubcommand(new RunCommand(words, environment))
+        .addSubcommand(new ListCommand(environment))
+        .addSubcommand(new ShowCommand(environment))
+        .addSubcommand(new ReleaseCommand(environment))
+        .addSubcommand(new DemoCommand())
+        .addSubcommand(new CompletionCommand());
   }
 
   static CommandLine configured(CommandLine line) {
