@@ -231,6 +231,17 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
+   * Checks whether the store is safe for locks, as {@code holdfast doctor} does: inspects each
+   * server, and hands a scratch lock from one session to another. Blocks, within the store's
+   * timeouts. Too expensive for a periodic health check.
+   *
+   * @return one finding per check and server, including the checks that passed
+   */
+  default List<StoreFinding> diagnose() {
+    throw new UnsupportedOperationException("This client cannot diagnose its store");
+  }
+
+  /**
    * Tells a listener of what happens from now on, as {@link LockClientBuilder#listener} does from
    * the beginning: for whoever is given a client. It stays as long as the client lives.
    *

@@ -2,12 +2,15 @@ package dev.holdfast.spi;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreUnavailableException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * A system that keeps the truth about sessions, resources and queues.
@@ -134,6 +137,28 @@ public interface LockStore {
    */
   default List<String> warnings() {
     return List.of();
+  }
+
+  /**
+   * Checks the settings and health of each server. An unreachable server is a finding, not a
+   * failure of the stage.
+   *
+   * @param ttl the session TTL to compare latency with
+   * @return the findings; empty if the store has no such checks
+   */
+  default CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  /**
+   * Called before a lock with a unique name is used for a test.
+   *
+   * @param scratch the lock
+   * @return an action, run after the test's sessions are closed, that deletes what the store would
+   *     otherwise retain, such as a token counter
+   */
+  default CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
+    return CompletableFuture.completedFuture(() -> CompletableFuture.completedFuture(null));
   }
 
   /**

@@ -18,6 +18,8 @@ public enum ExitCode {
   INTERNAL(70),
   /** The lock was not granted, or not given up, within the wait. */
   BUSY(75),
+  /** {@code doctor} found that mutual exclusion is at risk. */
+  UNSAFE(78),
   /** The lock was lost, or about to be, while the command ran. */
   LOST(79),
   /** Holdfast's half of a demo lost an update. */

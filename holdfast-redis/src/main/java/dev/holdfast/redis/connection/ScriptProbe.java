@@ -14,7 +14,8 @@ final class ScriptProbe {
 
   private static final Logger LOGGER = System.getLogger(ScriptProbe.class.getName());
 
-  private static final String SCRIPT =
+  /** Runs the command in its arguments; returns the error, or an empty string. */
+  static final String SCRIPT =
       "local reply = redis.pcall(unpack(ARGV)) return type(reply) == 'table' and reply.err or ''";
 
   private ScriptProbe() {}

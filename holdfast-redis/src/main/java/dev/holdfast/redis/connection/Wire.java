@@ -5,6 +5,7 @@ import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.RedisFuture;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanCursor;
 import io.lettuce.core.ScriptOutputType;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -263,6 +265,11 @@ final class Wire {
   /** Asks the server about itself. */
   CompletableFuture<String> info() {
     return commandLane.call(commands::info);
+  }
+
+  /** Sends any command, for diagnostics. */
+  <T> CompletableFuture<T> call(Function<RedisAsyncCommands<String, String>, RedisFuture<T>> send) {
+    return commandLane.call(() -> send.apply(commands));
   }
 
   /** Reads a text. */
