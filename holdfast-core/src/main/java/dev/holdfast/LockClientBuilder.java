@@ -2,6 +2,7 @@ package dev.holdfast;
 
 import dev.holdfast.engine.ClientFactory;
 import dev.holdfast.engine.ClientOptions;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.spi.TlsManagers;
@@ -108,7 +109,7 @@ public final class LockClientBuilder {
   private static Duration notNegative(String what, Duration wait) {
     Objects.requireNonNull(wait, "wait");
     if (wait.isNegative()) {
-      throw new IllegalArgumentException(what + " must not be negative: " + wait);
+      throw new IllegalArgumentException(what + " must not be negative: " + DurationText.of(wait));
     }
     return wait;
   }

@@ -9,6 +9,7 @@ import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.engine.queue.Ask;
 import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
@@ -258,7 +259,8 @@ final class Candidate implements LeaderElection {
     Objects.requireNonNull(listener, "listener");
     if (Objects.requireNonNull(interval, "interval").compareTo(INTERVAL_MIN) < 0) {
       throw new IllegalArgumentException(
-          "The interval between two looks must be at least 10 milliseconds: " + interval);
+          "The interval between two looks must be at least 10 milliseconds: "
+              + DurationText.of(interval));
     }
     Duration bounded = interval.compareTo(Waits.MAX) > 0 ? Waits.MAX : interval;
     LeaderWatch watch = new LeaderWatch(client, resource, bounded, listener, watches::remove);

@@ -183,7 +183,7 @@ final class ClientLifecycle {
                 + " leases in use, such as '"
                 + inUse.get(0).queue().resource().name()
                 + "'",
-        parts.sessionTtl());
+        DurationText.of(parts.sessionTtl()));
     if (parts.options().shutdownHook() && ShutdownHook.jvmExiting()) {
       // The logging framework's own hook has usually closed its handlers by now.
       System.err.printf(
@@ -231,7 +231,7 @@ final class ClientLifecycle {
               + " within {2}",
           store(),
           what,
-          parts.sessionTtl());
+          DurationText.of(parts.sessionTtl()));
     } catch (RuntimeException failure) {
       LOGGER.log(Level.WARNING, "Closing the lock client of " + store() + ": " + what, failure);
     }

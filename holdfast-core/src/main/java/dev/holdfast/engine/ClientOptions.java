@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockListener;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.spi.TlsManagers;
@@ -40,9 +41,9 @@ public record ClientOptions(
     if (ttl.compareTo(TTL_MIN) < 0 || ttl.compareTo(TTL_MAX) > 0) {
       throw new IllegalArgumentException(
           "Session TTL "
-              + ttl
-              + " is outside of the allowed range of 500 milliseconds (PT0.5S) to"
-              + " one hour (PT1H). Mind the unit: Duration.ofSeconds(30) is the default.");
+              + DurationText.of(ttl)
+              + " is outside of the allowed range of 500 milliseconds to"
+              + " one hour. Mind the unit: Duration.ofSeconds(30) is the default.");
     }
     return ttl;
   }

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
@@ -73,7 +74,8 @@ final class LeaseHandle implements Lease, StoreLease {
 
   private boolean closeLater(Duration time, EngineLease.Use use) {
     if (time.isNegative()) {
-      throw new IllegalArgumentException("A lease can't be closed in the past: " + time);
+      throw new IllegalArgumentException(
+          "A lease can't be closed in the past: " + DurationText.of(time));
     }
     long nanos = Waits.checkedNanos(time);
     if (over() || !end.set(nanos, client.context(), this::closeByTimer)) {

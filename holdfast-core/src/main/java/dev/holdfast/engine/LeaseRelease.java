@@ -9,6 +9,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.flight.Flight;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.TimeSource;
@@ -113,7 +114,7 @@ final class LeaseRelease {
         words(client, resource, detail)
             + ". The client goes on releasing in the background; at the latest it is free when the"
             + " session's TTL of "
-            + client.sessionTtl()
+            + DurationText.of(client.sessionTtl())
             + " has passed.",
         resource.name(),
         client.store(),

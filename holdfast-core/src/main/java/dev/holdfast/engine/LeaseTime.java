@@ -3,6 +3,7 @@ package dev.holdfast.engine;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -27,7 +28,8 @@ final class LeaseTime {
       HoldfastClient client, EngineLease lease, String what, Duration remaining, Duration atLeast) {
     Objects.requireNonNull(atLeast, "atLeast");
     if (atLeast.isNegative()) {
-      throw new IllegalArgumentException("A required time must not be negative: " + atLeast);
+      throw new IllegalArgumentException(
+          "A required time must not be negative: " + DurationText.of(atLeast));
     }
     if (remaining.isZero() || remaining.compareTo(atLeast) < 0) {
       LossReason reason = lease.lossReason();
@@ -38,7 +40,10 @@ final class LeaseTime {
               + "': "
               + (remaining.isZero()
                   ? end(lease)
-                  : remaining + " is left and " + atLeast + " is needed")
+                  : DurationText.of(remaining)
+                      + " is left and "
+                      + DurationText.of(atLeast)
+                      + " is needed")
               + ". Don't start the work; acquire a new lease.",
           name,
           client.store(),

@@ -1,5 +1,6 @@
 package dev.holdfast.engine;
 
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,7 +22,7 @@ final class Waits {
     Objects.requireNonNull(wait, "wait");
     if (wait.isNegative()) {
       throw new IllegalArgumentException(
-          "A wait must not be negative: " + wait + ". Zero means not to wait.");
+          "A wait must not be negative: " + DurationText.of(wait) + ". Zero means not to wait.");
     }
     return wait.compareTo(MAX) > 0 ? NANOS_MAX : wait.toNanos();
   }
@@ -38,7 +39,7 @@ final class Waits {
     if (leaseTime.compareTo(LEASE_TIME_MIN) < 0) {
       throw new IllegalArgumentException(
           "A lease time must be at least one millisecond: "
-              + leaseTime
+              + DurationText.of(leaseTime)
               + ". For a lease that the session keeps, leave it out.");
     }
     return leaseTime.compareTo(MAX) > 0 ? MAX : leaseTime;

@@ -51,7 +51,7 @@ public record PermitsChange(
       throw new IllegalArgumentException("Not a number of permits: " + permits);
     }
     if (age.isNegative()) {
-      throw new IllegalArgumentException("Not an age: " + age);
+      throw new IllegalArgumentException("Not an age: " + DurationText.of(age));
     }
   }
 

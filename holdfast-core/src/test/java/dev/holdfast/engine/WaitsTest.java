@@ -3,6 +3,7 @@ package dev.holdfast.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,7 @@ class WaitsTest {
   void negativeWait_isRefusedAsDurationAndNoWaitAsLockTakesIt() {
     assertThatThrownBy(() -> Waits.checkedNanos(Duration.ofNanos(-1)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("PT-0.000000001S");
+        .hasMessageContaining("-1ns");
     assertThat(Waits.nanos(-5, TimeUnit.SECONDS)).isZero();
     assertThat(Waits.nanos(Long.MIN_VALUE, TimeUnit.DAYS)).isZero();
   }
@@ -48,7 +49,7 @@ class WaitsTest {
         new Duration[] {Duration.ZERO, Duration.ofNanos(999_999), Duration.ofSeconds(-1)}) {
       assertThatThrownBy(() -> Waits.checkedLeaseTime(refused))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining(refused.toString());
+          .hasMessageContaining(DurationText.of(refused));
     }
     assertThatThrownBy(() -> Waits.checkedLeaseTime(0, TimeUnit.SECONDS))
         .isInstanceOf(IllegalArgumentException.class);

@@ -3,6 +3,7 @@ package dev.holdfast.shedlock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.spi.DurationText;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -54,8 +55,8 @@ final class JobLock extends AbstractSimpleLock {
           "The job ''{0}'' ran for {1}, longer than its lockAtMostFor of {2}: it may have run"
               + " elsewhere meanwhile. Extend the lock, or set a longer time.",
           lockConfiguration.getName(),
-          ran,
-          lockConfiguration.getLockAtMostFor());
+          DurationText.of(ran),
+          DurationText.of(lockConfiguration.getLockAtMostFor()));
     }
     try {
       lease.close();

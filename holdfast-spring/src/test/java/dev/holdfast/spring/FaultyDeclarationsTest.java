@@ -106,10 +106,10 @@ class FaultyDeclarationsTest {
         "Primitive | a call that is skipped has no int to return",
         "PlainFuture | return a CompletableFuture",
         "NoUnit | has no unit; write 5s",
-        "NoDuration | is no duration",
+        "NoDuration | is not a duration",
         "NoFallback | there is no fallback 'missing'",
         "NoClient | there is no bean 'missing'",
-        "TooShort | can't be held for at least PT5S",
+        "TooShort | can't be held for at least 5s",
         "TwoLeases | one parameter for it",
         "Uninterruptible | no thread to interrupt",
       })

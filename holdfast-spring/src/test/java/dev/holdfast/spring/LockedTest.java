@@ -181,7 +181,7 @@ class LockedTest {
       assertThat(guarded.withFallback("e")).isEqualTo("e is busy: k:e");
       assertThatThrownBy(() -> guarded.thrown("e"))
           .isInstanceOf(LockNotAcquiredException.class)
-          .hasMessageContaining("Lock 'k:e' was not acquired within PT0.01S")
+          .hasMessageContaining("Lock 'k:e' was not acquired within 10ms")
           .hasMessageContaining("held by holdfast");
       assertThat(busy.isHeld()).isTrue();
     }

@@ -2,6 +2,7 @@ package dev.holdfast.guard.redis;
 
 import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.spi.DurationText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -80,7 +81,8 @@ public final class RedisGuard {
   public void set(String key, long token, String value, Duration ttl) {
     long millis = ttl.toMillis();
     if (millis < 1) {
-      throw new IllegalArgumentException("A value lives for 1 ms at least, not for " + ttl);
+      throw new IllegalArgumentException(
+          "A value lives for 1 ms at least, not for " + DurationText.of(ttl));
     }
     done(call(key, token, "set", value, Long.toString(millis)));
   }

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.integration;
 
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -19,7 +20,8 @@ final class Expiry {
 
   static Duration requirePositive(Duration ttl) {
     if (Objects.requireNonNull(ttl, "ttl").isNegative() || ttl.isZero()) {
-      throw new IllegalArgumentException("A time to live must be positive: " + ttl);
+      throw new IllegalArgumentException(
+          "A time to live must be positive: " + DurationText.of(ttl));
     }
     return ttl;
   }
@@ -35,7 +37,8 @@ final class Expiry {
   /** The TTL that applies to a lock whose owner asks for this one. */
   Duration effective(Duration ttl) {
     if (ttl.isNegative()) {
-      throw new IllegalArgumentException("A time to live must not be negative: " + ttl);
+      throw new IllegalArgumentException(
+          "A time to live must not be negative: " + DurationText.of(ttl));
     }
     return renewing ? NEVER : ttl;
   }

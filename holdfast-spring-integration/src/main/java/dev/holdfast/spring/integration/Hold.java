@@ -2,6 +2,7 @@ package dev.holdfast.spring.integration;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import org.jspecify.annotations.Nullable;
@@ -150,7 +151,7 @@ final class Hold {
           "The lock '"
               + lease.name()
               + "' has expired before it was unlocked, after "
-              + ttl
+              + DurationText.of(ttl)
               + ": others may have changed what it protects. Give it more time, or renew it.");
     }
   }

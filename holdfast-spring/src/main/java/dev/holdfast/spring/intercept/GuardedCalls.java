@@ -2,6 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.Lease;
+import dev.holdfast.spi.DurationText;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -155,7 +156,7 @@ public final class GuardedCalls implements SmartLifecycle {
             "The application stops with {0} guarded calls under way, after {1}; their locks are"
                 + " left to expire unless they finish before the client shuts down",
             underWay.size(),
-            shutdownTimeout.get());
+            DurationText.of(shutdownTimeout.get()));
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

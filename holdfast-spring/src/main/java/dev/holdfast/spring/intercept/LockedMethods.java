@@ -2,6 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.IfBusy;
 import dev.holdfast.spring.Locked.OnLost;
@@ -24,8 +25,6 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.format.annotation.DurationFormat;
-import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ReflectionUtils;
@@ -110,7 +109,11 @@ public final class LockedMethods {
     Duration atLeast = duration(locked.atLeast(), "atLeast", where).orElse(Duration.ZERO);
     if (lease.isPresent() && atLeast.compareTo(lease.get()) > 0) {
       throw new LockedDeclarationException(
-          where + ": a lease of " + lease.get() + " can't be held for at least " + atLeast);
+          where
+              + ": a lease of "
+              + DurationText.of(lease.get())
+              + " can't be held for at least "
+              + DurationText.of(atLeast));
     }
     return new LockedMethod(
         where,
@@ -232,27 +235,17 @@ public final class LockedMethods {
     if (resolved.isBlank()) {
       return Optional.empty();
     }
-    if (!resolved.strip().matches("0|.*[A-Za-z]")) {
-      throw new LockedDeclarationException(
-          where + ": " + what + " = \"" + resolved + "\" has no unit; write " + resolved + "s");
-    }
     try {
-      Duration duration =
-          DurationFormatterUtils.detectAndParse(resolved.strip(), DurationFormat.Unit.MILLIS);
-      if (!duration.isNegative()) {
-        return Optional.of(duration);
-      }
+      return Optional.of(DurationText.parse(what, resolved));
     } catch (IllegalArgumentException malformed) {
-      // Told below.
+      throw new LockedDeclarationException(where + ": " + malformed.getMessage());
     }
-    throw new LockedDeclarationException(
-        where + ": " + what + " = \"" + resolved + "\" is no duration; write 500ms, 5s or PT5S");
   }
 
   private static Duration positive(Duration lease, String where) {
     if (lease.toMillis() < 1) {
       throw new LockedDeclarationException(
-          where + ": a lease of " + lease + " would be over before it begins");
+          where + ": a lease of " + DurationText.of(lease) + " would be over before it begins");
     }
     return lease;
   }

@@ -6,6 +6,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
 import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.OnLost;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -68,7 +69,7 @@ final class Releases {
         "Lock '"
             + name
             + "' was not acquired within "
-            + wait
+            + DurationText.of(wait)
             + ": "
             + holders
             + (waiting == 0 ? "" : ", " + waiting + " more wait")

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.time.Duration;
@@ -31,7 +32,7 @@ final class C051_ttlInTheWrongUnitTest {
     for (Duration ttl : List.of(Duration.ofMillis(30), Duration.ZERO, Duration.ofSeconds(-1))) {
       assertThatThrownBy(() -> LockClient.builder(arena.store().uri()).sessionTtl(ttl))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining(ttl.toString())
+          .hasMessageContaining(DurationText.of(ttl))
           .hasMessageContaining("500 milliseconds");
     }
   }

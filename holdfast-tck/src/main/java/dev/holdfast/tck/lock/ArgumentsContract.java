@@ -7,6 +7,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LeaderElection;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.time.Duration;
@@ -148,7 +149,7 @@ final class ArgumentsContract {
       assertThatThrownBy(() -> arena.client(options -> options.sessionTtl(ttl)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("500 milliseconds")
-          .hasMessageContaining(ttl.toString());
+          .hasMessageContaining(DurationText.of(ttl));
     }
   }
 

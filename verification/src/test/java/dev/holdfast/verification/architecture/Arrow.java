@@ -9,6 +9,8 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.holdfast.ApiThatReachesIntoTheEngine;
 import dev.holdfast.cli.fixture.CommandThatKnowsADemo;
@@ -25,6 +27,9 @@ import dev.holdfast.memory.fixture.StoreWithLock;
 import dev.holdfast.redis.fixture.StoreThatKnowsAnother;
 import dev.holdfast.redis.fixture.StoreThatKnowsTheEngine;
 import dev.holdfast.shedlock.fixture.AdapterThatReachesIntoTheEngine;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.fixture.SpiThatKnowsTheEngine;
 import dev.holdfast.spring.fixture.AdviceThatReachesIntoTheEngine;
 import dev.holdfast.tck.fixture.ContractThatKnowsAStore;
@@ -150,17 +155,11 @@ enum Arrow {
           .that()
           .resideInAPackage("dev.holdfast.cli..")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(Layer.plus(Layer.STORES, Layer.ENGINE, Layer.SPI)),
+          .dependOnClassesThat(belowTheApi()),
       CommandThatReachesIntoTheEngine.class),
 
   DEMOS_USE_THE_API(
-      noClasses()
-          .that()
-          .resideInAPackage(Layer.DEMOS)
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(Layer.plus(Layer.STORES, Layer.ENGINE, Layer.SPI)),
+      noClasses().that().resideInAPackage(Layer.DEMOS).should().dependOnClassesThat(belowTheApi()),
       DemoThatReachesIntoTheEngine.class),
 
   /** So that the command starts without what only the demos need. */
@@ -178,16 +177,15 @@ enum Arrow {
           .that()
           .resideInAPackage("dev.holdfast.spring..")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(Layer.plus(Layer.STORES, Layer.ENGINE, Layer.SPI)),
+          .dependOnClassesThat(belowTheApi()),
       AdviceThatReachesIntoTheEngine.class),
 
   GUARDS_NEED_ONLY_THE_API(
       classes()
           .that(resideInAPackage(Layer.GUARDS).and(not(resideInAPackage(Layer.GUARDS_OF_SPRING))))
           .should()
-          .onlyDependOnClassesThat()
-          .resideInAnyPackage(Layer.API, Layer.GUARDS, "java..", "org.jspecify.."),
+          .onlyDependOnClassesThat(
+              resideInAnyPackage(Layer.API, Layer.GUARDS, "java..", "org.jspecify..").or(syntax())),
       GuardThatKnowsAStore.class),
 
   ADAPTERS_USE_THE_API(
@@ -195,8 +193,7 @@ enum Arrow {
           .that()
           .resideInAnyPackage(Layer.ADAPTERS)
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(Layer.plus(Layer.STORES, Layer.ENGINE, Layer.SPI)),
+          .dependOnClassesThat(belowTheApi()),
       AdapterThatReachesIntoTheEngine.class),
 
   TCK_KNOWS_NO_STORE(
@@ -222,6 +219,15 @@ enum Arrow {
     // source file is among what is checked.
     this.rule = rule.as(name()).allowEmptyShould(true);
     this.violation = violation;
+  }
+
+  private static DescribedPredicate<JavaClass> belowTheApi() {
+    return resideInAnyPackage(Layer.plus(Layer.STORES, Layer.ENGINE, Layer.SPI)).and(not(syntax()));
+  }
+
+  /** Every layer parses and prints addresses and durations with the same code. */
+  private static DescribedPredicate<JavaClass> syntax() {
+    return belongToAnyOf(StoreAddress.class, Endpoint.class, DurationText.class);
   }
 
   ArchRule rule() {
