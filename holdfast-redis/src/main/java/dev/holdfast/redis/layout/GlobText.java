@@ -8,7 +8,7 @@ import java.util.List;
  * Patterns as Redis compares keys. It compares bytes, so that one character of ours may be several
  * of its: a pattern made here lets through what matches, and some that does not.
  */
-final class GlobText {
+public final class GlobText {
 
   private static final int STARS_MAX = 2;
   private static final String SPECIAL = "*?[]^-\\";
@@ -35,7 +35,7 @@ final class GlobText {
    * A pattern that every name which matches the given one matches too. It has two stars at most:
    * the time in which Redis compares a name is its length to the power of their number.
    */
-  static String of(NamePattern names) {
+  public static String of(NamePattern names) {
     List<String> literals = literals(names.toString());
     int last = literals.size() - 1;
     if (last > STARS_MAX) {

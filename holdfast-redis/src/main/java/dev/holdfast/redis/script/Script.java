@@ -14,14 +14,17 @@ import java.util.stream.Stream;
 public final class Script {
 
   static final Script ACKNOWLEDGE_REVOCATION = new Script("acknowledge-revocation-1.lua");
+  static final Script ACQUIRE_HASH = new Script("acquire-hash-1.lua");
   static final Script AWAIT_LATCH = new Script("await-latch-4.lua");
   static final Script CHANGE_PERMITS = new Script("change-permits-5.lua");
   static final Script CLOSE_SESSION = new Script("close-session-2.lua");
   static final Script COUNT_LATCH_DOWN = new Script("count-latch-down-4.lua");
   static final Script DELETE_LATCH = new Script("delete-latch-4.lua");
+  static final Script EXPIRE_HASH = new Script("expire-hash-1.lua");
   static final Script EXTEND_PLAIN = new Script("extend-plain-2.lua");
   static final Script EXTEND_SESSION = new Script("extend-session-1.lua");
   static final Script FREE_PLAIN = new Script("free-plain-1.lua");
+  static final Script INSPECT_HASH = new Script("inspect-hash-1.lua");
   static final Script INSPECT_LATCH = new Script("inspect-latch-3.lua");
   static final Script INSPECT_LOCK = new Script("inspect-lock-6.lua");
   static final Script LEAVE_LATCH = new Script("leave-latch-2.lua");
@@ -77,8 +80,12 @@ public final class Script {
   public static final List<Script> PLAIN =
       List.of(EXTEND_PLAIN, FREE_PLAIN, LOOK_PLAIN, RAISE_PLAIN, TAKE_PLAIN);
 
+  /** The additional scripts of {@code layout=redisson}, which are loaded on first use. */
+  static final List<Script> REDISSON = List.of(ACQUIRE_HASH, EXPIRE_HASH, INSPECT_HASH);
+
   /** Every script. */
-  public static final List<Script> ALL = Stream.concat(OWN.stream(), PLAIN.stream()).toList();
+  public static final List<Script> ALL =
+      Stream.of(OWN, PLAIN, REDISSON).flatMap(List::stream).toList();
 
   /** Redis names a script in an error by its digest, and the line in its whole text. */
   private static final Pattern PLACE =

@@ -251,6 +251,9 @@ class ScriptHeaderTest {
     assertThat(caller.find()).isTrue();
     Class.forName("dev.holdfast.redis.script." + caller.group(1) + "ScriptTest");
     Path page = Script.PLAIN.contains(script) ? PROTOCOL_OF_PLAIN : PROTOCOL;
+    if (Script.REDISSON.contains(script)) {
+      page = PROTOCOL.resolveSibling("redisson.md");
+    }
     assertThat(Files.readString(page)).contains(script.file());
   }
 
