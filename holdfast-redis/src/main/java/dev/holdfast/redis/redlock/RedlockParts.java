@@ -32,7 +32,7 @@ final class RedlockParts {
   private static final String MARK = "hf:";
 
   private static final String COUNTERS = "holdfast:fence:";
-  private static final String CHANNELS = "holdfast:free:";
+  static final String CHANNELS = "holdfast:free:";
   private static final int VALUE_BYTES = 16;
 
   private final RedlockOptions options;
