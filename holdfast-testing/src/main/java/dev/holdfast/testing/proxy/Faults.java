@@ -2,6 +2,7 @@ package dev.holdfast.testing.proxy;
 
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** What all connections of a proxy share. Safe for use by many threads. */
@@ -12,9 +13,18 @@ final class Faults {
   private final Traps traps = new Traps();
   private final Traffic traffic = new Traffic();
   private final AtomicReference<@Nullable IOException> problem = new AtomicReference<>();
+  private volatile UnaryOperator<byte[]> rewriter = UnaryOperator.identity();
 
   Faults(boolean framed) {
     this.framed = framed;
+  }
+
+  void rewriteReplies(UnaryOperator<byte[]> rewriter) {
+    this.rewriter = rewriter;
+  }
+
+  byte[] rewritten(byte[] reply) {
+    return rewriter.apply(reply);
   }
 
   /** Whether the proxy reads messages of the Redis protocol, or just bytes. */

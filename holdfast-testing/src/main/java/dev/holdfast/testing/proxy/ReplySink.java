@@ -38,7 +38,7 @@ final class ReplySink implements Lane.Sink {
     }
     Optional<Trap> trap = request.flatMap(faults.traps()::onReply);
     if (trap.isEmpty()) {
-      client.write(packet.bytes());
+      client.write(faults.rewritten(packet.bytes()));
       return;
     }
     silent = true;

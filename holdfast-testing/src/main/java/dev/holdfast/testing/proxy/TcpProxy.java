@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 
 /**
  * A network between clients and one server, which fails on command.
@@ -117,6 +118,16 @@ public final class TcpProxy implements AutoCloseable {
    */
   public int port() {
     return listener.port();
+  }
+
+  /**
+   * Edits every reply from now on; {@link #restore} does not undo this.
+   *
+   * @param rewriter maps one whole reply to another; called by the threads of all connections
+   */
+  public void rewriteReplies(UnaryOperator<byte[]> rewriter) {
+    requireFramed();
+    faults.rewriteReplies(rewriter);
   }
 
   // Faults of the whole network.
