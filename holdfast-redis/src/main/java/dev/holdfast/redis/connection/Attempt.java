@@ -74,8 +74,9 @@ final class Attempt {
 
   private void go(Endpoint server, Maker maker) {
     there = errors.at(server);
-    maker
-        .make(server)
+    // Composed, so that a maker that throws fails the attempt before it times out.
+    CompletableFuture.completedStage(server)
+        .thenCompose(maker::make)
         .whenComplete(
             (link, failure) -> {
               if (failure != null) {

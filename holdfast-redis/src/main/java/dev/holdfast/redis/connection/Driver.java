@@ -152,21 +152,36 @@ final class Driver {
 
   private SocketOptions socketOptions() {
     SocketOptions.Builder socket =
-        SocketOptions.builder()
-            .connectTimeout(options.connectTimeout())
-            .tcpNoDelay(true)
-            .keepAlive(
-                KeepAliveOptions.builder()
-                    .enable()
-                    .idle(KEEP_ALIVE_IDLE)
-                    .interval(KEEP_ALIVE_INTERVAL)
-                    .count(KEEP_ALIVE_COUNT)
-                    .build());
+        SocketOptions.builder().connectTimeout(options.connectTimeout()).tcpNoDelay(true);
+    if (canTuneKeepAlive()) {
+      socket.keepAlive(
+          KeepAliveOptions.builder()
+              .enable()
+              .idle(KEEP_ALIVE_IDLE)
+              .interval(KEEP_ALIVE_INTERVAL)
+              .count(KEEP_ALIVE_COUNT)
+              .build());
+    } else {
+      socket.keepAlive(true);
+    }
     if (EpollProvider.isAvailable()) {
       socket.tcpUserTimeout(
           TcpUserTimeoutOptions.builder().enable().tcpUserTimeout(options.timeout()).build());
     }
     return socket.build();
+  }
+
+  /**
+   * Modular applications and trimmed runtimes may lack the module {@code jdk.net}. A dead
+   * connection is then detected by its next command, such as a renewal.
+   */
+  private static boolean canTuneKeepAlive() {
+    try {
+      Class.forName("jdk.net.ExtendedSocketOptions", false, SocketOptions.class.getClassLoader());
+      return true;
+    } catch (ClassNotFoundException absent) {
+      return false;
+    }
   }
 
   /** The driver reads the files again for each connection. */

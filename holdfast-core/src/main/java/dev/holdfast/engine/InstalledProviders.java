@@ -1,0 +1,45 @@
+package dev.holdfast.engine;
+
+import dev.holdfast.spi.LockStoreProvider;
+import java.util.Iterator;
+import java.util.List;
+import java.util.ServiceConfigurationError;
+import java.util.ServiceLoader;
+import java.util.stream.Stream;
+
+/**
+ * The registered store providers, followed by Holdfast's own, which may so appear twice. In a
+ * merged jar, one module's service file often overwrites those of the others.
+ */
+final class InstalledProviders implements Iterable<LockStoreProvider> {
+
+  private static final List<String> OWN =
+      List.of(
+          "dev.holdfast.memory.MemoryStoreProvider",
+          "dev.holdfast.redis.RedisStoreProvider",
+          "dev.holdfast.redis.redlock.RedlockStoreProvider",
+          "dev.holdfast.etcd.EtcdStoreProvider");
+
+  private final ClassLoader loader = LockStoreProvider.class.getClassLoader();
+
+  /** Loads each provider only when it is reached. */
+  @Override
+  public Iterator<LockStoreProvider> iterator() {
+    return Stream.concat(
+            ServiceLoader.load(LockStoreProvider.class, loader).stream()
+                .map(ServiceLoader.Provider::get),
+            OWN.stream().flatMap(this::load))
+        .iterator();
+  }
+
+  private Stream<LockStoreProvider> load(String name) {
+    try {
+      Class<?> type = Class.forName(name, true, loader);
+      return Stream.of(type.asSubclass(LockStoreProvider.class).getConstructor().newInstance());
+    } catch (ClassNotFoundException absent) {
+      return Stream.empty();
+    } catch (ReflectiveOperationException e) {
+      throw new ServiceConfigurationError(name + " could not be instantiated", e);
+    }
+  }
+}

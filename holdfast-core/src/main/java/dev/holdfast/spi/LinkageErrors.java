@@ -1,0 +1,42 @@
+package dev.holdfast.spi;
+
+import dev.holdfast.StoreRefusedException;
+import java.util.Optional;
+import java.util.ServiceConfigurationError;
+
+/** Recognizes missing or incompatible classes, which drivers report as connection failures. */
+public final class LinkageErrors {
+
+  // Causes can form a cycle.
+  private static final int DEPTH_MAX = 32;
+
+  private LinkageErrors() {}
+
+  /**
+   * Explains a failure that a {@link LinkageError} or an unloadable service provider caused.
+   * Retrying such a call does not help.
+   *
+   * @param failure what the driver reported
+   * @param lockName the lock concerned; empty if none
+   * @param store the store's address, without secrets
+   * @return the exception for the caller; empty if the failure has another cause
+   */
+  public static Optional<StoreRefusedException> explain(
+      Throwable failure, String lockName, String store) {
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < DEPTH_MAX; depth++) {
+      if (cause instanceof LinkageError || cause instanceof ServiceConfigurationError) {
+        String message =
+            "A class needed for "
+                + store
+                + " is missing or incompatible ("
+                + cause
+                + "); check the application's dependencies and their versions, and on the module"
+                + " path try --add-modules ALL-MODULE-PATH";
+        return Optional.of(new StoreRefusedException(message, lockName, store, cause));
+      }
+      cause = cause.getCause();
+    }
+    return Optional.empty();
+  }
+}
