@@ -18,6 +18,7 @@
   <properties>
     <doclint.packages>dev.holdfast,dev.holdfast.spi,dev.holdfast.memory</doclint.packages>
     <injected.time.skip>false</injected.time.skip>
+    <legacyMode>false</legacyMode>
   </properties>
 
   <dependencies>

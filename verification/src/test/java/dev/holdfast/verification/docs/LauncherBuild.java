@@ -30,8 +30,12 @@ final class LauncherBuild {
     }
     Path launcher = Files.createDirectories(tree.resolve("target/launcher"));
     Path build = Files.createDirectory(launcher.resolve("build-packaged"));
+    Path lib = Files.createDirectory(build.resolve("lib"));
+    Files.copy(
+        tree.resolve("holdfast-cli/src/main/sh/holdfast"),
+        Files.createDirectory(build.resolve("bin")).resolve("holdfast"));
     for (Path jar : jars(command.get())) {
-      Files.copy(jar, build.resolve(jar.getFileName().toString()));
+      Files.copy(jar, lib.resolve(jar.getFileName().toString()));
     }
     Path java = Path.of(System.getProperty("java.home"), "bin", "java");
     Files.writeString(build.resolve("java"), java + "\n");

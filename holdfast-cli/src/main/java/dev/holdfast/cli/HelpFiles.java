@@ -1,0 +1,44 @@
+package dev.holdfast.cli;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.GZIPOutputStream;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+
+/** Writes the man page and the shell completions when the packages are built. */
+public final class HelpFiles {
+
+  // zsh loads this at the first completion. The script then registers itself for later ones.
+  private static final String ZSH =
+      """
+      #compdef holdfast
+      eval "$(holdfast completion zsh)"
+      _bash_complete -o default -F _complete_holdfast
+      """;
+
+  private HelpFiles() {}
+
+  /** Takes the {@code share} folder of an installation, and the version. */
+  public static void main(String[] arguments) throws IOException {
+    Path share = Path.of(arguments[0]);
+    CommandLine line = Holdfast.allCommands(CommandWords.split(List.of()), Map.of());
+    Files.writeString(
+        file(share, "bash-completion/completions", "holdfast"),
+        AutoComplete.bash("holdfast", line));
+    Files.writeString(file(share, "zsh/site-functions", "_holdfast"), ZSH);
+    try (OutputStream out =
+        new GZIPOutputStream(Files.newOutputStream(file(share, "man/man1", "holdfast.1.gz")))) {
+      out.write(ManPage.of(line, arguments[1]).getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  private static Path file(Path share, String folder, String name) throws IOException {
+    return Files.createDirectories(share.resolve(folder)).resolve(name);
+  }
+}

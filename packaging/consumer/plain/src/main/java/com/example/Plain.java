@@ -1,0 +1,15 @@
+package com.example;
+
+import dev.holdfast.LockClient;
+import java.time.Duration;
+
+/** Acquires a lock in the store of each argument. */
+public class Plain {
+  public static void main(String[] addresses) throws Exception {
+    for (String address : addresses) {
+      try (LockClient locks = LockClient.connect(address)) {
+        locks.lock("job").run(Duration.ofSeconds(30), lease -> System.out.println(address));
+      }
+    }
+  }
+}
