@@ -2,7 +2,6 @@ package dev.holdfast.engine;
 
 import dev.holdfast.spi.LockStoreProvider;
 import dev.holdfast.spi.StoreAddress;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -14,9 +13,7 @@ final class StoreProviders {
 
   static LockStoreProvider find(StoreAddress address) {
     TreeSet<String> known = new TreeSet<>();
-    ServiceLoader<LockStoreProvider> loader =
-        ServiceLoader.load(LockStoreProvider.class, LockStoreProvider.class.getClassLoader());
-    for (LockStoreProvider provider : loader) {
+    for (LockStoreProvider provider : new InstalledProviders()) {
       if (provider.schemes().contains(address.scheme())) {
         return provider;
       }

@@ -8,6 +8,7 @@ import dev.holdfast.LatchLostException;
 import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.LinkageErrors;
 import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -34,6 +35,10 @@ public final class Failures {
         failure == null ? new NullPointerException("The store answered null") : cause(failure);
     if (cause instanceof HoldfastException known) {
       return known;
+    }
+    var linkage = LinkageErrors.explain(cause, "", store);
+    if (linkage.isPresent()) {
+      return linkage.get();
     }
     return new StoreUnavailableException(
         "The store " + store + " failed in an unexpected way: " + cause, "", store, cause);

@@ -178,7 +178,7 @@ final class Connector {
               if (!result.isDone()) {
                 task.run();
               }
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | LinkageError e) {
               fail(e);
             }
           });

@@ -4,6 +4,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.LinkageErrors;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -44,6 +45,10 @@ public final class EtcdErrors {
     Throwable cause = Futures.cause(failure);
     if (cause instanceof HoldfastException said) {
       return said;
+    }
+    var linkage = LinkageErrors.explain(cause, lockName, options.address());
+    if (linkage.isPresent()) {
+      return linkage.get();
     }
     CallFailedException failed = CallFailedException.in(cause);
     if (failed == null) {

@@ -81,6 +81,7 @@ final class Routes {
   }
 
   private List<NettyChannelBuilder> findNow() {
+    GrpcDefaults.restore();
     reloadCredentials();
     if (isFixed() || isProxied()) {
       return List.of(configure(byName(credentials)));

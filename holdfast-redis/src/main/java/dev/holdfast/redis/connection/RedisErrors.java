@@ -5,6 +5,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.LinkageErrors;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.util.Optional;
@@ -91,6 +92,10 @@ public final class RedisErrors {
     Throwable cause = root(failure);
     if (cause instanceof HoldfastException said) {
       return said;
+    }
+    var linkage = LinkageErrors.explain(cause, lockName, options.address());
+    if (linkage.isPresent()) {
+      return linkage.get();
     }
     if (cause instanceof TooFewReplicasException) {
       return refused(String.valueOf(cause.getMessage()), lockName, cause);
