@@ -130,6 +130,11 @@ public final class Calls {
     return at(members.chooseForRenewal(), rpc, limit.toNanos(), true);
   }
 
+  /** Makes a call one time, to a given member, which may have to be connected first. */
+  <T> CompletableFuture<T> at(Member member, Rpc<T> rpc) {
+    return at(member, rpc, options.connectTimeout().toNanos(), true);
+  }
+
   private <T> CompletableFuture<T> at(
       Member member, Rpc<T> rpc, long limitNanos, boolean loginAgain) {
     long deadlineNanos = context.time().nanos() + limitNanos;

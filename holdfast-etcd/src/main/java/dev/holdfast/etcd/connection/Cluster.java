@@ -1,30 +1,43 @@
 package dev.holdfast.etcd.connection;
 
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.etcd.wire.MemberStatus;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
+import java.lang.System.Logger;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The connections to a cluster, from the first to the end. */
 public final class Cluster {
 
-  private static final int MAJOR_MIN = 3;
-  private static final int MINOR_MIN = 4;
+  private static final Logger LOGGER = System.getLogger(Cluster.class.getName());
 
+  private final EtcdOptions options;
+  private final StoreContext context;
   private final EtcdErrors errors;
   private final AtomicReference<@Nullable CompletableFuture<Void>> closed = new AtomicReference<>();
   private final Members members;
   private final Calls calls;
   private final Watches watches;
 
+  // Written once, by the network thread that completes the check.
+  private volatile List<String> warnings = List.of();
+
   /** Connects to nothing yet. */
   public Cluster(EtcdOptions options, EtcdErrors errors, StoreContext context) {
+this.options = options;
+this.context = context;
     this.errors = errors;
     this.members = new Members(options, context);
-    Login login = new Login(options, context);
+    Login login = new Login(options, context, errors);
     this.calls = new Calls(options, context, members, login);
     this.watches = new Watches(context, members, login, calls.attemptNanos());
   }
@@ -52,7 +65,7 @@ public final class Cluster {
    */
   public CompletionStage<Void> check(String ownKey) {
     return calls
-        .first(Rpcs.status())
+        .first(Rpcs.status()).thenApply(MemberStatus::version)
         // Some releases allow Status to root only. All of those are recent enough.
         .exceptionallyCompose(
             failure ->
@@ -60,22 +73,34 @@ public final class Cluster {
                     ? calls.first(Rpcs.read(Op.look(ownKey))).thenApply(answer -> "unknown")
                     : CompletableFuture.failedFuture(failure))
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(errors.ofFirst(failure)))
-        .thenAccept(
-            version -> {
-              if (tooOld(version)) {
-                throw errors.refused(
-                    "its version is %s; 3.4 or newer is needed".formatted(version), "", null);
-              }
-            });
+        .thenAccept(this::checkVersion);
   }
 
-  static boolean tooOld(String version) {
-    String[] parts = version.split("\\.", 3);
-    if (parts.length < 2 || !parts[0].matches("\\d{1,4}") || !parts[1].matches("\\d{1,4}")) {
-      return false;
+  private void checkVersion(String version) {
+    StoreFinding finding = VersionCheck.of(options.hosts(), version);
+    if (finding.status() == Status.FAILED) {
+      throw errors.refused(finding.detail(), "", null);
     }
-    int major = Integer.parseInt(parts[0]);
-    return major < MAJOR_MIN || (major == MAJOR_MIN && Integer.parseInt(parts[1]) < MINOR_MIN);
+    if (finding.status() == Status.UNSAFE) {
+      String warning = "%s: %s. %s %s".formatted(finding.server(), finding.detail(), finding.consequence(), finding.remedy());
+      warnings = List.of(warning);
+      LOGGER.log(Logger.Level.WARNING, "{0}", warning);
+    }
+  }
+
+  /** What {@link #check} found to be unsafe. */
+  public List<String> warnings() {
+    return warnings;
+  }
+
+  /**
+   * Checks every member in the address.
+   *
+   * @param sessionKey maps a lease to a key that the user must be able to write
+   */
+  public CompletionStage<List<StoreFinding>> diagnose(LongFunction<String> sessionKey, Duration ttl) {
+    return new EtcdDoctor(options, context, errors, members)
+        .run(sessionKey.apply(0), ttl, new WatchProbe(this, errors, context.scheduler(), sessionKey));
   }
 
   /**

@@ -208,7 +208,7 @@ final class Connector {
         var unused =
             Member.send(channel, Rpcs.status(), new Metadata(), timeout.toNanos())
                 .whenComplete(
-                    (version, failure) ->
+                    (status, failure) ->
                         step(
                             () -> {
                               if (failure == null) {

@@ -29,10 +29,29 @@ public final class EtcdErrors {
   private static final List<String> DROPPED = List.of("Broken pipe", "Connection reset", "closed");
 
   private final EtcdOptions options;
+  private final String hosts;
+
+  // Written at each login, because a credentials supplier may override the address's user.
+  private volatile String user;
 
   /** Names the store of an address in messages. */
   public EtcdErrors(EtcdOptions options) {
+    this(options, options.hosts(), options.user());
+  }
+
+  private EtcdErrors(EtcdOptions options, String hosts, String user) {
     this.options = options;
+    this.hosts = hosts;
+    this.user = user;
+  }
+
+  /** Names one member instead of the whole address. */
+  EtcdErrors at(Member member) {
+    return new EtcdErrors(options, member.name(), user);
+  }
+
+  void loggingInAs(String name) {
+    user = name;
   }
 
   /**
@@ -149,10 +168,12 @@ public final class EtcdErrors {
     return String.valueOf(cause.getMessage());
   }
 
-  private static String advice(CallFailedException failed) {
+  private String advice(CallFailedException failed) {
     String text = failed.description();
     if (failed.status().getCode() == Status.Code.PERMISSION_DENIED) {
-      return "; give the user the rights that docs/protocol/etcd.md lists";
+      return "; grant %s readwrite on the prefix '%s', as in docs/protocol/etcd.md".formatted(
+ user.isEmpty() ? "the user of the client certificate" : "user '" + user + "'",
+ options.prefix() + (options.sharedLayout() ? "" : "/"));
     }
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
       return "; check user and password of the address or the credentials supplier";
@@ -170,7 +191,7 @@ public final class EtcdErrors {
   /** Somebody has to change something. */
   public StoreRefusedException refused(String what, String lockName, @Nullable Throwable cause) {
     return new StoreRefusedException(
-        "etcd at " + options.hosts() + " refused: " + what, lockName, options.address(), cause);
+        "etcd at " + hosts + " refused: " + what, lockName, options.address(), cause);
   }
 
   /** What was asked for can't be done, though etcd has refused nothing. */
@@ -192,6 +213,6 @@ public final class EtcdErrors {
   public StoreUnavailableException unavailable(
       String what, String lockName, @Nullable Throwable cause) {
     return new StoreUnavailableException(
-        "etcd at " + options.hosts() + " " + what, lockName, options.address(), cause);
+        "etcd at " + hosts + " " + what, lockName, options.address(), cause);
   }
 }

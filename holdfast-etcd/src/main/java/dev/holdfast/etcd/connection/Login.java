@@ -23,6 +23,7 @@ final class Login {
 
   private final EtcdOptions options;
   private final StoreContext context;
+  private final EtcdErrors errors;
 
   /** The login that is in force or in progress. */
   private final AtomicReference<@Nullable Attempt> current = new AtomicReference<>();
@@ -30,7 +31,8 @@ final class Login {
   private record Attempt(
       CompletableFuture<Credentials> credentials, CompletableFuture<String> token) {}
 
-  Login(EtcdOptions options, StoreContext context) {
+  Login(EtcdOptions options, StoreContext context, EtcdErrors errors) {
+this.errors = errors;
     this.options = options;
     this.context = context;
   }
@@ -113,10 +115,11 @@ final class Login {
   private Rpc<String> request(Credentials credentials) {
     String user = credentials.username().isEmpty() ? options.user() : credentials.username();
     if (user.isEmpty()) {
-      throw new EtcdErrors(options)
+      throw errors
           .plainly(
               "etcd has no default user; name one in the credentials or as etcd://USER@HOST", "");
     }
+    errors.loggingInAs(user);
     return Rpcs.authenticate(user, credentials.password());
   }
 }

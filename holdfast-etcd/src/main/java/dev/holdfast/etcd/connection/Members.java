@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
@@ -49,6 +50,15 @@ final class Members {
       Connector connector = new Connector(routes, options.connectTimeout(), context);
       members.add(new Member(endpoint.toString(), connector, context));
     }
+  }
+
+  List<Member> all() {
+    return List.copyOf(members);
+  }
+
+  /** The thread that may block. */
+  Executor blocking() {
+    return names;
   }
 
   int size() {

@@ -83,16 +83,17 @@ public final class Rpcs {
         in -> textOf(in, 2));
   }
 
-  /**
-   * Asks a member how it is.
-   *
-   * @return its version
-   */
-  public static Rpc<String> status() {
-    return new Rpc<>("etcdserverpb.Maintenance/Status", new ProtoWriter(), in -> textOf(in, 2));
+  /** Asks a member about itself. */
+  public static Rpc<MemberStatus> status() {
+    return new Rpc<>("etcdserverpb.Maintenance/Status", new ProtoWriter(), MemberStatus::read);
   }
 
-  private static long numberOf(ProtoReader in, int field) {
+  /** Asks a member about its cluster. */
+  public static Rpc<Membership> members() {
+    return new Rpc<>("etcdserverpb.Cluster/MemberList", new ProtoWriter(), Membership::read);
+  }
+
+  static long numberOf(ProtoReader in, int field) {
     long number = 0;
     while (in.next()) {
       if (in.field() == field) {

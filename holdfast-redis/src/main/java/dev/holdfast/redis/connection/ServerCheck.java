@@ -1,7 +1,10 @@
 package dev.holdfast.redis.connection;
 
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.redis.connection.RedisOptions.Topology;
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreCheck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -62,20 +65,35 @@ final class ServerCheck {
     return warnings.stream().map(text -> "Redis at " + errors.hostAndPort() + " " + text).toList();
   }
 
+  /** Whether held locks can be evicted, regardless of the address's {@code eviction} option. */
+  StoreFinding eviction(ServerFacts facts) {
+    StoreCheck check = new StoreCheck("eviction", errors.hostAndPort());
+    String policy = facts.evictionPolicy();
+    if (!(locksHaveTtl() ? facts.mayEvict() : facts.mayEvictPersistentKeys())) {
+      return check.ok("maxmemory-policy " + policy + (facts.unlimitedMemory() ? ", no memory limit" : ""));
+    }
+    return check.problem(
+        policy.isEmpty() ? Status.UNKNOWN : Status.UNSAFE,
+        policy.isEmpty() ? "it does not report its maxmemory-policy" : "its maxmemory-policy is " + policy,
+        "When memory is full, Redis may evict held locks, which allows two holders.",
+        "Set maxmemory-policy to " + safePolicies() + ".");
+  }
+
+  /** A lock that expires by its key's TTL is exposed to the volatile-* policies too. */
+  private boolean locksHaveTtl() {
+    return options.topology() == Topology.INDEPENDENT || options.redissonLayout();
+  }
+
+  private String safePolicies() {
+    return locksHaveTtl() ? "noeviction" : "noeviction or a volatile-* policy";
+  }
+
   private Optional<String> checkEviction(ServerFacts facts) {
-    // A plain lock expires by its key's TTL, which exposes it to the volatile-* policies too.
-    boolean plain = options.topology() == Topology.INDEPENDENT;
-    boolean unsafe = plain ? facts.mayEvict() : facts.mayEvictPersistentKeys();
-    if (!unsafe) {
+    StoreFinding finding = eviction(facts);
+    if (finding.status() == Status.OK) {
       return Optional.empty();
     }
-    String risk =
-        "may evict held locks, which allows two holders: "
-            + (facts.evictionPolicy().isEmpty()
-                ? "it does not report its maxmemory-policy"
-                : "its maxmemory-policy is " + facts.evictionPolicy())
-            + ". Use noeviction"
-            + (plain ? "" : " or a volatile-* policy");
+    String risk = "may evict held locks, which allows two holders: " + finding.detail() + ". Use " + safePolicies();
     return switch (options.eviction()) {
       case WARN -> Optional.of(risk + "; eviction=ignore in the address silences this warning");
       case REFUSE ->

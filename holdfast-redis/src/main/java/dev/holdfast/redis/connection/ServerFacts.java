@@ -1,6 +1,8 @@
 package dev.holdfast.redis.connection;
 
+import dev.holdfast.spi.Endpoint;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +21,7 @@ import java.util.regex.Pattern;
  * @param replicas how many servers follow it, have its data, and take what is added
  * @param unlimitedMemory whether it reports that it has no memory limit
  * @param evictionPolicy what it does at the limit; empty if it does not report that
+ * @param fields all that it reports
  */
 record ServerFacts(
     String version,
@@ -30,8 +33,10 @@ record ServerFacts(
     boolean replica,
     int replicas,
     boolean unlimitedMemory,
-    String evictionPolicy) {
+    String evictionPolicy,
+    Map<String, String> fields) {
 
+  private static final Pattern REPLICA = Pattern.compile("ip=([^,]+),port=([1-9]\\d{0,4}),");
   private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
 
   /** Reads the answer to {@code INFO}, or a part of it. */
@@ -58,7 +63,29 @@ record ServerFacts(
         fields.getOrDefault("role", "master").equals("slave"),
         (int) fields.entrySet().stream().filter(ServerFacts::isReadyReplica).count(),
         fields.getOrDefault("maxmemory", "").equals("0"),
-        fields.getOrDefault("maxmemory_policy", ""));
+        fields.getOrDefault("maxmemory_policy", ""), Map.copyOf(fields));
+  }
+
+  /** Empty if it is not reported. */
+  String field(String name) {
+    return fields.getOrDefault(name, "");
+  }
+
+  /** Valkey also reports the Redis version that it is compatible with. */
+  String product() {
+    String valkey = field("valkey_version");
+    return valkey.isEmpty() ? "Redis " + version : "Valkey " + valkey;
+  }
+
+  List<Endpoint> replicaAddresses() {
+    return fields.entrySet().stream()
+        .filter(ServerFacts::isReadyReplica)
+        .map(Map.Entry::getValue)
+        .sorted()
+        .map(REPLICA::matcher)
+        .filter(Matcher::lookingAt)
+        .map(found -> new Endpoint(found.group(1), Integer.parseInt(found.group(2))))
+        .toList();
   }
 
   /** Valkey 8 renamed the field, and a proxy may omit it. */

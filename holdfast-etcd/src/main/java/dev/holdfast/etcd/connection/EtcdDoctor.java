@@ -1,0 +1,105 @@
+package dev.holdfast.etcd.connection;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.etcd.wire.Membership;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.Probes;
+import dev.holdfast.spi.StoreCheck;
+import dev.holdfast.spi.StoreContext;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+
+/**
+ * One check of every member in the address, and of the cluster as a whole. Runs on the threads of
+ * the connections, the resolver and the timer.
+ */
+final class EtcdDoctor {
+
+  private final EtcdOptions options;
+  private final StoreContext context;
+  private final EtcdErrors errors;
+  private final Members members;
+  private final Set<Membership> memberships = ConcurrentHashMap.newKeySet();
+
+  EtcdDoctor(EtcdOptions options, StoreContext context, EtcdErrors errors, Members members) {
+    this.options = options;
+    this.context = context;
+    this.errors = errors;
+    this.members = members;
+  }
+
+  CompletionStage<List<StoreFinding>> run(String ownKey, Duration ttl, WatchProbe watch) {
+    return Probes.all(members.all().stream().map(member -> check(member, ownKey, ttl)).toList())
+        .thenCompose(
+            found ->
+                found.stream().allMatch(finding -> finding.status() == Status.FAILED)
+                    ? CompletableFuture.completedFuture(found)
+                    : watch.run().thenApply(events -> Stream.concat(found.stream(), Stream.of(replication(), events)).toList()));
+  }
+
+  private CompletionStage<List<StoreFinding>> check(Member member, String ownKey, Duration ttl) {
+    // A login of its own: a shared one could be in progress at a member that is down.
+    Calls direct = new Calls(options, context, members, new Login(options, context, errors));
+    // Each stage happens before the next.
+    List<StoreFinding> found = new ArrayList<>();
+    return ifAllowed(direct.at(member, Rpcs.status()))
+        .thenCompose(status -> metrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
+        .thenAccept(found::addAll)
+        .thenCompose(done -> ifAllowed(direct.at(member, Rpcs.members())))
+        .thenAccept(membership -> membership.ifPresent(memberships::add))
+        .thenCompose(
+            done -> Probes.latency(member.name(), () -> direct.at(member, Rpcs.read(Op.look(ownKey))), context.time(), ttl, Duration.ofNanos(direct.attemptNanos())))
+        .handle(
+            (latency, failure) -> {
+              found.add(failure == null ? latency : new StoreCheck("connection", member.name()).unusable(errors.at(member).ofFirst(failure)));
+              return found;
+            });
+  }
+
+  private static <T> CompletionStage<Optional<T>> ifAllowed(CompletionStage<T> call) {
+    return call.thenApply(Optional::of)
+        .exceptionallyCompose(
+            failure -> CallFailedException.saysDenied(failure)
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletionStage<MetricsPage> metrics(Member member) {
+    return Futures.within(
+            CompletableFuture.supplyAsync(() -> MetricsPage.fetch(member.name(), options, context.tls()), members.blocking()),
+            context.scheduler(), options.connectTimeout().toNanos(), TimeoutException::new)
+        .exceptionally(failure -> MetricsPage.UNAVAILABLE);
+  }
+
+  private StoreFinding replication() {
+    StoreCheck check = new StoreCheck("replication", "");
+    long clusters = memberships.stream().map(Membership::cluster).distinct().count();
+    if (clusters > 1) {
+      return check.problem(Status.UNSAFE, "the address names members of " + clusters + " different clusters",
+          "Each cluster can grant the same lock.", "Name the members of one cluster only.");
+    }
+    String fragile = "With fewer than three members, the failure of one stops all locks.";
+    if (clusters == 0) {
+      return check.problem(Status.UNKNOWN, "the member list is not available", fragile, "Run 'etcdctl member list'.");
+    }
+    int voters = memberships.iterator().next().voters();
+    String detail = "voting members: " + voters;
+    if (voters < 3) {
+      return check.problem(Status.WARNING, detail, fragile, "Run three or five members.");
+    }
+    return members.size() < voters
+        ? check.problem(Status.WARNING, detail + ", in the address: " + members.size(),
+            "The other members were not checked, and calls are not retried at them.", "List every member in the address.")
+        : check.ok(detail);
+  }
+}

@@ -1,0 +1,68 @@
+package dev.holdfast.etcd.connection;
+
+import dev.holdfast.spi.TlsManagers;
+import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+
+/** A member's {@code /metrics}, the only place where etcd before 3.6 reports its quota. */
+record MetricsPage(String text) {
+
+  static final MetricsPage UNAVAILABLE = new MetricsPage("");
+
+  private static final int BYTES_MAX = 4 << 20;
+
+  /** Blocks. Sends no password or token, and follows no redirect. */
+  static MetricsPage fetch(String server, EtcdOptions options, Optional<TlsManagers> managers) {
+    try {
+      URI uri = URI.create((options.tls() ? "https://" : "http://") + server + "/metrics");
+      HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection();
+      if (http instanceof HttpsURLConnection https) {
+        https.setSSLSocketFactory(tls(options, managers).getSocketFactory());
+      }
+      http.setInstanceFollowRedirects(false);
+      http.setRequestProperty("Connection", "close");
+      http.setConnectTimeout((int) options.timeout().toMillis());
+      http.setReadTimeout((int) options.timeout().toMillis());
+      try (InputStream in = http.getInputStream()) {
+        return new MetricsPage(new String(in.readNBytes(BYTES_MAX), StandardCharsets.UTF_8));
+      } finally {
+        http.disconnect();
+      }
+    } catch (IOException e) {
+      return UNAVAILABLE;
+    }
+  }
+
+  private static SSLContext tls(EtcdOptions options, Optional<TlsManagers> managers) throws IOException {
+    SslContextBuilder tls = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
+    options.file("ca").ifPresent(ca -> tls.trustManager(ca.toFile()));
+    options.file("cert").ifPresent(cert -> tls.keyManager(cert.toFile(), options.file("key").orElseThrow().toFile()));
+    managers.flatMap(TlsManagers::issuers).ifPresent(tls::trustManager);
+    managers.flatMap(TlsManagers::keys).ifPresent(tls::keyManager);
+    return ((JdkSslContext) tls.build()).context();
+  }
+
+  /** Empty if missing. */
+  String version() {
+    return find("etcd_server_version\\{server_version=\"([^\"]+)\"").orElse("");
+  }
+
+  /** Zero if missing. */
+  long gauge(String name) {
+    return find(name + " (-?\\d+(\\.\\d+)?(e\\+\\d+)?)$").map(Double::valueOf).orElse(0.0).longValue();
+  }
+
+  private Optional<String> find(String line) {
+    return Pattern.compile("(?m)^" + line).matcher(text).results().findFirst().map(match -> match.group(1));
+  }
+}

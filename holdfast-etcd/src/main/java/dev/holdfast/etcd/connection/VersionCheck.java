@@ -1,0 +1,58 @@
+package dev.holdfast.etcd.connection;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.spi.StoreCheck;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The etcd releases whose bugs affect locks, according to etcd's CHANGELOG directory. */
+final class VersionCheck {
+
+  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
+  private static final int MINOR_MIN = 4;
+  private static final String REMEDY = "Run 3.4.42, 3.5.28, 3.6.9 or a later release.";
+
+  /** {@code fixedIn} has the first good patch release of 3.4, 3.5 and 3.6. */
+  private record Bug(Status status, String effect, List<Integer> fixedIn) {
+    boolean affects(int minor, int patch) {
+      return minor - MINOR_MIN < fixedIn.size() && patch < fixedIn.get(minor - MINOR_MIN);
+    }
+  }
+
+  /** The most severe first. */
+  private static final List<Bug> BUGS =
+      List.of(
+          new Bug(Status.UNSAFE, "lose committed writes or diverge from other members", List.of(22, 6)),
+          new Bug(Status.WARNING, "refuse releases at the quota", List.of(20, 7)),
+          new Bug(Status.WARNING, "revoke live leases after a leader stalls", List.of(31, 13)),
+          new Bug(Status.WARNING, "lower its revision after a crash during compaction", List.of(32, 14)),
+          new Bug(Status.WARNING, "confirm the renewal of a revoked lease", List.of(38, 23, 5)),
+          new Bug(Status.WARNING, "serve a stale read after a pause", List.of(42, 28, 9)));
+
+  private VersionCheck() {}
+
+  /** An unsupported version is {@code FAILED}; an empty one is {@code UNKNOWN}. */
+  static StoreFinding of(String server, String version) {
+    StoreCheck check = new StoreCheck("version", server);
+    Matcher parts = VERSION.matcher(version);
+    if (!parts.matches()) {
+      return check.problem(Status.UNKNOWN, "it reports no recognizable version to this user",
+          "Some releases have bugs that allow two holders.", REMEDY);
+    }
+    int major = Integer.parseInt(parts.group(1));
+    int minor = Integer.parseInt(parts.group(2));
+    int patch = Integer.parseInt(parts.group(3));
+    if (major < 3 || (major == 3 && minor < MINOR_MIN)) {
+      return check.problem(Status.FAILED, "its version is %s; 3.4 or newer is needed".formatted(version), "Clients refuse to connect.", REMEDY);
+    }
+    List<Bug> bugs = BUGS.stream().filter(bug -> major == 3 && bug.affects(minor, patch)).toList();
+    return bugs.isEmpty()
+        ? check.ok("etcd " + version)
+        : check.problem(bugs.get(0).status(), "etcd " + version + " has known bugs",
+            bugs.stream().map(Bug::effect).collect(Collectors.joining("; ", "A server fault can lead to two holders. This release may ", ".")),
+            REMEDY);
+  }
+}

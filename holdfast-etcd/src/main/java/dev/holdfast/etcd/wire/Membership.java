@@ -1,0 +1,24 @@
+package dev.holdfast.etcd.wire;
+
+
+/**
+ * The answer to {@code Cluster/MemberList}.
+ *
+ * @param cluster the cluster's id
+ * @param voters how many members are not learners
+ */
+public record Membership(long cluster, int voters) {
+
+  static Membership read(ProtoReader in) {
+    long cluster = 0;
+    int voters = 0;
+    while (in.next()) {
+      if (in.field() == 1) {
+        cluster = Rpcs.numberOf(in.message(), 1);
+      } else if (in.field() == 2 && Rpcs.numberOf(in.message(), 5) == 0) {
+        voters++;
+      }
+    }
+    return new Membership(cluster, voters);
+  }
+}
