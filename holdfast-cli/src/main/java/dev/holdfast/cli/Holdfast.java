@@ -67,6 +67,7 @@ public final class Holdfast implements Runnable {
         .addSubcommand(new ListCommand(environment))
         .addSubcommand(new ShowCommand(environment))
         .addSubcommand(new ReleaseCommand(environment))
+        .addSubcommand(new DoctorCommand(environment))
         .addSubcommand(new DemoCommand())
         .addSubcommand(new CompletionCommand());
   }

@@ -1,6 +1,8 @@
 package dev.holdfast.cli;
 
 import dev.holdfast.cli.look.ListTask;
+import dev.holdfast.cli.look.WatchTask;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -30,12 +32,15 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  holdfast ls",
+      "  holdfast ls --watch",
       "  holdfast ls 'order:*' --url redis://cache:6379",
       "  holdfast ls --json | jq -r 'select(.waiting > 9) | .name'",
     })
 final class ListCommand implements Callable<Integer> {
 
   private static final int LIMIT = 1_000;
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
+  private static final Duration INTERVAL_MIN = Duration.ofMillis(500);
 
   @Spec
   @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
@@ -57,6 +62,18 @@ final class ListCommand implements Callable<Integer> {
       description = "List at most so many. Default: 1000; with --json all.")
   private @Nullable Integer limit;
 
+  @Option(
+      names = "--watch",
+      description = "Refresh until Ctrl-C, with the most contended locks first.")
+  private boolean watch;
+
+  @Option(
+      names = "--interval",
+      paramLabel = "D",
+      description =
+          "The pause between refreshes, at least 500ms; it grows if listing is slow. Default: 2s.")
+  private @Nullable Duration interval;
+
   @Mixin
   @SuppressWarnings("NullAway.Init")
   private StoreOptions store;
@@ -72,7 +89,18 @@ final class ListCommand implements Callable<Integer> {
     if (limit != null && limit < 1) {
       throw new ParameterException(spec.commandLine(), "--limit must be at least 1, not " + limit);
     }
+    if (interval != null && !watch) {
+      throw new ParameterException(spec.commandLine(), "--interval needs --watch");
+    }
+    if (interval != null && interval.compareTo(INTERVAL_MIN) < 0) {
+      throw new ParameterException(spec.commandLine(), "--interval must be at least 500ms");
+    }
     int all = store.json() ? Integer.MAX_VALUE : LIMIT;
-    return store.run(environment, new ListTask(pattern, limit == null ? all : limit));
+    int most = limit == null ? all : limit;
+    return store.run(
+        environment,
+        watch
+            ? new WatchTask(pattern, most, interval == null ? INTERVAL : interval)
+            : new ListTask(pattern, most));
   }
 }

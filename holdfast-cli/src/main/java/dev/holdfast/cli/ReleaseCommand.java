@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
       "The holder's process gives the lock up, and only then it passes on; a command",
       "under 'holdfast run' is sent TERM then, and KILL after its --kill-after, before",
       "that. A process that does not answer keeps the lock until its session ends:",
-      "better end it than use --force.",
+      "better end it than use --force. A minimum hold time ends with the lease.",
       "",
       "Exit code:",
       "    0  it was taken away, and has passed on",

@@ -40,10 +40,12 @@ final class Diagnosis {
     List<StoreFinding> findings = new ArrayList<>(await(store.diagnose(client.sessionTtl())));
     if (findings.isEmpty()) {
       findings.add(
-          new StoreCheck("settings", "").problem(Status.UNKNOWN,
-              "the " + store.kind() + " store has no checks of its settings",
-              "Unsafe settings would go unnoticed.",
-              "Consult the store's documentation."));
+          new StoreCheck("settings", "")
+              .problem(
+                  Status.UNKNOWN,
+                  "the " + store.kind() + " store has no checks of its settings",
+                  "Unsafe settings would go unnoticed.",
+                  "Consult the store's documentation."));
     } else if (findings.stream().allMatch(finding -> finding.status() == Status.FAILED)) {
       // No server is usable, so a handoff would only repeat the error.
       return List.copyOf(findings);
@@ -60,11 +62,15 @@ final class Diagnosis {
         }
       }
     } catch (HoldfastException e) {
-      return HANDOFF.problem(Status.FAILED, String.valueOf(e.getMessage()),
+      return HANDOFF.problem(
+          Status.FAILED,
+          String.valueOf(e.getMessage()),
           "Clients with this address and user cannot acquire locks, or wait longer than necessary.",
           "Correct this error, and compare the user's permissions with those in docs/protocol/.");
     } catch (HandoffProbe.GrantedTwiceException e) {
-      return HANDOFF.problem(Status.UNSAFE, "a held lock was granted to a second session",
+      return HANDOFF.problem(
+          Status.UNSAFE,
+          "a held lock was granted to a second session",
           "The store does not provide mutual exclusion.",
           "Check that nothing evicts or deletes keys, and that the address leads to one deployment.");
     }
@@ -93,6 +99,7 @@ final class Diagnosis {
     } catch (RuntimeException failure) {
       throw Failures.of(failure, store.address());
     }
-    throw new StoreUnavailableException(store.description() + " did not answer", "", store.address(), null);
+    throw new StoreUnavailableException(
+        store.description() + " did not answer", "", store.address(), null);
   }
 }

@@ -55,14 +55,19 @@ final class HandoffProbe implements AutoCloseable {
     StoreSession holder = open();
     StoreSession waiter = open();
     RequestId held = client.nextRequestId();
-    expect(request(holder, held, false) instanceof RequestAnswer.Granted, "a free lock was not granted");
+    expect(
+        request(holder, held, false) instanceof RequestAnswer.Granted,
+        "a free lock was not granted");
     RequestAnswer second = request(waiter, client.nextRequestId(), true);
-    expect(client.context().time().nanos() - startNanos < holder.ttl().toNanos(), "acquiring took longer than the session TTL");
+    expect(
+        client.context().time().nanos() - startNanos < holder.ttl().toNanos(),
+        "acquiring took longer than the session TTL");
     if (second instanceof RequestAnswer.Granted) {
       throw new GrantedTwiceException();
     }
     expect(second instanceof RequestAnswer.Queued, "a second request was not queued");
-    RenewAnswer renewal = diagnosis.await(holder.renew(List.of(new SessionListener.Known(held, lock, true))));
+    RenewAnswer renewal =
+        diagnosis.await(holder.renew(List.of(new SessionListener.Known(held, lock, true))));
     expect(renewal == RenewAnswer.RENEWED, "the session ended before its first renewal");
     diagnosis.await(holder.release(lock, held));
 
@@ -75,7 +80,8 @@ final class HandoffProbe implements AutoCloseable {
 
   private StoreSession open() {
     StoreSession session =
-        diagnosis.await(store.openSession(store.shardOf(lock), client.sessionTtl(), new GrantListener()));
+        diagnosis.await(
+            store.openSession(store.shardOf(lock), client.sessionTtl(), new GrantListener()));
     undo.push(session::close);
     return session;
   }

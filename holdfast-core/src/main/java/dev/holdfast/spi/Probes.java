@@ -44,7 +44,11 @@ public final class Probes {
    * @return the finding; fails if a call does
    */
   public static CompletionStage<StoreFinding> latency(
-      String server, Supplier<CompletionStage<?>> call, TimeSource time, Duration ttl, Duration timeout) {
+      String server,
+      Supplier<CompletionStage<?>> call,
+      TimeSource time,
+      Duration ttl,
+      Duration timeout) {
     // Each stage happens before the next.
     long[] nanos = new long[SAMPLES];
     CompletionStage<Void> sampling = CompletableFuture.completedFuture(null);
@@ -66,10 +70,17 @@ public final class Probes {
 
   private static StoreFinding rate(StoreCheck check, long nanos, Duration ttl, Duration timeout) {
     String detail =
-        String.format(Locale.ROOT, "round trip %.1fms; TTL %s, timeout %s", nanos / 1e6, DurationText.of(ttl), DurationText.of(timeout));
+        String.format(
+            Locale.ROOT,
+            "round trip %.1fms; TTL %s, timeout %s",
+            nanos / 1e6,
+            DurationText.of(ttl),
+            DurationText.of(timeout));
     return nanos <= Math.min(ttl.toNanos() / 10, timeout.toNanos() / 2)
         ? check.ok(detail)
-        : check.problem(Status.WARNING, detail,
+        : check.problem(
+            Status.WARNING,
+            detail,
             "Renewals may time out, and healthy holders then lose their leases.",
             "Raise the TTL well above 10 round trips and the timeout well above 2, or use a closer server.");
   }

@@ -3,12 +3,18 @@ package dev.holdfast.cli.look;
 import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockClientBuilder;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.JsonLine;
+import dev.holdfast.cli.report.NoticeLoggerFinder;
 import dev.holdfast.cli.report.Printable;
+import dev.holdfast.cli.report.TextNotices;
+import dev.holdfast.cli.report.Verbosity;
 import dev.holdfast.cli.run.Failure;
 import dev.holdfast.embedded.EmbeddedRedisException;
+import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 
@@ -28,6 +34,9 @@ public final class Look {
      * @return the exit code
      */
     ExitCode run(LockClient client, Look look) throws InterruptedException;
+
+    /** Adjusts the client before it connects. */
+    default void configure(LockClientBuilder builder) {}
   }
 
   private static final String NONE_RUNS =
@@ -59,7 +68,7 @@ public final class Look {
       throws InterruptedException {
     Optional<Store> opened = Optional.empty();
     try {
-      opened = Store.open(url, credentials);
+      opened = Store.open(url, credentials, task);
       if (opened.isEmpty()) {
         return fail(ExitCode.NOTHING, NONE_RUNS);
       }
@@ -87,6 +96,24 @@ public final class Look {
     print(JsonLine.of(object));
   }
 
+  /** Prints at once, without a line end. */
+  void write(String text) {
+    out.print(text);
+    out.flush();
+  }
+
+  /** Flushes, and returns whether a write has failed, as it does once a pipe's reader exits. */
+  boolean isOutputClosed() {
+    return out.checkError();
+  }
+
+  /** Discards the library's log, for a command that displays connection problems itself. */
+  static void muteLog() {
+    PrintStream nowhere =
+        new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    NoticeLoggerFinder.sendTo(new TextNotices(nowhere, Verbosity.NORMAL), Verbosity.NORMAL);
+  }
+
   /** Says something beside what was asked for. */
   void say(String message) {
     out.flush();
@@ -95,7 +122,8 @@ public final class Look {
   }
 
   private int fail(ExitCode code, String message) {
-    say(message);
+    // The message may quote a lock name that contains a line break.
+    say(Printable.text(message));
     return code.code();
   }
 }

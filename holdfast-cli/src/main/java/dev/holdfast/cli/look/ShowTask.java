@@ -68,7 +68,10 @@ public final class ShowTask implements Look.Task {
   private void print(LockKind kind, LockView.Holder holder, Instant now, Look look) {
     look.print("  holder    " + party(holder.party()) + share(kind, holder.units()));
     look.print("  since     " + sinceWhen(holder.since(), now));
-    look.print("  remaining " + Printable.duration(holder.remaining()) + ", if nobody renews it");
+    look.print(
+        "  remaining "
+            + Printable.duration(holder.remaining())
+            + (holder.minimumHoldOnly() ? " of its minimum hold time" : ", if nobody renews it"));
     look.print("  token     " + holder.fencingToken());
   }
 

@@ -27,19 +27,21 @@ final class Store implements AutoCloseable {
   }
 
   /** Connects; empty if no store was named and the embedded server does not run. */
-  static Optional<Store> open(Optional<String> url, Optional<CredentialsSupplier> credentials)
+  static Optional<Store> open(
+      Optional<String> url, Optional<CredentialsSupplier> credentials, Look.Task task)
       throws InterruptedException {
     if (url.isPresent()) {
-      return Optional.of(new Store(connect(url.get(), credentials), null));
+      return Optional.of(new Store(connect(url.get(), credentials, task), null));
     }
     Optional<SharedRedis> embedded = SharedRedis.joinIfUsed();
-    return embedded.isPresent() ? Optional.of(of(embedded.get())) : Optional.empty();
+    return embedded.isPresent() ? Optional.of(of(embedded.get(), task)) : Optional.empty();
   }
 
-  private static Store of(SharedRedis embedded) throws InterruptedException {
+  private static Store of(SharedRedis embedded, Look.Task task) throws InterruptedException {
     boolean connected = false;
     try {
-      Store store = new Store(connect(embedded.uriWithPassword(), Optional.empty()), embedded);
+      Store store =
+          new Store(connect(embedded.uriWithPassword(), Optional.empty(), task), embedded);
       connected = true;
       return store;
     } finally {
@@ -50,10 +52,12 @@ final class Store implements AutoCloseable {
   }
 
   /** Goes on for a moment: what can't be reached in a fail-over may have a successor by then. */
-  private static LockClient connect(String uri, Optional<CredentialsSupplier> credentials)
+  private static LockClient connect(
+      String uri, Optional<CredentialsSupplier> credentials, Look.Task task)
       throws InterruptedException {
     LockClientBuilder builder = LockClient.builder(uri).clientName(CLIENT_NAME);
     credentials.ifPresent(builder::credentials);
+    task.configure(builder);
     long failedNanos = 0;
     for (int failures = 0; ; failures++) {
       try {

@@ -25,6 +25,13 @@ public final class ViewJson {
     fields.put("remainingMillis", holder.remaining().toMillis());
     fields.put("token", Long.toString(holder.fencingToken()));
     putUnits(fields, holder.units());
+    holder
+        .minimumHoldUntil()
+        .ifPresent(
+            until -> {
+              fields.put("minimumHoldUntil", until.toString());
+              fields.put("minimumHoldOnly", holder.minimumHoldOnly());
+            });
     return fields;
   }
 

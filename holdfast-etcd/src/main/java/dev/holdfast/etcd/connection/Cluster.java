@@ -33,8 +33,8 @@ public final class Cluster {
 
   /** Connects to nothing yet. */
   public Cluster(EtcdOptions options, EtcdErrors errors, StoreContext context) {
-this.options = options;
-this.context = context;
+    this.options = options;
+    this.context = context;
     this.errors = errors;
     this.members = new Members(options, context);
     Login login = new Login(options, context, errors);
@@ -65,7 +65,8 @@ this.context = context;
    */
   public CompletionStage<Void> check(String ownKey) {
     return calls
-        .first(Rpcs.status()).thenApply(MemberStatus::version)
+        .first(Rpcs.status())
+        .thenApply(MemberStatus::version)
         // Some releases allow Status to root only. All of those are recent enough.
         .exceptionallyCompose(
             failure ->
@@ -82,7 +83,10 @@ this.context = context;
       throw errors.refused(finding.detail(), "", null);
     }
     if (finding.status() == Status.UNSAFE) {
-      String warning = "%s: %s. %s %s".formatted(finding.server(), finding.detail(), finding.consequence(), finding.remedy());
+      String warning =
+          "%s: %s. %s %s"
+              .formatted(
+                  finding.server(), finding.detail(), finding.consequence(), finding.remedy());
       warnings = List.of(warning);
       LOGGER.log(Logger.Level.WARNING, "{0}", warning);
     }
@@ -98,9 +102,13 @@ this.context = context;
    *
    * @param sessionKey maps a lease to a key that the user must be able to write
    */
-  public CompletionStage<List<StoreFinding>> diagnose(LongFunction<String> sessionKey, Duration ttl) {
+  public CompletionStage<List<StoreFinding>> diagnose(
+      LongFunction<String> sessionKey, Duration ttl) {
     return new EtcdDoctor(options, context, errors, members)
-        .run(sessionKey.apply(0), ttl, new WatchProbe(this, errors, context.scheduler(), sessionKey));
+        .run(
+            sessionKey.apply(0),
+            ttl,
+            new WatchProbe(this, errors, context.scheduler(), sessionKey));
   }
 
   /**

@@ -11,6 +11,7 @@ import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,8 @@ final class EtcdDoctor {
   private final EtcdErrors errors;
   private final Members members;
   private final Set<Membership> memberships = ConcurrentHashMap.newKeySet();
+  private final Map<Member, Calls> healthy = new ConcurrentHashMap<>();
+  private volatile boolean diverged;
 
   EtcdDoctor(EtcdOptions options, StoreContext context, EtcdErrors errors, Members members) {
     this.options = options;
@@ -44,7 +47,12 @@ final class EtcdDoctor {
             found ->
                 found.stream().allMatch(finding -> finding.status() == Status.FAILED)
                     ? CompletableFuture.completedFuture(found)
-                    : watch.run().thenApply(events -> Stream.concat(found.stream(), Stream.of(replication(), events)).toList()));
+                    : watch
+                        .run(this::readEverywhere)
+                        .thenApply(
+                            events ->
+                                Stream.concat(found.stream(), Stream.of(replication(), events))
+                                    .toList()));
   }
 
   private CompletionStage<List<StoreFinding>> check(Member member, String ownKey, Duration ttl) {
@@ -53,15 +61,30 @@ final class EtcdDoctor {
     // Each stage happens before the next.
     List<StoreFinding> found = new ArrayList<>();
     return ifAllowed(direct.at(member, Rpcs.status()))
-        .thenCompose(status -> metrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
+        .thenCompose(
+            status ->
+                metrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
         .thenAccept(found::addAll)
         .thenCompose(done -> ifAllowed(direct.at(member, Rpcs.members())))
         .thenAccept(membership -> membership.ifPresent(memberships::add))
         .thenCompose(
-            done -> Probes.latency(member.name(), () -> direct.at(member, Rpcs.read(Op.look(ownKey))), context.time(), ttl, Duration.ofNanos(direct.attemptNanos())))
+            done ->
+                Probes.latency(
+                    member.name(),
+                    () -> direct.at(member, Rpcs.read(Op.look(ownKey))),
+                    context.time(),
+                    ttl,
+                    Duration.ofNanos(direct.attemptNanos())))
         .handle(
             (latency, failure) -> {
-              found.add(failure == null ? latency : new StoreCheck("connection", member.name()).unusable(errors.at(member).ofFirst(failure)));
+              if (failure == null) {
+                healthy.put(member, direct);
+              }
+              found.add(
+                  failure == null
+                      ? latency
+                      : new StoreCheck("connection", member.name())
+                          .unusable(errors.at(member).ofFirst(failure)));
               return found;
             });
   }
@@ -69,28 +92,56 @@ final class EtcdDoctor {
   private static <T> CompletionStage<Optional<T>> ifAllowed(CompletionStage<T> call) {
     return call.thenApply(Optional::of)
         .exceptionallyCompose(
-            failure -> CallFailedException.saysDenied(failure)
-                ? CompletableFuture.completedFuture(Optional.empty())
-                : CompletableFuture.failedFuture(failure));
+            failure ->
+                CallFailedException.saysDenied(failure)
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(failure));
   }
 
   private CompletionStage<MetricsPage> metrics(Member member) {
     return Futures.within(
-            CompletableFuture.supplyAsync(() -> MetricsPage.fetch(member.name(), options, context.tls()), members.blocking()),
-            context.scheduler(), options.connectTimeout().toNanos(), TimeoutException::new)
+            CompletableFuture.supplyAsync(
+                () -> MetricsPage.fetch(member.name(), options, context.tls()), members.blocking()),
+            context.scheduler(),
+            options.connectTimeout().toNanos(),
+            TimeoutException::new)
         .exceptionally(failure -> MetricsPage.UNAVAILABLE);
+  }
+
+  /** Separate servers with identical flags have the same cluster id, but not the same keys. */
+  private CompletionStage<Void> readEverywhere(String key) {
+    List<CompletableFuture<Void>> reads = new ArrayList<>();
+    healthy.forEach(
+        (member, direct) ->
+            reads.add(
+                direct
+                    .at(member, Rpcs.read(Op.look(key)))
+                    .thenAccept(
+                        answer -> {
+                          if (answer.steps().get(0).keys().isEmpty()) {
+                            diverged = true;
+                          }
+                        })));
+    return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new));
   }
 
   private StoreFinding replication() {
     StoreCheck check = new StoreCheck("replication", "");
     long clusters = memberships.stream().map(Membership::cluster).distinct().count();
-    if (clusters > 1) {
-      return check.problem(Status.UNSAFE, "the address names members of " + clusters + " different clusters",
-          "Each cluster can grant the same lock.", "Name the members of one cluster only.");
+    if (clusters > 1 || diverged) {
+      return check.problem(
+          Status.UNSAFE,
+          "the address names members of different clusters",
+          "Each cluster can grant the same lock.",
+          "Name the members of one cluster only.");
     }
     String fragile = "With fewer than three members, the failure of one stops all locks.";
     if (clusters == 0) {
-      return check.problem(Status.UNKNOWN, "the member list is not available", fragile, "Run 'etcdctl member list'.");
+      return check.problem(
+          Status.UNKNOWN,
+          "the member list is not available",
+          fragile,
+          "Run 'etcdctl member list'.");
     }
     int voters = memberships.iterator().next().voters();
     String detail = "voting members: " + voters;
@@ -98,8 +149,11 @@ final class EtcdDoctor {
       return check.problem(Status.WARNING, detail, fragile, "Run three or five members.");
     }
     return members.size() < voters
-        ? check.problem(Status.WARNING, detail + ", in the address: " + members.size(),
-            "The other members were not checked, and calls are not retried at them.", "List every member in the address.")
+        ? check.problem(
+            Status.WARNING,
+            detail + ", in the address: " + members.size(),
+            "The other members were not checked, and calls are not retried at them.",
+            "List every member in the address.")
         : check.ok(detail);
   }
 }

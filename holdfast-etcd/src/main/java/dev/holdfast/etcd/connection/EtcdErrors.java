@@ -171,9 +171,10 @@ public final class EtcdErrors {
   private String advice(CallFailedException failed) {
     String text = failed.description();
     if (failed.status().getCode() == Status.Code.PERMISSION_DENIED) {
-      return "; grant %s readwrite on the prefix '%s', as in docs/protocol/etcd.md".formatted(
- user.isEmpty() ? "the user of the client certificate" : "user '" + user + "'",
- options.prefix() + (options.sharedLayout() ? "" : "/"));
+      return "; grant %s readwrite on the prefix '%s', as in docs/protocol/etcd.md"
+          .formatted(
+              user.isEmpty() ? "the user of the client certificate" : "user '" + user + "'",
+              options.prefix() + (options.sharedLayout() ? "" : "/"));
     }
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
       return "; check user and password of the address or the credentials supplier";

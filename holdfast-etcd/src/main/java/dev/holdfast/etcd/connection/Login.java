@@ -32,7 +32,7 @@ final class Login {
       CompletableFuture<Credentials> credentials, CompletableFuture<String> token) {}
 
   Login(EtcdOptions options, StoreContext context, EtcdErrors errors) {
-this.errors = errors;
+    this.errors = errors;
     this.options = options;
     this.context = context;
   }
@@ -115,9 +115,8 @@ this.errors = errors;
   private Rpc<String> request(Credentials credentials) {
     String user = credentials.username().isEmpty() ? options.user() : credentials.username();
     if (user.isEmpty()) {
-      throw errors
-          .plainly(
-              "etcd has no default user; name one in the credentials or as etcd://USER@HOST", "");
+      throw errors.plainly(
+          "etcd has no default user; name one in the credentials or as etcd://USER@HOST", "");
     }
     errors.loggingInAs(user);
     return Rpcs.authenticate(user, credentials.password());

@@ -13,7 +13,8 @@ final class MemberCheck {
 
   private static final double QUOTA_WARNING = 0.8;
   private static final String FULL = "At the quota, etcd refuses new locks and sessions.";
-  private static final String FREE_SPACE = "Compact and defragment, or raise --quota-backend-bytes; then disarm any NOSPACE alarm.";
+  private static final String FREE_SPACE =
+      "Compact and defragment, or raise --quota-backend-bytes; then disarm any NOSPACE alarm.";
 
   private MemberCheck() {}
 
@@ -24,21 +25,28 @@ final class MemberCheck {
         VersionCheck.of(server, status.map(MemberStatus::version).orElseGet(metrics::version)),
         quota(
             new StoreCheck("quota", server),
-            status.map(MemberStatus::size).orElseGet(() -> metrics.gauge("etcd_mvcc_db_total_size_in_bytes")),
+            status
+                .map(MemberStatus::size)
+                .orElseGet(() -> metrics.gauge("etcd_mvcc_db_total_size_in_bytes")),
             quota != 0 ? quota : status.map(MemberStatus::quota).orElse(0L)),
         alarms(new StoreCheck("alarms", server), status));
   }
 
   private static StoreFinding quota(StoreCheck check, long size, long quota) {
     if (size == 0 || quota == 0) {
-      return check.problem(Status.UNKNOWN, "neither Status nor /metrics reports the quota", FULL,
+      return check.problem(
+          Status.UNKNOWN,
+          "neither Status nor /metrics reports the quota",
+          FULL,
           "Compare the size in 'etcdctl endpoint status' with --quota-backend-bytes.");
     }
     if (quota < 0) {
       return check.ok(mebibytes(size) + " used, no quota");
     }
     String detail = mebibytes(size) + " of " + mebibytes(quota) + " used";
-    return size < quota * QUOTA_WARNING ? check.ok(detail) : check.problem(Status.WARNING, detail, FULL, FREE_SPACE);
+    return size < quota * QUOTA_WARNING
+        ? check.ok(detail)
+        : check.problem(Status.WARNING, detail, FULL, FREE_SPACE);
   }
 
   private static String mebibytes(long bytes) {
@@ -47,12 +55,18 @@ final class MemberCheck {
 
   private static StoreFinding alarms(StoreCheck check, Optional<MemberStatus> status) {
     if (status.isEmpty()) {
-      return check.problem(Status.UNKNOWN, "this release allows Status to root only",
-          "A full or corrupt database would go unnoticed here.", "Run 'etcdctl alarm list'.");
+      return check.problem(
+          Status.UNKNOWN,
+          "this release allows Status to root only",
+          "A full or corrupt database would go unnoticed here.",
+          "Run 'etcdctl alarm list'.");
     }
     String errors = String.join("; ", status.get().errors());
     if (errors.contains("CORRUPT")) {
-      return check.problem(Status.UNSAFE, errors, "Members may disagree about who holds a lock.",
+      return check.problem(
+          Status.UNSAFE,
+          errors,
+          "Members may disagree about who holds a lock.",
           "Replace the corrupt member, then disarm the alarm.");
     }
     if (errors.contains("NOSPACE")) {
@@ -60,7 +74,10 @@ final class MemberCheck {
     }
     return errors.isEmpty()
         ? check.ok("none")
-        : check.problem(Status.FAILED, errors, "This member cannot grant or renew locks.",
+        : check.problem(
+            Status.FAILED,
+            errors,
+            "This member cannot grant or renew locks.",
             "Check that a majority of the members is running and connected.");
   }
 }

@@ -43,10 +43,14 @@ record MetricsPage(String text) {
     }
   }
 
-  private static SSLContext tls(EtcdOptions options, Optional<TlsManagers> managers) throws IOException {
+  private static SSLContext tls(EtcdOptions options, Optional<TlsManagers> managers)
+      throws IOException {
     SslContextBuilder tls = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
     options.file("ca").ifPresent(ca -> tls.trustManager(ca.toFile()));
-    options.file("cert").ifPresent(cert -> tls.keyManager(cert.toFile(), options.file("key").orElseThrow().toFile()));
+    options
+        .file("cert")
+        .ifPresent(
+            cert -> tls.keyManager(cert.toFile(), options.file("key").orElseThrow().toFile()));
     managers.flatMap(TlsManagers::issuers).ifPresent(tls::trustManager);
     managers.flatMap(TlsManagers::keys).ifPresent(tls::keyManager);
     return ((JdkSslContext) tls.build()).context();
@@ -59,10 +63,17 @@ record MetricsPage(String text) {
 
   /** Zero if missing. */
   long gauge(String name) {
-    return find(name + " (-?\\d+(\\.\\d+)?(e\\+\\d+)?)$").map(Double::valueOf).orElse(0.0).longValue();
+    return find(name + " (-?\\d+(\\.\\d+)?(e\\+\\d+)?)$")
+        .map(Double::valueOf)
+        .orElse(0.0)
+        .longValue();
   }
 
   private Optional<String> find(String line) {
-    return Pattern.compile("(?m)^" + line).matcher(text).results().findFirst().map(match -> match.group(1));
+    return Pattern.compile("(?m)^" + line)
+        .matcher(text)
+        .results()
+        .findFirst()
+        .map(match -> match.group(1));
   }
 }

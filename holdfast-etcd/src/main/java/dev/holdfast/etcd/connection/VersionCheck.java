@@ -25,10 +25,14 @@ final class VersionCheck {
   /** The most severe first. */
   private static final List<Bug> BUGS =
       List.of(
-          new Bug(Status.UNSAFE, "lose committed writes or diverge from other members", List.of(22, 6)),
+          new Bug(
+              Status.UNSAFE, "lose committed writes or diverge from other members", List.of(22, 6)),
           new Bug(Status.WARNING, "refuse releases at the quota", List.of(20, 7)),
           new Bug(Status.WARNING, "revoke live leases after a leader stalls", List.of(31, 13)),
-          new Bug(Status.WARNING, "lower its revision after a crash during compaction", List.of(32, 14)),
+          new Bug(
+              Status.WARNING,
+              "lower its revision after a crash during compaction",
+              List.of(32, 14)),
           new Bug(Status.WARNING, "confirm the renewal of a revoked lease", List.of(38, 23, 5)),
           new Bug(Status.WARNING, "serve a stale read after a pause", List.of(42, 28, 9)));
 
@@ -39,20 +43,33 @@ final class VersionCheck {
     StoreCheck check = new StoreCheck("version", server);
     Matcher parts = VERSION.matcher(version);
     if (!parts.matches()) {
-      return check.problem(Status.UNKNOWN, "it reports no recognizable version to this user",
-          "Some releases have bugs that allow two holders.", REMEDY);
+      return check.problem(
+          Status.UNKNOWN,
+          "it reports no recognizable version to this user",
+          "Some releases have bugs that allow two holders.",
+          REMEDY);
     }
     int major = Integer.parseInt(parts.group(1));
     int minor = Integer.parseInt(parts.group(2));
     int patch = Integer.parseInt(parts.group(3));
     if (major < 3 || (major == 3 && minor < MINOR_MIN)) {
-      return check.problem(Status.FAILED, "its version is %s; 3.4 or newer is needed".formatted(version), "Clients refuse to connect.", REMEDY);
+      return check.problem(
+          Status.FAILED,
+          "its version is %s; 3.4 or newer is needed".formatted(version),
+          "Clients refuse to connect.",
+          REMEDY);
     }
     List<Bug> bugs = BUGS.stream().filter(bug -> major == 3 && bug.affects(minor, patch)).toList();
     return bugs.isEmpty()
         ? check.ok("etcd " + version)
-        : check.problem(bugs.get(0).status(), "etcd " + version + " has known bugs",
-            bugs.stream().map(Bug::effect).collect(Collectors.joining("; ", "A server fault can lead to two holders. This release may ", ".")),
+        : check.problem(
+            bugs.get(0).status(),
+            "etcd " + version + " has known bugs",
+            bugs.stream()
+                .map(Bug::effect)
+                .collect(
+                    Collectors.joining(
+                        "; ", "A server fault can lead to two holders. This release may ", ".")),
             REMEDY);
   }
 }

@@ -13,6 +13,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
@@ -31,14 +32,16 @@ final class WatchProbe implements Watches.Watcher {
   private final CompletableFuture<Void> begun = new CompletableFuture<>();
   private final CompletableFuture<Void> delivered = new CompletableFuture<>();
 
-  WatchProbe(Cluster cluster, EtcdErrors errors, Scheduler scheduler, LongFunction<String> sessionKey) {
+  WatchProbe(
+      Cluster cluster, EtcdErrors errors, Scheduler scheduler, LongFunction<String> sessionKey) {
     this.cluster = cluster;
     this.errors = errors;
     this.scheduler = scheduler;
     this.key = sessionKey.apply(lease);
   }
 
-  CompletionStage<StoreFinding> run() {
+  /** Runs {@code whileStored} with the key, between its write and its removal. */
+  CompletionStage<StoreFinding> run(Function<String, CompletionStage<Void>> whileStored) {
     StoreCheck check = new StoreCheck("notifications", "");
     Watches.Watch watch = cluster.watches().watch(KeyRange.of(key), this);
     // The read reports a missing permission; a refused watch would only be retried.
@@ -46,13 +49,16 @@ final class WatchProbe implements Watches.Watcher {
         .thenCompose(done -> call(Rpcs.grant(lease, LEASE_SECONDS)))
         .thenCompose(done -> bounded(begun, "did not start a watch"))
         .thenCompose(done -> call(Rpcs.txn(List.of(), List.of(Op.put(key, "", lease)), List.of())))
+        .thenCompose(done -> whileStored.apply(key))
         .thenCompose(done -> bounded(delivered, "did not deliver a watch event"))
         .handle(
             (done, failure) -> {
               watch.end();
               return failure == null
                   ? check.ok("a watch event arrived")
-                  : check.problem(Status.FAILED, String.valueOf(errors.of(failure, "").getMessage()),
+                  : check.problem(
+                      Status.FAILED,
+                      String.valueOf(errors.of(failure, "").getMessage()),
                       "Waiters may not be notified of releases.",
                       "Correct this error, and check that any proxy forwards gRPC streams.");
             })
@@ -64,7 +70,11 @@ final class WatchProbe implements Watches.Watcher {
   }
 
   private CompletableFuture<Void> bounded(CompletableFuture<Void> event, String otherwise) {
-    return Futures.within(event, scheduler, 2 * cluster.calls().timeout().toNanos(), () -> errors.unavailable(otherwise, "", null));
+    return Futures.within(
+        event,
+        scheduler,
+        2 * cluster.calls().timeout().toNanos(),
+        () -> errors.unavailable(otherwise, "", null));
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.holdfast.etcd.wire;
 
-
 /**
  * The answer to {@code Cluster/MemberList}.
  *

@@ -11,8 +11,10 @@ import java.util.Map;
 /** Rates whether a server's locks survive a restart or a failover. */
 final class Durability {
 
-  private static final String RESTART = "A restart can forget held locks, which allows two holders until the first one notices.";
-  private static final String FAILOVER = "A failover can lose recent grants, which allows two holders until the first one notices.";
+  private static final String RESTART =
+      "A restart can forget held locks, which allows two holders until the first one notices.";
+  private static final String FAILOVER =
+      "A failover can lose recent grants, which allows two holders until the first one notices.";
 
   private Durability() {}
 
@@ -23,14 +25,21 @@ final class Durability {
    * @param quarantine how long a restarted server grants nothing
    */
   static StoreFinding persistence(
-      String server, ServerFacts facts, Map<String, String> config, RedisOptions options, Duration quarantine) {
+      String server,
+      ServerFacts facts,
+      Map<String, String> config,
+      RedisOptions options,
+      Duration quarantine) {
     StoreCheck check = new StoreCheck("persistence", server);
     if (!quarantine.isZero() && facts.identified()) {
-      return check.ok("not needed: a restarted node has no vote for " + DurationText.of(quarantine));
+      return check.ok(
+          "not needed: a restarted node has no vote for " + DurationText.of(quarantine));
     }
     String remedy =
         "Use appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, or "
-            + (options.isRedlock() && facts.identified() ? "remove longestTtl=0s." : "check fencing tokens at the resource.");
+            + (options.isRedlock() && facts.identified()
+                ? "remove longestTtl=0s."
+                : "check fencing tokens at the resource.");
     // Redlock promises to tolerate the restart of a node; a single Redis does not.
     Status lossy = options.isRedlock() ? Status.UNSAFE : Status.WARNING;
     String appendOnly = facts.field("aof_enabled");
@@ -39,39 +48,59 @@ final class Durability {
       return check.problem(lossy, "appendonly no", RESTART, remedy);
     }
     if (appendOnly.isEmpty() || fsync.isEmpty()) {
-      return check.problem(Status.UNKNOWN,
-          appendOnly.isEmpty() ? "INFO does not report aof_enabled" : "appendonly yes; CONFIG GET appendfsync is not available",
-          RESTART, "Check the server's configuration. " + remedy);
+      return check.problem(
+          Status.UNKNOWN,
+          appendOnly.isEmpty()
+              ? "INFO does not report aof_enabled"
+              : "appendonly yes; CONFIG GET appendfsync is not available",
+          RESTART,
+          "Check the server's configuration. " + remedy);
     }
     if ("yes".equals(config.get("no-appendfsync-on-rewrite"))) {
       return check.problem(lossy, "no-appendfsync-on-rewrite yes", RESTART, remedy);
     }
     String detail = "appendonly yes, appendfsync " + fsync;
-    return fsync.equals("always") ? check.ok(detail) : check.problem(lossy, detail, RESTART, remedy);
+    return fsync.equals("always")
+        ? check.ok(detail)
+        : check.problem(lossy, detail, RESTART, remedy);
   }
 
   static StoreFinding replication(String server, ServerFacts facts, RedisOptions options) {
     StoreCheck check = new StoreCheck("replication", server);
     if (facts.field("connected_slaves").isEmpty() || !facts.identified()) {
-      return check.problem(Status.UNKNOWN,
-          "INFO lacks connected_slaves, run_id or master_replid, as behind a proxy", FAILOVER,
+      return check.problem(
+          Status.UNKNOWN,
+          "INFO lacks connected_slaves, run_id or master_replid, as behind a proxy",
+          FAILOVER,
           "Find out how the service fails over, and check fencing tokens at the resource.");
     }
     String detail = "replicas online: " + facts.replicas();
     if (facts.replicas() < options.minReplicas()) {
-      return check.problem(Status.FAILED, detail + ", minReplicas=" + options.minReplicas(),
-          "No lock can be acquired or renewed.", "Restore the replicas, or lower minReplicas.");
+      return check.problem(
+          Status.FAILED,
+          detail + ", minReplicas=" + options.minReplicas(),
+          "No lock can be acquired or renewed.",
+          "Restore the replicas, or lower minReplicas.");
     }
     if (options.minReplicas() > 0) {
       return check.ok(detail + "; each grant waits for " + options.minReplicas());
     }
     if (!facts.field("connected_slaves").equals("0")) {
-      return check.problem(Status.WARNING, detail + "; grants do not wait for them", FAILOVER,
-          (options.topology() == Topology.INDEPENDENT || options.redissonLayout() ? "Avoid failovers" : "Add minReplicas=1 to the address")
+      return check.problem(
+          Status.WARNING,
+          detail + "; grants do not wait for them",
+          FAILOVER,
+          (options.topology() == Topology.INDEPENDENT || options.redissonLayout()
+                  ? "Avoid failovers"
+                  : "Add minReplicas=1 to the address")
               + ", and check fencing tokens at the resource.");
     }
     return RedisDoctor.failsOver(options)
-        ? check.problem(Status.WARNING, detail, "If this primary fails, its locks are unavailable until it is back.", "Add a replica.")
+        ? check.problem(
+            Status.WARNING,
+            detail,
+            "If this primary fails, its locks are unavailable until it is back.",
+            "Add a replica.")
         : check.ok("no replicas, so no failover");
   }
 }

@@ -36,10 +36,13 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
       return CompletableFuture.failedFuture(new LinkDownException("the connection has ended"));
     }
     Scheduler.Timer limit =
-        scheduler.schedule(() -> error.complete("a published message did not arrive"), 2 * options.timeout().toNanos());
+        scheduler.schedule(
+            () -> error.complete("a published message did not arrive"),
+            2 * options.timeout().toNanos());
     link.subscribe(channel)
         .thenCompose(subscribed -> inScript(wire.isSharded() ? "SPUBLISH" : "PUBLISH", channel, ""))
-        .exceptionally(failure -> RedisErrors.serverError(failure).orElse("the connection has ended"))
+        .exceptionally(
+            failure -> RedisErrors.serverError(failure).orElse("the connection has ended"))
         .thenAccept(
             refusal -> {
               if (!refusal.isEmpty()) {
@@ -50,12 +53,16 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
         text -> {
           limit.cancel();
           link.fail(new LinkDownException("the probe has ended"));
-          return text.isEmpty() ? countSubscribers() : CompletableFuture.completedFuture(undelivered(text));
+          return text.isEmpty()
+              ? countSubscribers()
+              : CompletableFuture.completedFuture(undelivered(text));
         });
   }
 
   private StoreFinding undelivered(String why) {
-    return check.problem(Status.FAILED, why,
+    return check.problem(
+        Status.FAILED,
+        why,
         "Waiters are not notified of releases, and acquire late or not at all.",
         "Allow the user to subscribe and publish on channels such as " + channel + ".");
   }
@@ -68,17 +75,21 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
     String subcommand = wire.isSharded() ? "SHARDNUMSUB" : "NUMSUB";
     return inScript("PUBSUB", subcommand, channel)
         .thenApply(
-            refusal -> refusal.isEmpty()
-                ? delivered
-                : check.problem(Status.WARNING, refusal,
-                    "A disconnected waiter can delay a lock until its session expires.",
-                    "Allow the user to run PUBSUB " + subcommand + "."));
+            refusal ->
+                refusal.isEmpty()
+                    ? delivered
+                    : check.problem(
+                        Status.WARNING,
+                        refusal,
+                        "A disconnected waiter can delay a lock until its session expires.",
+                        "Allow the user to run PUBSUB " + subcommand + "."));
   }
 
   private CompletionStage<String> inScript(String... command) {
     // Only sharded channels need a key for their slot; an ACL may forbid that key elsewhere.
     String[] keys = wire.isSharded() ? new String[] {channel} : new String[0];
-    return wire.<String>call(commands -> commands.eval(ScriptProbe.SCRIPT, ScriptOutputType.VALUE, keys, command))
+    return wire.<String>call(
+            commands -> commands.eval(ScriptProbe.SCRIPT, ScriptOutputType.VALUE, keys, command))
         .thenApply(refusal -> refusal.isEmpty() ? "" : command[0] + " in a script: " + refusal);
   }
 

@@ -44,7 +44,12 @@ public final class RedisDoctor {
    */
   public record Limits(Duration ttl, Duration timeout, Duration quarantine) {}
 
-  RedisDoctor(RedisOptions options, StoreContext context, RedisErrors errors, Questions questions, List<LinkKeeper> shards) {
+  RedisDoctor(
+      RedisOptions options,
+      StoreContext context,
+      RedisErrors errors,
+      Questions questions,
+      List<LinkKeeper> shards) {
     this.options = options;
     this.context = context;
     this.errors = errors;
@@ -58,7 +63,9 @@ public final class RedisDoctor {
 
   /** Checks the servers of a single, Sentinel or Cluster address. */
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return diagnose(new Limits(ttl, options.timeout(), Duration.ZERO), (shard, name) -> keys(shard).channel(name));
+    return diagnose(
+        new Limits(ttl, options.timeout(), Duration.ZERO),
+        (shard, name) -> keys(shard).channel(name));
   }
 
   /**
@@ -66,7 +73,8 @@ public final class RedisDoctor {
    *
    * @param channel maps a shard and a scratch name to a channel that the user must be able to use
    */
-  public CompletionStage<List<StoreFinding>> diagnose(Limits limits, BiFunction<Integer, String, String> channel) {
+  public CompletionStage<List<StoreFinding>> diagnose(
+      Limits limits, BiFunction<Integer, String, String> channel) {
     String scratch = "holdfast-doctor-" + UUID.randomUUID();
     Set<Endpoint> seen = ConcurrentHashMap.newKeySet();
     List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
@@ -74,9 +82,18 @@ public final class RedisDoctor {
       String probe = channel.apply(i, scratch);
       String server = failsOver(options) ? "" : options.serverNames().get(i);
       checks.add(
-          shards.get(i).firstLink()
-              .thenCompose(link -> seen.add(link.server()) ? primary(link.wire(), limits, probe) : CompletableFuture.completedFuture(List.of()))
-              .exceptionally(failure -> List.of(new StoreCheck("connection", server).unusable(errors.of(failure, "")))));
+          shards
+              .get(i)
+              .firstLink()
+              .thenCompose(
+                  link ->
+                      seen.add(link.server())
+                          ? primary(link.wire(), limits, probe)
+                          : CompletableFuture.completedFuture(List.of()))
+              .exceptionally(
+                  failure ->
+                      List.of(
+                          new StoreCheck("connection", server).unusable(errors.of(failure, "")))));
     }
     if (options.topology() == Topology.SENTINEL) {
       options.servers().forEach(sentinel -> checks.add(sentinel(sentinel)));
@@ -111,21 +128,29 @@ public final class RedisDoctor {
               found.add(new StoreCheck("version", server).ok(facts.product()));
               found.add(eviction(wire.server(), facts));
               found.add(Durability.replication(server, facts, options));
-              return Probes.latency(server, () -> ping(wire), context.time(), limits.ttl(), limits.timeout())
+              return Probes.latency(
+                      server, () -> ping(wire), context.time(), limits.ttl(), limits.timeout())
                   .thenAccept(found::add)
                   .thenCompose(done -> clock(server, () -> wire.call(commands -> commands.time())))
                   .thenAccept(found::add)
-                  .thenCompose(done -> new MessageProbe(wire, channel, options).run(context.scheduler()))
+                  .thenCompose(
+                      done -> new MessageProbe(wire, channel, options).run(context.scheduler()))
                   .thenAccept(found::add)
                   .thenCompose(done -> fsyncSettings(wire.server()))
-                  .thenAccept(config -> found.add(Durability.persistence(server, facts, config, options, limits.quarantine())))
+                  .thenAccept(
+                      config ->
+                          found.add(
+                              Durability.persistence(
+                                  server, facts, config, options, limits.quarantine())))
                   .thenCompose(done -> replicas(facts))
                   .thenAccept(found::addAll);
             })
         .handle(
             (done, failure) -> {
               if (failure != null) {
-                found.add(new StoreCheck("connection", server).unusable(errors.at(wire.server()).of(failure, "")));
+                found.add(
+                    new StoreCheck("connection", server)
+                        .unusable(errors.at(wire.server()).of(failure, "")));
               }
               return found;
             });
@@ -134,7 +159,10 @@ public final class RedisDoctor {
   /** A refusal is a round trip too. */
   private static CompletionStage<String> ping(Wire wire) {
     return wire.call(commands -> commands.ping())
-        .exceptionally(failure -> RedisErrors.serverError(failure).orElseThrow(() -> new CompletionException(failure)));
+        .exceptionally(
+            failure ->
+                RedisErrors.serverError(failure)
+                    .orElseThrow(() -> new CompletionException(failure)));
   }
 
   /** On a separate connection, because a proxy may answer CONFIG by disconnecting. */
@@ -148,9 +176,11 @@ public final class RedisDoctor {
     return new ServerCheck(options, errors).at(server).eviction(facts);
   }
 
-  private CompletionStage<StoreFinding> clock(String server, Supplier<CompletionStage<List<String>>> time) {
+  private CompletionStage<StoreFinding> clock(
+      String server, Supplier<CompletionStage<List<String>>> time) {
     StoreCheck check = new StoreCheck("clock", server);
-    String consequence = "If the server's clock is stepped forward, or a replica whose clock is ahead takes over, held locks expire early.";
+    String consequence =
+        "If the server's clock is stepped forward, or a replica whose clock is ahead takes over, held locks expire early.";
     String remedy = "Synchronize the servers and this machine with NTP, by slewing.";
     long before = context.time().wallMillis();
     return time.get()
@@ -160,8 +190,17 @@ public final class RedisDoctor {
                 return check.problem(Status.UNKNOWN, "TIME is not available", consequence, remedy);
               }
               long error = Math.abs(context.time().wallMillis() - before) / 2;
-              long offset = Long.parseLong(reply.get(0)) * 1_000 + Long.parseLong(reply.get(1)) / 1_000 - (before + error);
-              String detail = Math.abs(offset) + "ms " + (offset < 0 ? "behind" : "ahead of") + " this machine (+/-" + (error + 1) + "ms)";
+              long offset =
+                  Long.parseLong(reply.get(0)) * 1_000
+                      + Long.parseLong(reply.get(1)) / 1_000
+                      - (before + error);
+              String detail =
+                  Math.abs(offset)
+                      + "ms "
+                      + (offset < 0 ? "behind" : "ahead of")
+                      + " this machine (+/-"
+                      + (error + 1)
+                      + "ms)";
               return Math.abs(offset) - error <= CLOCK_OFFSET_MAX_MILLIS
                   ? check.ok(detail)
                   : check.problem(Status.WARNING, detail, consequence, remedy);
@@ -170,23 +209,32 @@ public final class RedisDoctor {
 
   /** Only where the client would follow a failover, and so send its credentials there anyway. */
   private CompletionStage<List<StoreFinding>> replicas(ServerFacts primary) {
-    return Probes.all(failsOver(options) ? primary.replicaAddresses().stream().map(this::replica).toList() : List.of());
+    return Probes.all(
+        failsOver(options)
+            ? primary.replicaAddresses().stream().map(this::replica).toList()
+            : List.of());
   }
 
   private CompletionStage<List<StoreFinding>> replica(Endpoint server) {
     StoreCheck check = new StoreCheck("replica", server.toString());
     return questions
-        .ask(server, Dialer.Role.DATA,
+        .ask(
+            server,
+            Dialer.Role.DATA,
             commands ->
                 clock(server.toString(), () -> commands.time().toCompletableFuture())
                     .thenCombine(
                         commands.info().thenApply(ServerFacts::parse),
-                        (clock, facts) -> List.of(check.ok(facts.product()), eviction(server, facts), clock)))
+                        (clock, facts) ->
+                            List.of(check.ok(facts.product()), eviction(server, facts), clock)))
         .exceptionally(
             failure ->
-                List.of(check.problem(Status.UNKNOWN, message(server, failure),
-                    "After a failover, clients may find this server unusable or unsafe.",
-                    "Check that clients can reach it, and that it has the primary's users and settings.")));
+                List.of(
+                    check.problem(
+                        Status.UNKNOWN,
+                        message(server, failure),
+                        "After a failover, clients may find this server unusable or unsafe.",
+                        "Check that clients can reach it, and that it has the primary's users and settings.")));
   }
 
   private CompletionStage<List<StoreFinding>> sentinel(Endpoint server) {
@@ -195,11 +243,14 @@ public final class RedisDoctor {
         .ask(server, Dialer.Role.SENTINEL, commands -> commands.ping())
         .handle(
             (pong, failure) ->
-                List.of(failure == null
-                    ? check.ok("reachable")
-                    : check.problem(Status.WARNING, message(server, failure),
-                        "Without a majority of the sentinels there is no failover.",
-                        "Start it, or correct its address, sentinelUser and sentinelPassword.")));
+                List.of(
+                    failure == null
+                        ? check.ok("reachable")
+                        : check.problem(
+                            Status.WARNING,
+                            message(server, failure),
+                            "Without a majority of the sentinels there is no failover.",
+                            "Start it, or correct its address, sentinelUser and sentinelPassword.")));
   }
 
   private String message(Endpoint server, Throwable failure) {

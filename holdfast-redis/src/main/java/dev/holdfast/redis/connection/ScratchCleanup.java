@@ -39,20 +39,30 @@ final class ScratchCleanup {
   CompletionStage<Supplier<CompletionStage<Void>>> ofUnusedShard(ShardKeys shard) {
     String[] keys = {shard.sessions(), shard.layout(), shard.sign()};
     return call(commands -> commands.exists(keys))
-        .thenApply(existing -> () -> existing == 0 ? deleteIfIdle(keys) : CompletableFuture.completedFuture(null));
+        .thenApply(
+            existing ->
+                () -> existing == 0 ? deleteIfIdle(keys) : CompletableFuture.completedFuture(null));
   }
 
   private CompletionStage<Void> deleteIfIdle(String[] keys) {
-    return call(commands -> commands.eval(DELETE_IF_IDLE, ScriptOutputType.INTEGER, keys)).thenRun(() -> {});
+    return call(commands -> commands.eval(DELETE_IF_IDLE, ScriptOutputType.INTEGER, keys))
+        .thenRun(() -> {});
   }
 
   CompletionStage<Void> delete(String key) {
     return call(commands -> commands.del(key)).thenRun(() -> {});
   }
 
-  private CompletionStage<Long> call(Function<RedisAsyncCommands<String, String>, RedisFuture<Long>> command) {
-    return links.firstLink()
-        .thenCompose(link -> link.wire().call(command)
-            .exceptionallyCompose(failure -> CompletableFuture.failedFuture(errors.at(link).of(failure, ""))));
+  private CompletionStage<Long> call(
+      Function<RedisAsyncCommands<String, String>, RedisFuture<Long>> command) {
+    return links
+        .firstLink()
+        .thenCompose(
+            link ->
+                link.wire()
+                    .call(command)
+                    .exceptionallyCompose(
+                        failure ->
+                            CompletableFuture.failedFuture(errors.at(link).of(failure, ""))));
   }
 }

@@ -70,11 +70,14 @@ final class ServerCheck {
     StoreCheck check = new StoreCheck("eviction", errors.hostAndPort());
     String policy = facts.evictionPolicy();
     if (!(locksHaveTtl() ? facts.mayEvict() : facts.mayEvictPersistentKeys())) {
-      return check.ok("maxmemory-policy " + policy + (facts.unlimitedMemory() ? ", no memory limit" : ""));
+      return check.ok(
+          "maxmemory-policy " + policy + (facts.unlimitedMemory() ? ", no memory limit" : ""));
     }
     return check.problem(
         policy.isEmpty() ? Status.UNKNOWN : Status.UNSAFE,
-        policy.isEmpty() ? "it does not report its maxmemory-policy" : "its maxmemory-policy is " + policy,
+        policy.isEmpty()
+            ? "it does not report its maxmemory-policy"
+            : "its maxmemory-policy is " + policy,
         "When memory is full, Redis may evict held locks, which allows two holders.",
         "Set maxmemory-policy to " + safePolicies() + ".");
   }
@@ -93,7 +96,11 @@ final class ServerCheck {
     if (finding.status() == Status.OK) {
       return Optional.empty();
     }
-    String risk = "may evict held locks, which allows two holders: " + finding.detail() + ". Use " + safePolicies();
+    String risk =
+        "may evict held locks, which allows two holders: "
+            + finding.detail()
+            + ". Use "
+            + safePolicies();
     return switch (options.eviction()) {
       case WARN -> Optional.of(risk + "; eviction=ignore in the address silences this warning");
       case REFUSE ->

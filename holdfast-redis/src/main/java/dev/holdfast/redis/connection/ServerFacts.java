@@ -63,7 +63,8 @@ record ServerFacts(
         fields.getOrDefault("role", "master").equals("slave"),
         (int) fields.entrySet().stream().filter(ServerFacts::isReadyReplica).count(),
         fields.getOrDefault("maxmemory", "").equals("0"),
-        fields.getOrDefault("maxmemory_policy", ""), Map.copyOf(fields));
+        fields.getOrDefault("maxmemory_policy", ""),
+        Map.copyOf(fields));
   }
 
   /** Empty if it is not reported. */

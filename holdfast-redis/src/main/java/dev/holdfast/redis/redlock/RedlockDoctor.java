@@ -36,21 +36,28 @@ final class RedlockDoctor {
 
   private List<StoreFinding> withQuorum(List<StoreFinding> ofServers) {
     List<StoreFinding> found = new ArrayList<>(ofServers);
-    List<String> absent = parts.nodes().stream().flatMap(node -> withoutVote(node).stream()).toList();
+    List<String> absent =
+        parts.nodes().stream().flatMap(node -> withoutVote(node).stream()).toList();
     int votes = parts.nodes().size() - absent.size();
-    String detail = votes + " of " + parts.nodes().size() + " nodes vote, " + parts.quorum() + " are needed";
+    String detail =
+        votes + " of " + parts.nodes().size() + " nodes vote, " + parts.quorum() + " are needed";
     StoreCheck quorum = new StoreCheck("quorum", "");
     found.add(
         absent.isEmpty()
             ? quorum.ok(detail)
-            : quorum.problem(votes < parts.quorum() ? Status.FAILED : Status.WARNING,
+            : quorum.problem(
+                votes < parts.quorum() ? Status.FAILED : Status.WARNING,
                 detail + ": " + String.join("; ", absent),
                 "Without a majority, no lock is acquired or renewed.",
                 "Restore unreachable nodes, replace duplicates, and wait for restarted ones."));
     for (String warning : Layout.warnings(parts.options().redis().serverNames())) {
-      found.add(new StoreCheck("topology", "").problem(Status.WARNING, warning,
-          "Fewer failures are tolerated than the number of nodes suggests.",
-          "Use three or five nodes on separate machines."));
+      found.add(
+          new StoreCheck("topology", "")
+              .problem(
+                  Status.WARNING,
+                  warning,
+                  "Fewer failures are tolerated than the number of nodes suggests.",
+                  "Use three or five nodes on separate machines."));
     }
     return found;
   }
@@ -69,7 +76,9 @@ final class RedlockDoctor {
     String counter = parts.counter(parts.key(scratch.name()));
     return CompletableFuture.allOf(
             parts.nodes().stream()
-                .map(node -> node.freed().thenCompose(freed -> servers.delete(node.index(), counter)))
+                .map(
+                    node ->
+                        node.freed().thenCompose(freed -> servers.delete(node.index(), counter)))
                 .toArray(CompletableFuture<?>[]::new))
         .exceptionally(failure -> null);
   }

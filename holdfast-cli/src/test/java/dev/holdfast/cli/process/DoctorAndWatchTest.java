@@ -1,0 +1,121 @@
+package dev.holdfast.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code doctor}, {@code ls --watch} and minimum hold times, as an operator sees them. */
+@Tag("slow")
+class DoctorAndWatchTest {
+
+  @TempDir Path folder;
+  private final RedisServer server = RedisServer.builder().password("s3cret").start();
+
+  @AfterEach
+  void end() {
+    Holdfast.endAllIn(folder);
+    server.close();
+  }
+
+  private Holdfast.Builder command(String... arguments) {
+    return Holdfast.command(folder, arguments)
+        .environment("HOLDFAST_URL", server.uri() + Holdfast.PATIENT);
+  }
+
+  @Test
+  void doctor_exitsByItsWorstFinding() throws IOException {
+    try (RawRedis raw = server.raw()) {
+      raw.command("CONFIG", "SET", "appendonly", "no");
+      assertThat(command("doctor").run().expect(0).out())
+          .contains("WARNING  persistence", "consequence:", "remedy:")
+          .doesNotContain("s3cret");
+      command("doctor", "--strict").run().expect(78);
+      raw.command("CONFIG", "SET", "maxmemory", "1gb");
+      raw.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+    }
+    Holdfast.Ended unsafe = command("doctor", "--json").run().expect(78);
+    assertThat(unsafe.out())
+        .hasLineCount(1)
+        .contains("\"status\":\"unsafe\",\"findings\"", "allkeys-lru");
+    assertThat(unsafe.err()).isEmpty();
+
+    server.kill();
+    assertThat(command("doctor", "--json").run().expect(69).out())
+        .contains("\"check\":\"connection\"")
+        .doesNotContain("s3cret");
+  }
+
+  @Test
+  void watch_reportsAnOutage_andRecovers() throws Exception {
+    Holdfast watch =
+        command(
+                "ls",
+                "--watch",
+                "--json",
+                "--interval",
+                "500ms",
+                "--url",
+                server.uri() + "?connectTimeout=30s")
+            .start();
+    try {
+      watch.awaitOut("\"locks\":[]");
+      server.kill();
+      watch.awaitOut("\"error\":");
+      server.restartWithoutData();
+      try (LockClient client = LockClient.connect(server.uri() + Holdfast.PATIENT);
+          Lease lease = client.lock("job").acquire()) {
+        watch.awaitOut("\"token\":\"" + lease.fencingToken());
+      }
+    } finally {
+      watch.kill();
+    }
+  }
+
+  @Test
+  void pipedWatch_hasNoEscapeSequences_andEndsWithItsReader() throws IOException {
+    Holdfast.Ended ended =
+        command("ls", "--watch", "--interval", "500ms")
+            .environment("TERM", "xterm")
+            .inScript("\"$@\" | head -n 2")
+            .run();
+
+    assertThat(ended.expect(0).out()).contains("0 in use", "WAITING").doesNotContain("\033");
+  }
+
+  @Test
+  void minimumHold_isDisplayed_andReleased() throws Exception {
+    try (LockClient client = LockClient.connect(server.uri() + Holdfast.PATIENT)) {
+      client.lock("job").atLeast(Duration.ofHours(1)).acquire().close();
+    }
+
+    assertThat(command("ls").run().expect(0).out()).contains("MIN-HOLD", "(holder gone)");
+    assertThat(command("show", "job").run().expect(0).out()).contains("of its minimum hold time");
+    assertThat(command("show", "job", "--json").run().expect(0).out())
+        .contains("\"minimumHoldUntil\":", "\"minimumHoldOnly\":true");
+    command("release", "job", "--any-holder").run().expect(0);
+    command("ls").run().expect(1);
+  }
+
+  @Test
+  void lineBreakInAName_doesNotSplitAnError() throws IOException {
+    String plain = server.uri().replace("redis:", "redis-plain:") + Holdfast.PATIENT;
+
+    assertThat(
+            command("release", "a\nb", "--token", "1024", "--force", "--url", plain)
+                .run()
+                .expect(69)
+                .err())
+        .hasLineCount(1)
+        .contains("a\\u{a}b");
+  }
+}

@@ -1,0 +1,247 @@
+package dev.holdfast.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisSentinel;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.SteppableClock;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@link LockClient#diagnose} on every Redis topology. */
+class DiagnosisTest {
+
+  private static List<StoreFinding> diagnose(String uri) {
+    try (LockClient client = Clients.patient(uri).lazyConnect(true).connect()) {
+      List<StoreFinding> findings = client.diagnose();
+      assertThat(findings)
+          .filteredOn(it -> it.status() != Status.OK)
+          .noneMatch(it -> it.consequence().isEmpty() || it.remedy().isEmpty());
+      return findings;
+    }
+  }
+
+  private static void assertCheck(List<StoreFinding> findings, String check, Status... expected) {
+    assertThat(findings.stream().filter(it -> it.check().equals(check)).map(StoreFinding::status))
+        .as("%s in %s", check, findings)
+        .containsExactlyInAnyOrder(expected);
+  }
+
+  private static List<?> keys(RedisServer server) {
+    try (RawRedis raw = server.raw()) {
+      return (List<?>) Objects.requireNonNull(raw.command("KEYS", "*"));
+    }
+  }
+
+  private static void evict(RedisServer server, String policy) {
+    Clients.command(server, "CONFIG", "SET", "maxmemory", "1gb");
+    Clients.command(server, "CONFIG", "SET", "maxmemory-policy", policy);
+  }
+
+  private static RedisServer durable() {
+    return RedisServer.builder().config("appendonly yes").config("appendfsync always").start();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "redis://%s",
+        "redis://%s?protocol=resp2",
+        "redis-plain://%s",
+        "redis://%s?layout=redisson"
+      })
+  void safeServer_passesEverything_andIsLeftEmpty(String uri) {
+    try (RedisServer server = durable()) {
+      assertThat(diagnose(uri.formatted(Clients.at(server))))
+          .allMatch(it -> it.status() == Status.OK)
+          .extracting(StoreFinding::check)
+          .containsExactlyInAnyOrder(
+              "version",
+              "eviction",
+              "persistence",
+              "replication",
+              "clock",
+              "latency",
+              "notifications",
+              "handoff");
+      assertThat(keys(server)).isEmpty();
+    }
+  }
+
+  @Test
+  void usedStore_keepsItsCounter() throws Exception {
+    try (RedisServer server = RedisServer.start()) {
+      try (LockClient client = Clients.patient(server.uri()).connect()) {
+        Clients.assertLocks(client);
+      }
+      Set<?> before = Set.copyOf(keys(server));
+
+      assertCheck(diagnose(server.uri()), "handoff", Status.OK);
+
+      assertThat(Set.copyOf(keys(server))).isNotEmpty().isEqualTo(before);
+    }
+  }
+
+  @Test
+  void eviction_dependsOnTheLayout_andCannotBeSilenced() {
+    try (RedisServer server = RedisServer.start()) {
+      evict(server, "volatile-lru");
+      assertCheck(diagnose(server.uri()), "eviction", Status.OK);
+      assertCheck(diagnose(server.uri() + "?layout=redisson"), "eviction", Status.UNSAFE);
+      assertCheck(diagnose("redis-plain://" + Clients.at(server)), "eviction", Status.UNSAFE);
+      evict(server, "allkeys-lru");
+      assertCheck(diagnose(server.uri() + "?eviction=ignore"), "eviction", Status.UNSAFE);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "maxmemory_policy,eviction",
+    "aof_enabled,persistence",
+    "connected_slaves,replication"
+  })
+  void hiddenSetting_isUnknown(String field, String check) throws IOException {
+    try (RedisServer server = durable();
+        RewritingProxy proxy = RewritingProxy.hiding(server, field)) {
+      assertCheck(diagnose("redis://" + proxy.address()), check, Status.UNKNOWN);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "-config,persistence,UNKNOWN",
+    "-pubsub,notifications,WARNING",
+    "-zadd,handoff,FAILED",
+    "-subscribe,notifications,FAILED",
+    "-info,connection,FAILED"
+  })
+  void missingPermission_isReported(String rule, String check, Status expected) {
+    try (RedisServer server = durable()) {
+      Clients.command(
+          server,
+          "ACL",
+          "SETUSER",
+          "app",
+          "on",
+          ">pw",
+          "~{hf:*}:*",
+          "resetchannels",
+          "&{hf:*}:*",
+          "+@all",
+          rule);
+
+      assertCheck(diagnose("redis://app:pw@" + Clients.at(server)), check, expected);
+      assertThat(keys(server)).isEmpty();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void undeliveredMessages_failTheHandoff() throws IOException {
+    try (RedisServer server = RedisServer.start();
+        RewritingProxy proxy =
+            new RewritingProxy(
+                server, reply -> reply.startsWith(">3\r\n$7\r\nmessage") ? "" : reply);
+        LockClient client =
+            LockClient.builder("redis://" + proxy.address() + "?connectTimeout=30s")
+                .lazyConnect(true)
+                .connect()) {
+      assertThat(client.diagnose())
+          .filteredOn(it -> it.status() == Status.FAILED)
+          .extracting(StoreFinding::detail)
+          .containsExactly(
+              "a published message did not arrive",
+              "the waiter was not notified within 2s of the release");
+      assertThat(keys(server)).isEmpty();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void clockOffsetAndLatency_areWarnings() {
+    SteppableClock.assumeAvailable();
+    try (RedisServer server = RedisServer.builder().ownClock().start();
+        TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
+      server.stepClock(Duration.ofMinutes(5));
+      for (Direction direction : Direction.values()) {
+        proxy.delay(direction, Duration.ofMillis(30));
+      }
+
+      List<StoreFinding> findings =
+          diagnose("redis://" + proxy.host() + ":" + proxy.port() + "?ttl=500ms");
+
+      assertCheck(findings, "clock", Status.WARNING);
+      assertCheck(findings, "latency", Status.WARNING);
+    }
+  }
+
+  @Test
+  void redlock_checksEveryNode() {
+    try (RedisServer a = durable();
+        RedisServer b = RedisServer.builder().config("appendonly no").start();
+        RedisServer c = RedisServer.start()) {
+      String uri = "redlock://" + Clients.at(a) + "," + Clients.at(b) + "," + Clients.at(c);
+      c.kill();
+
+      List<StoreFinding> findings = diagnose(uri);
+
+      assertCheck(findings, "persistence", Status.OK, Status.UNSAFE);
+      assertCheck(findings, "connection", Status.FAILED);
+      assertCheck(findings, "quorum", Status.WARNING);
+      assertCheck(findings, "handoff", Status.OK);
+      assertCheck(diagnose(uri + "?longestTtl=1h"), "quorum", Status.FAILED);
+      assertThat(List.of(a, b)).allSatisfy(node -> assertThat(keys(node)).isEmpty());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void cluster_checksEveryPrimary() {
+    try (RedisCluster cluster = RedisCluster.builder().replicas(0).start()) {
+      evict(cluster.primaries().get(2), "allkeys-lru");
+
+      List<StoreFinding> findings = diagnose(cluster.uri());
+
+      assertCheck(findings, "eviction", Status.OK, Status.OK, Status.UNSAFE);
+      assertCheck(findings, "notifications", Status.OK, Status.OK, Status.OK);
+      assertCheck(findings, "handoff", Status.OK);
+      assertThat(cluster.primaries()).allSatisfy(primary -> assertThat(keys(primary)).isEmpty());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void sentinel_checksReplicasAndSentinels() {
+    try (RedisSentinel group = RedisSentinel.builder().downAfter(Duration.ofSeconds(30)).start()) {
+      RedisServer primary = group.primary();
+      evict(group.replicas().get(0), "allkeys-lru");
+      group.sentinels().get(2).kill();
+
+      List<StoreFinding> findings = diagnose(group.uri());
+      List<StoreFinding> confirmed =
+          diagnose(group.uri() + "?minReplicas=1&minReplicasTimeout=10s");
+
+      assertCheck(findings, "eviction", Status.OK, Status.OK, Status.UNSAFE);
+      assertCheck(findings, "sentinel", Status.OK, Status.OK, Status.WARNING);
+      assertCheck(findings, "replication", Status.WARNING);
+      assertCheck(confirmed, "replication", Status.OK);
+      assertCheck(confirmed, "handoff", Status.OK);
+      assertThat(keys(primary)).isEmpty();
+    }
+  }
+}
