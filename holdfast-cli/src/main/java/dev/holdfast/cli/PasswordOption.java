@@ -1,14 +1,11 @@
 package dev.holdfast.cli;
 
 import dev.holdfast.CredentialsSupplier;
+import dev.holdfast.spi.StoreAddress;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -17,9 +14,6 @@ import picocli.CommandLine.Spec;
 
 /** {@code --password-file}, for every command that connects to a store. */
 final class PasswordOption {
-
-  private static final Pattern LOGIN =
-      Pattern.compile("://(?:(?<user>[^:/?]*)(?::(?<password>[^/?]+)?)?@)?");
 
   @Spec(Spec.Target.MIXEE)
   @SuppressWarnings("NullAway.Init") // Set by picocli.
@@ -55,18 +49,24 @@ final class PasswordOption {
       return url;
     }
     try {
-      String password =
-          URLEncoder.encode(new PasswordFile(file).read(), StandardCharsets.UTF_8)
-              .replace("+", "%20");
-      return url.map(text -> LOGIN.matcher(text).replaceFirst("://${user}:" + password + "@"));
+      String password = new PasswordFile(file).read();
+      return url.map(this::parse)
+          .map(address -> address.withLogin(address.user(), password).withSecrets());
     } catch (IOException e) {
       throw usage(e);
     }
   }
 
-  private static boolean hasPassword(String url) {
-    Matcher login = LOGIN.matcher(url);
-    return login.find() && login.group("password") != null;
+  private StoreAddress parse(String url) {
+    try {
+      return StoreAddress.parse(url);
+    } catch (IllegalArgumentException malformed) {
+      throw new UsageMessages.Redacted(spec.commandLine(), String.valueOf(malformed.getMessage()));
+    }
+  }
+
+  private boolean hasPassword(String url) {
+    return !parse(url).password().orElse("").isEmpty();
   }
 
   private void requireUrl(Optional<String> url) {

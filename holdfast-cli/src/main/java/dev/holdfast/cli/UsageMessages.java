@@ -1,10 +1,12 @@
 package dev.holdfast.cli;
 
+import dev.holdfast.spi.StoreAddress;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,6 +21,15 @@ final class UsageMessages {
   /** What picocli puts before the text of a converter. */
   private static final Pattern BEFORE_CONVERTER = Pattern.compile("^Invalid value for [^:]*: ");
 
+  /** An error whose author has redacted each argument, which keeps the text between them intact. */
+  static final class Redacted extends ParameterException {
+    private static final long serialVersionUID = 1;
+
+    Redacted(CommandLine line, String message) {
+      super(line, message);
+    }
+  }
+
   private UsageMessages() {}
 
   static String of(ParameterException e) {
@@ -30,21 +41,23 @@ final class UsageMessages {
       return name(twice.getOverwritten()) + " is given more than once";
     }
     @Nullable ArgSpec argument = e.getArgSpec();
-    return argument == null || e.getValue() == null
-        ? String.valueOf(e.getMessage())
-        : ofWrongValue(argument, e);
+    if (argument != null && e.getValue() != null) {
+      return ofWrongValue(argument, e).replace(e.getValue(), StoreAddress.redact(e.getValue()));
+    }
+    String message = String.valueOf(e.getMessage());
+    return e instanceof Redacted ? message : StoreAddress.redact(message);
   }
 
   private static String ofUnmatched(UnmatchedArgumentException e) {
-    String word = e.getUnmatched().get(0);
+    String word = StoreAddress.redact(e.getUnmatched().get(0));
     CommandSpec spec = e.getCommandLine().getCommandSpec();
     if (e.isUnknownOption()) {
-      return "there is no option " + word + didYouMean(e.getSuggestions());
+      return "there is no option " + word.split("=", 2)[0] + didYouMean(e.getSuggestions());
     } else if (!spec.subcommands().isEmpty()) {
       return "there is no command '%s'; there are: %s"
           .formatted(word, String.join(", ", spec.subcommands().keySet()));
     } else if (spec.name().equals(Holdfast.RUN)) {
-      return ("'%s' is one word too many: before '--' stand one NAME and options. A name with blanks"
+      return ("'%s' is one word too many: only NAME and options go before '--'. A name with spaces"
               + " needs quotes")
           .formatted(word);
     }

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
@@ -35,8 +36,8 @@ class UsageMessagesTest {
           """
           x --bogus            | there is no option --bogus
           x --waitt 3s         | there is no option --waitt; did you mean --wait?
-          my lock              | 'lock' is one word too many: before '--' stand one NAME and \
-          options. A name with blanks needs quotes
+          my lock              | 'lock' is one word too many: only NAME and options go before \
+          '--'. A name with spaces needs quotes
           x --wait             | --wait needs a value: --wait D
           x --wait --fair      | --wait needs a value: --wait D
           x -w                 | --wait needs a value: --wait D
@@ -87,5 +88,29 @@ class UsageMessagesTest {
   void completion_namesTheShells() {
     assertThat(messageOf(new CompletionCommand(), "fish"))
         .isEqualTo("SHELL is bash or zsh, not 'fish'");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "x --uri=%s",
+        "x %s",
+        "x --fair=%s",
+        "x --wait %s",
+        "x -E %s",
+        "x -u%s",
+        "x --wait --url=%s",
+        "x --password=s3cret",
+        "x --url %1$s --url %1$s"
+      })
+  void repeatedArgument_hasNoPassword(String line) {
+    for (String url :
+        List.of(
+            "redis://:s3cret'@/\ns3cret@h",
+            "redis-sentinel://h/m?sentinelPassword=s3cret&s3cret",
+            "app:s3cret@h",
+            "redis://app:s3cret")) {
+      assertThat(messageOfRun(line.formatted(url))).doesNotContain("s3cret");
+    }
   }
 }

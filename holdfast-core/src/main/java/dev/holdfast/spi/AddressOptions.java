@@ -55,8 +55,11 @@ public final class AddressOptions {
     for (String name : address.options().keySet()) {
       if (!known.contains(name)) {
         throw new IllegalArgumentException(
-            "Unknown option '%s' for %s; known are %s"
-                .formatted(name, store, String.join(", ", known)));
+            "Unknown option %s for %s; known are %s"
+                .formatted(
+                    Secrets.optionName(name, address.options().keySet()),
+                    store,
+                    String.join(", ", known)));
       }
       if (!encrypted && TLS_ONLY.contains(name)) {
         throw new IllegalArgumentException(
@@ -65,6 +68,28 @@ public final class AddressOptions {
       }
     }
     return new AddressOptions(address.options());
+  }
+
+  /**
+   * Points out quotes and invisible characters in a credential or a name. They are valid there, but
+   * usually come from a secret or an env file by mistake.
+   *
+   * @param what what the message calls the value
+   * @param value the value, which the result does not repeat
+   * @return a clause that starts with a semicolon, or empty text
+   */
+  public static String strayCharacterHint(String what, String value) {
+    int last = value.length() - 1;
+    boolean quoted =
+        last > 0 && PastedText.isQuote(value.charAt(0)) && PastedText.isQuote(value.charAt(last));
+    for (int i = 0; i <= last; i++) {
+      char c = value.charAt(i);
+      if (quoted || (PastedText.isInvisible(c) && (c != ' ' || i == 0 || i == last))) {
+        String place = i == 0 ? "starts with" : i == last ? "ends with" : "contains";
+        return "; %s %s %s".formatted(what, place, PastedText.describe(c));
+      }
+    }
+    return "";
   }
 
   /** The first word of a scheme has an s more: rediss-cluster. */

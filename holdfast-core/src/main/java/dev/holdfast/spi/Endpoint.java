@@ -22,7 +22,11 @@ public record Endpoint(String host, int port) {
   private static Endpoint parse(String text, int defaultPort) {
     if (text.isEmpty() || text.indexOf(' ') >= 0) {
       throw new IllegalArgumentException(
-          "Between the hosts of an address stand commas and nothing else");
+          "Separate the hosts of an address with commas and nothing else: found a space or an empty host");
+    }
+    if (text.matches("(?s).*[=&;].*")) {
+      throw new IllegalArgumentException(
+          "A host cannot contain '=', '&' or ';'; write USER:PASSWORD@HOST1,HOST2?option=value");
     }
     boolean bracketed = text.startsWith("[");
     int hostEnd = bracketed ? text.indexOf(']') + 1 : text.indexOf(':');

@@ -1,14 +1,14 @@
 package dev.holdfast.spi;
 
-import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.StringJoiner;
 
 /**
  * A store's address, taken apart: {@code scheme://user:password@host1,host2/path?option=value}.
@@ -46,7 +46,8 @@ public record StoreAddress(
   }
 
   /**
-   * Takes an address apart.
+   * Parses an address, ignoring surrounding whitespace. The {@code valkey} schemes become their
+   * {@code redis} equivalents, and Lettuce's Sentinel forms become {@code /master?db=3}.
    *
    * @param text the address
    * @return its parts
@@ -54,94 +55,17 @@ public record StoreAddress(
    *     which may have a password
    */
   public static StoreAddress parse(String text) {
-    Objects.requireNonNull(text, "uri");
-    int colon = text.indexOf(':');
-    if (colon < 1 || !text.substring(0, colon).matches("[A-Za-z][A-Za-z0-9+.-]*")) {
-      throw new IllegalArgumentException(
-          "A store's address begins with a scheme, as in redis://localhost:6379");
-    }
-    String scheme = text.substring(0, colon).toLowerCase(Locale.ROOT);
-    String rest = text.substring(colon + 1);
-    if (rest.indexOf('#') >= 0) {
-      throw new IllegalArgumentException(
-          "A store's address has no '#' part; in a password write it as %23");
-    }
-    refuseLateAt(rest);
-    Map<String, String> options = new LinkedHashMap<>();
-    int question = rest.indexOf('?');
-    if (question >= 0) {
-      parseOptions(rest.substring(question + 1), options);
-      rest = rest.substring(0, question);
-    }
-    if (rest.startsWith("//")) {
-      rest = rest.substring(2);
-    } else if (!rest.isEmpty()) {
-      throw new IllegalArgumentException(notAfterScheme(scheme, rest));
-    }
-    int slash = rest.indexOf('/');
-    String path = slash < 0 ? "" : decode(rest.substring(slash + 1));
-    String authority = slash < 0 ? rest : rest.substring(0, slash);
-    int at = authority.lastIndexOf('@');
-    String hosts = authority.substring(at + 1);
-    String userInfo = at < 0 ? "" : authority.substring(0, at);
-    int userEnd = userInfo.indexOf(':');
-    String user = decode(userEnd < 0 ? userInfo : userInfo.substring(0, userEnd));
-    Optional<String> password =
-        userEnd < 0 ? Optional.empty() : Optional.of(decode(userInfo.substring(userEnd + 1)));
-    return new StoreAddress(scheme, user, password, hosts, path, options);
+    return new AddressParser(Objects.requireNonNull(text, "uri")).parse();
   }
 
-  private static String notAfterScheme(String scheme, String rest) {
-    int end = rest.indexOf('/') < 0 ? rest.length() : rest.indexOf('/');
-    if (rest.substring(0, end).chars().allMatch(Character::isDigit)) {
-      // A host and a port.
-      String hostAndPort = scheme + ":" + rest.substring(0, end);
-      return "A store's address begins with a scheme: write redis://%s, not %s"
-          .formatted(hostAndPort, hostAndPort);
-    }
-    return "After '%s:' a store's address goes on with '//': write %s://NAME, not %s:NAME"
-        .formatted(scheme, scheme, scheme);
-  }
-
-  /** A '/' or '?' in a password would make the rest of it a path or an option. */
-  private static void refuseLateAt(String rest) {
-    String afterSlashes = rest.startsWith("//") ? rest.substring(2) : rest;
-    int end = afterSlashes.length();
-    for (char mark : new char[] {'/', '?'}) {
-      int at = afterSlashes.indexOf(mark);
-      end = at >= 0 && at < end ? at : end;
-    }
-    if (afterSlashes.indexOf('@', end) >= 0) {
-      throw new IllegalArgumentException(
-          "A store's address has an '@' behind its hosts. In a user or password write '/' as %2F"
-              + " and '?' as %3F; anywhere else write '@' as %40");
-    }
-  }
-
-  private static void parseOptions(String query, Map<String, String> options) {
-    for (String part : query.split("&", -1)) {
-      if (part.isEmpty()) {
-        continue;
-      }
-      int equals = part.indexOf('=');
-      if (equals < 1) {
-        throw new IllegalArgumentException(
-            "An option in a store's address is written name=value, as in ?ttl=10s");
-      }
-      String name = decode(part.substring(0, equals));
-      if (options.put(name, decode(part.substring(equals + 1))) != null) {
-        throw new IllegalArgumentException("Option '" + name + "' stands twice in the address");
-      }
-    }
-  }
-
-  private static String decode(String text) {
-    try {
-      return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException malformed) {
-      throw new IllegalArgumentException(
-          "A '%' in a store's address is followed by two hexadecimal digits; write it as %25");
-    }
+  /**
+   * Masks whatever could be a password in text that may contain an address, even a malformed one.
+   *
+   * @param text a command-line argument or a property value
+   * @return the text with {@code ***} in place of logins and password options
+   */
+  public static String redact(String text) {
+    return Secrets.redact(text);
   }
 
   /**
@@ -166,6 +90,38 @@ public record StoreAddress(
     Map<String, String> all = new LinkedHashMap<>(options);
     all.putAll(more);
     return new StoreAddress(scheme, user, password, hosts, path, all);
+  }
+
+  /**
+   * The same address with another login.
+   *
+   * @param user not encoded; empty for the default user
+   * @param password not encoded
+   * @return an address
+   */
+  public StoreAddress withLogin(String user, String password) {
+    return new StoreAddress(scheme, user, Optional.of(password), hosts, path, options);
+  }
+
+  /**
+   * Formats the whole address for {@link #parse}. Never log the result.
+   *
+   * @return the address, including its passwords
+   */
+  public String withSecrets() {
+    String login = encode(user) + password.map(word -> ":" + encode(word)).orElse("");
+    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+    options.forEach((name, value) -> query.add(encode(name) + "=" + encode(value)));
+    return scheme
+        + "://"
+        + (login.isEmpty() ? "" : login + "@")
+        + hosts
+        + (path.isEmpty() ? "" : "/" + encode(path))
+        + query;
+  }
+
+  private static String encode(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   /**

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.math.BigDecimal;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
@@ -35,6 +36,7 @@ class ParserPropertiesTest {
     assertThat(address.password()).contains(password);
     assertThat(address.endpoints(1)).isEqualTo(endpoints);
     assertThat(address.options()).isEqualTo(Map.of("prefix", option));
+    assertThat(StoreAddress.parse(" " + address.withSecrets() + "\r\n")).isEqualTo(address);
   }
 
   @Property(seed = "2")
@@ -69,6 +71,51 @@ class ParserPropertiesTest {
     }
   }
 
+  @Property(seed = "5")
+  void unescapedPassword_isNeverShown(
+      @ForAll("places") String place,
+      @ForAll("syntax") String first,
+      @ForAll("syntax") String second) {
+    String text = place.formatted("HUSH" + first + "HUSH" + second + "HUSH");
+    assertThat(StoreAddress.redact(text)).doesNotContain("HUSH");
+    try {
+      StoreAddress address = StoreAddress.parse(text);
+      assertThat(address.toString()).doesNotContain("HUSH");
+      AddressOptions.of(address, false, "Redis", List.of("sentinelPassword"));
+    } catch (IllegalArgumentException rejected) {
+      assertThat(rejected).hasNoCause().hasMessageNotContaining("HUSH");
+    }
+  }
+
+  @Property(seed = "6")
+  void durationSpellings_agree(@ForAll @LongRange(max = 999_999_999_999L) long millis) {
+    Duration duration = Duration.ofMillis(millis);
+    String compound =
+        "%sd%sh%sm%ss%sms"
+            .formatted(
+                duration.toDays(),
+                duration.toHoursPart(),
+                duration.toMinutesPart(),
+                duration.toSecondsPart(),
+                duration.toMillisPart());
+    for (String text :
+        List.of(duration.toString(), compound, BigDecimal.valueOf(millis, 3) + "s")) {
+      assertThat(DurationText.parse("ttl", text)).isEqualTo(duration);
+    }
+  }
+
+  @Provide
+  Arbitrary<String> places() {
+    return Arbitraries.of(
+        "valkey://%s@h",
+        "redis-sentinel://:%s@h/3#m",
+        "redis-sentinel://h/m?sentinelPassword=%s",
+        "redis-sentinel://h/m&sentinelPassword=%s",
+        "redis:/:%s@h",
+        "'etcd://app:%s@h'",
+        "app:%s@h");
+  }
+
   @Provide
   Arbitrary<List<Endpoint>> endpoints() {
     return Combinators.combine(
@@ -82,7 +129,7 @@ class ParserPropertiesTest {
 
   @Provide
   Arbitrary<String> syntax() {
-    return Arbitraries.strings().withChars(":/?#@%&=[], a12").ofMaxLength(5);
+    return Arbitraries.strings().withChars(":/?#@%&=[], a12;'\"\n").ofMaxLength(5);
   }
 
   @Provide

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class StoreAddressTest {
@@ -90,5 +91,62 @@ class StoreAddressTest {
     assertThatThrownBy(() -> StoreAddress.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("secret");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'\uFEFF redis://h:1/0\r\n', redis://h:1/0",
+    "redis://h/0/, redis://h/0",
+    "redis://h?database=2, redis://h?db=2",
+    "Valkey://h, redis://h",
+    "valkeys://h, rediss://h",
+    "valkeys-cluster://h, rediss-cluster://h",
+    "valkey-sentinel://h#m, redis-sentinel://h/m",
+    "redis-sentinel://:p@h/3?ttl=5s#m, redis-sentinel://:p@h/m?ttl=5s&db=3",
+    "redis-sentinel://h/3?sentinelMasterId=m, redis-sentinel://h/m?db=3",
+    "redis-sentinel://h/3, redis-sentinel://h/3",
+    "redis-sentinel://h/m/3, redis-sentinel://h/m%2F3",
+    "'redis://:p\n@h', redis://:p%0A@h",
+    "'redis://h?prefix=a\n', redis://h?prefix=a",
+    "'redlock://h?prefix=a ', redlock://h?prefix=a%20",
+    "memory://a=\"b\" c, memory://a=\"b\" c"
+  })
+  void spelling_isNormalized(String text, String normal) {
+    assertThat(StoreAddress.parse(text).withSecrets()).isEqualTo(normal);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "\"redis://:secret@h\", a quotation mark at position 1",
+    "redis://h:1\", a quotation mark at position 12",
+    "'redis://h\n:1', a newline at position 10",
+    "'redis://h/0\t?ttl=5s', a tab at position 12",
+    "redis://h?t\u200Btl=5s, U+200B at position 12",
+    "secret:secret@h, begins with a scheme",
+    "redis://app:secret, not a port",
+    "'redis://h:1,password=secret', A host cannot contain",
+    "redis://h/0&password=secret, wrong separator at position 12",
+    "redis-sentinel://h/m?db=1?sentinelPassword=secret, wrong separator",
+    "redis-sentinel://h/m?sentinelPassword:secret==, must be name=value",
+    "redis-sentinel://h/m?sentinelPassword=a#secret, two masters",
+    "redis-sentinel://h#m?sentinelPassword=secret, put options before it",
+    "redis-sentinel://h/1?db=2#m, two databases"
+  })
+  void mistake_isNamed_withoutThePassword(String text, String cause) {
+    assertThatThrownBy(() -> StoreAddress.parse(text))
+        .hasMessageContaining(cause)
+        .hasMessageNotContaining("secret");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--url=redis://app:p@h:1/0, --url=redis://***@h:1/0",
+    "redis://p@h?sentinelPassword=q, redis://***@h?sentinelPassword=***",
+    "redis://h:1/0, redis://h:1/0",
+    "redis://[::1]:1, redis://[::1]:1",
+    "deploy@h:dir, deploy@h:dir"
+  })
+  void redact_keepsWhatIsNotSecret(String text, String shown) {
+    assertThat(StoreAddress.redact(text)).isEqualTo(shown);
   }
 }

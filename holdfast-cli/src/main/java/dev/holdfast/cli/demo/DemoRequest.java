@@ -12,4 +12,11 @@ import java.util.Optional;
  * @param guarded whether Holdfast's half shows its tokens to the guard of the database
  */
 public record DemoRequest(
-    DemoName name, Optional<String> store, Optional<Path> folder, boolean guarded) {}
+    DemoName name, Optional<String> store, Optional<Path> folder, boolean guarded) {
+
+  /** Omits the store, which may have a password. */
+  @Override
+  public String toString() {
+    return "demo " + name;
+  }
+}

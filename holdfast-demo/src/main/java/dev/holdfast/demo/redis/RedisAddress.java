@@ -1,10 +1,8 @@
 package dev.holdfast.demo.redis;
 
-import java.net.URI;
-import java.net.URISyntaxException;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreAddress;
+import java.util.List;
 
 /**
  * Where one Redis is. Its {@code toString} leaves the password out.
@@ -25,34 +23,26 @@ public record RedisAddress(String host, int port, String user, String password, 
    * @throws IllegalArgumentException if it is none
    */
   public static RedisAddress parse(String text) {
-    try {
-      URI uri = new URI(text);
-      @Nullable String host = uri.getHost();
-      if (!"redis".equals(uri.getScheme()) || host == null) {
-        throw new IllegalArgumentException("no address of one Redis without TLS");
-      }
-      @Nullable String login = uri.getRawUserInfo();
-      int colon = login == null ? -1 : login.indexOf(':');
-      @Nullable String path = uri.getPath();
-      return new RedisAddress(
-          host,
-          uri.getPort() < 0 ? USUAL_PORT : uri.getPort(),
-          login == null || colon < 0 ? "" : decoded(login.substring(0, colon)),
-          login == null ? "" : decoded(login.substring(colon + 1)),
-          path == null || path.length() < 2 ? 0 : Integer.parseInt(path.substring(1)));
-    } catch (URISyntaxException | NumberFormatException e) {
-      // The cause would show the password.
+    StoreAddress address = StoreAddress.parse(text);
+    List<Endpoint> servers = address.endpoints(USUAL_PORT);
+    String database = address.options().getOrDefault("db", address.path());
+    if (!address.scheme().equals("redis")
+        || address.hosts().isEmpty()
+        || servers.size() > 1
+        || !database.matches("[0-9]{0,5}")) {
       throw new IllegalArgumentException("no address of one Redis without TLS");
     }
-  }
-
-  private static String decoded(String text) {
-    return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+    return new RedisAddress(
+        servers.get(0).host(),
+        servers.get(0).port(),
+        address.user(),
+        address.password().orElse(""),
+        database.isEmpty() ? 0 : Integer.parseInt(database));
   }
 
   /** Without the password. */
   @Override
   public String toString() {
-    return "redis://" + host + ":" + port;
+    return "redis://" + new Endpoint(host, port);
   }
 }

@@ -110,6 +110,12 @@ public final class EtcdOptions {
     return address.password().orElse("");
   }
 
+  /** What may explain a refused login; see {@link AddressOptions#strayCharacterHint}. */
+  String loginHint() {
+    return AddressOptions.strayCharacterHint("the user", address.user())
+        + AddressOptions.strayCharacterHint("the password", address.password().orElse(""));
+  }
+
   boolean tls() {
     return address.scheme().equals("etcds");
   }

@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -310,6 +312,28 @@ public final class RedisOptions {
 
   Optional<String> password() {
     return address.password();
+  }
+
+  /** What may explain a refused login; see {@link AddressOptions#strayCharacterHint}. */
+  String loginHint() {
+    return AddressOptions.strayCharacterHint("the user", address.user())
+        + AddressOptions.strayCharacterHint("the password", address.password().orElse(""));
+  }
+
+  String sentinelLoginHint() {
+    return AddressOptions.strayCharacterHint("sentinelUser", sentinelUser())
+        + AddressOptions.strayCharacterHint("sentinelPassword", sentinelPassword().orElse(""));
+  }
+
+  /** A master's name may contain a slash, so only the sentinels can tell that it was a mistake. */
+  String unknownMasterHint() {
+    Matcher slash = Pattern.compile("(.+?)/([0-9]*)/?").matcher(master);
+    if (!slash.matches()) {
+      return AddressOptions.strayCharacterHint("the name", master);
+    }
+    return "; the whole path is the name, so you may mean /"
+        + slash.group(1)
+        + (slash.group(2).isEmpty() ? "" : "?db=" + slash.group(2));
   }
 
   boolean credentialsSupplied() {

@@ -1,6 +1,7 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.redis.connection.RedisOptions;
+import dev.holdfast.spi.AddressOptions;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
@@ -73,6 +74,15 @@ final class RedlockOptions {
             .map(text -> DurationText.parse(LONGEST_TTL, text))
             .orElse(isPlain() ? Duration.ZERO : LONGEST_TTL_DEFAULT);
     checkNodes();
+    String hint = AddressOptions.strayCharacterHint("the prefix", prefix);
+    if (!hint.isEmpty()) {
+      System.getLogger(RedlockOptions.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "Clients of {0} share locks only if their prefixes are identical{1}",
+              address,
+              hint);
+    }
     option("ttl").map(text -> DurationText.parse("ttl", text)).ifPresent(this::checkTtl);
   }
 

@@ -10,13 +10,16 @@ import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.boot.StoreChoice.Store;
 import java.time.Duration;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
 /** One lock client, and {@code @Locked} methods. */
@@ -40,6 +43,12 @@ public class HoldfastAutoConfiguration {
         properties.spring().order(),
         properties.spring().warnOnUnproxied(),
         notNegative("shutdown-timeout", properties.shutdownTimeout()));
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static ConfigurationPropertiesBindHandlerAdvisor holdfastPropertyBinding() {
+    return parent -> new PropertyBinding("holdfast", parent);
   }
 
   @Bean

@@ -1,6 +1,10 @@
 package dev.holdfast.spring.boot;
 
+import dev.holdfast.spi.StoreAddress;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
@@ -56,42 +60,35 @@ public record RedisAddress(
    * @return the address, with the passwords
    */
   public String url() {
-    StringBuilder url = new StringBuilder(ssl != null ? "rediss" : "redis");
-    url.append(
-        switch (kind) {
-          case STANDALONE -> "://";
-          case SENTINEL -> "-sentinel://";
-          case CLUSTER -> "-cluster://";
-        });
-    if (has(username) || has(password)) {
-      url.append(StoreChoice.encoded(username))
-          .append(':')
-          .append(StoreChoice.encoded(password))
-          .append('@');
-    }
-    url.append(String.join(",", nodes));
-    char next = '?';
+    String scheme =
+        (ssl != null ? "rediss" : "redis")
+            + switch (kind) {
+              case STANDALONE -> "";
+              case SENTINEL -> "-sentinel";
+              case CLUSTER -> "-cluster";
+            };
+    String path = kind == Kind.STANDALONE && database != 0 ? Integer.toString(database) : "";
+    Map<String, String> options = new LinkedHashMap<>();
     if (kind == Kind.SENTINEL) {
-      url.append('/').append(StoreChoice.encoded(master));
-      if (database != 0) {
-        url.append("?db=").append(database);
-        next = '&';
-      }
-      if (has(sentinelUsername)) {
-        url.append(next).append("sentinelUser=").append(StoreChoice.encoded(sentinelUsername));
-        next = '&';
-      }
-      if (has(sentinelPassword)) {
-        url.append(next).append("sentinelPassword=").append(StoreChoice.encoded(sentinelPassword));
-      }
-    } else if (kind == Kind.STANDALONE && database != 0) {
-      url.append('/').append(database);
+      path = master;
+      options.put("db", database == 0 ? "" : Integer.toString(database));
+      options.put("sentinelUser", orEmpty(sentinelUsername));
+      options.put("sentinelPassword", orEmpty(sentinelPassword));
+      options.values().removeIf(String::isEmpty);
     }
-    return url.toString();
+    boolean anonymous = orEmpty(username).isEmpty() && orEmpty(password).isEmpty();
+    return new StoreAddress(
+            scheme,
+            orEmpty(username),
+            anonymous ? Optional.empty() : Optional.of(orEmpty(password)),
+            String.join(",", nodes),
+            path,
+            options)
+        .withSecrets();
   }
 
-  private static boolean has(@Nullable String text) {
-    return text != null && !text.isEmpty();
+  private static String orEmpty(@Nullable String text) {
+    return text == null ? "" : text;
   }
 
   @Override

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
@@ -34,13 +36,17 @@ final class RedisSettings {
     if (url != null) {
       SslBundle ssl = ssl();
       return Optional.of(
-          new Store(ssl == null ? url : url.replaceFirst("^redis:", "rediss:"), ssl));
+          new Store(
+              ssl == null
+                  ? url
+                  : StoreChoice.parse(url).withSecrets().replaceFirst("^redis:", "rediss:"),
+              ssl));
     }
     String master = text("sentinel.master");
     List<String> sentinels = list("sentinel.nodes");
     List<String> cluster = list("cluster.nodes");
     String host = text("host");
-    Integer port = binder.bind(PREFIX + ".port", Integer.class).orElse(null);
+    Integer port = bind("port", Integer.class).orElse(null);
     if (master != null && !sentinels.isEmpty()) {
       return Optional.of(address(Kind.SENTINEL, sentinels, master));
     }
@@ -60,7 +66,7 @@ final class RedisSettings {
             kind,
             nodes,
             master,
-            binder.bind(PREFIX + ".database", Integer.class).orElse(0),
+            bind("database", Integer.class).orElse(0),
             text("username"),
             text("password"),
             text("sentinel.username"),
@@ -73,16 +79,19 @@ final class RedisSettings {
     if (bundle != null) {
       return bundles.getObject().getBundle(bundle);
     }
-    return binder.bind(PREFIX + ".ssl.enabled", Boolean.class).orElse(false)
-        ? SslBundle.systemDefault()
-        : null;
+    return bind("ssl.enabled", Boolean.class).orElse(false) ? SslBundle.systemDefault() : null;
   }
 
   private @Nullable String text(String name) {
-    return binder.bind(PREFIX + "." + name, String.class).orElse(null);
+    return bind(name, String.class).orElse(null);
   }
 
   private List<String> list(String name) {
     return binder.bind(PREFIX + "." + name, Bindable.listOf(String.class)).orElse(List.of());
+  }
+
+  private <T> BindResult<T> bind(String name, Class<T> type) {
+    return binder.bind(
+        PREFIX + "." + name, Bindable.of(type), new PropertyBinding(PREFIX, BindHandler.DEFAULT));
   }
 }

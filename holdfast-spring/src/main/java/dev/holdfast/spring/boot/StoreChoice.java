@@ -1,10 +1,9 @@
 package dev.holdfast.spring.boot;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import dev.holdfast.spi.StoreAddress;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.ssl.SslBundle;
@@ -34,17 +33,18 @@ final class StoreChoice {
 
     /** The address with the property's {@code eviction} option in place of its own, if Redis. */
     String urlWith(HoldfastProperties.@Nullable Eviction eviction) {
-      if (eviction == null || !(kind(url).equals("redis") || kind(url).startsWith("redlock"))) {
+      StoreAddress address = parse(url);
+      if (eviction == null || !address.scheme().matches("(redis|redlock).*")) {
         return url;
       }
-      String option = "eviction=" + eviction.name().toLowerCase(Locale.ROOT);
-      Matcher own = Pattern.compile("(?<=[?&])eviction=[^&]*").matcher(url);
-      return own.find() ? own.replaceFirst(option) : url + (url.contains("?") ? '&' : '?') + option;
+      return address
+          .with(Map.of("eviction", eviction.name().toLowerCase(Locale.ROOT)))
+          .withSecrets();
     }
 
     @Override
     public String toString() {
-      return kind(url);
+      return StoreAddress.redact(url);
     }
   }
 
@@ -88,25 +88,29 @@ final class StoreChoice {
 
   /** Passwords are often handed out as they are, and would have to be encoded in an address. */
   private String withLogin(String url) {
-    if (properties.password() == null) {
+    String password = properties.password();
+    if (password == null) {
       return url;
     }
-    int hosts = url.indexOf("://") + 3;
-    if (hosts < 3 || url.indexOf('@') >= 0) {
+    StoreAddress address = parse(url);
+    if (!address.user().isEmpty() || address.password().isPresent()) {
       throw new HoldfastConfigurationException(
-          "holdfast.password is set, and holdfast.url has no place for it, or a login of its own.",
+          "holdfast.password is set, and holdfast.url has a login of its own.",
           "Write holdfast.url=redis://HOST:PORT, without a login, or leave holdfast.password out.");
     }
-    return url.substring(0, hosts)
-        + encoded(properties.username())
-        + ':'
-        + encoded(properties.password())
-        + '@'
-        + url.substring(hosts);
+    return address
+        .withLogin(Objects.requireNonNullElse(properties.username(), ""), password)
+        .withSecrets();
   }
 
-  static String encoded(@Nullable String text) {
-    return text == null ? "" : URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  static StoreAddress parse(String url) {
+    try {
+      return StoreAddress.parse(url);
+    } catch (IllegalArgumentException malformed) {
+      throw new HoldfastConfigurationException(
+          "The address of the lock store is invalid: " + malformed.getMessage(),
+          "Correct holdfast.url, or spring.data.redis.* if holdfast.url is not set.");
+    }
   }
 
   /** What meters and traces call the store of this address. */

@@ -1,0 +1,252 @@
+package dev.holdfast.spi;
+
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Parses one address. An unescaped password can spill into any other part, so errors give positions
+ * instead of quoting the text.
+ */
+final class AddressParser {
+
+  private static final Pattern SCHEME = Pattern.compile("([A-Za-z][A-Za-z0-9+.-]*):");
+  private static final String VARIANTS = "s?(-sentinel|-cluster|-plain)?";
+  private static final Pattern MISPLACED_PASSWORD = Pattern.compile("(?i)[?&;,/\\s]\\w*password=");
+  private static final Set<String> FREE_TEXT =
+      Set.of("prefix", "sentinelUser", "ca", "cert", "key");
+
+  private final String text;
+  private final String scheme;
+  private final boolean redis;
+
+  /** Other stores define for themselves what their hosts, paths and options may contain. */
+  private final boolean strict;
+
+  private final int end;
+  private final Map<String, String> options = new LinkedHashMap<>();
+  private int position;
+
+  AddressParser(String text) {
+    this.text = text;
+    String stripped = PastedText.strip(text);
+    position = text.indexOf(stripped);
+    end = position + stripped.length();
+    Matcher start = SCHEME.matcher(text).region(position, end);
+    if (!start.lookingAt()) {
+      rejectStray(position, next(":"));
+      throw missingScheme();
+    }
+    position = start.end();
+    String written = start.group(1).toLowerCase(Locale.ROOT);
+    scheme = written.matches("valkey" + VARIANTS) ? written.replace("valkey", "redis") : written;
+    redis = scheme.matches("redlocks?|redis" + VARIANTS);
+    strict = redis || scheme.matches("etcds?");
+  }
+
+  StoreAddress parse() {
+    if (!skip("//") && position < next("?")) {
+      throw missingSlashes();
+    }
+    String[] login = login().split(":", 2);
+    String hosts = hosts();
+    String path = skip("/") ? path() : "";
+    if (skip("?")) {
+      do {
+        option();
+      } while (skip("&"));
+    }
+    if (isSentinel()) {
+      path = master(path);
+    } else if (position < end) {
+      throw new IllegalArgumentException(
+          "Only a Sentinel address has a '#' part; in a password or an option write '#' as %23");
+    }
+    Optional<String> password = login.length < 2 ? Optional.empty() : Optional.of(decode(login[1]));
+    return new StoreAddress(scheme, decode(login[0]), password, hosts, path, options);
+  }
+
+  private String login() {
+    int at = text.lastIndexOf('@');
+    if (at > next("/?#")) {
+      throw new IllegalArgumentException(
+          "The address has an '@' after its hosts. In a user or password write '/' as %2F, '?' as"
+              + " %3F and '#' as %23; anywhere else write '@' as %40");
+    }
+    String login = at < 0 ? "" : take(at);
+    skip("@");
+    return login;
+  }
+
+  private String hosts() {
+    int from = position;
+    String hosts = take(next("/?#"));
+    if (strict) {
+      rejectStray(from, position);
+      // Now, so that no StoreAddress prints a misplaced password as its hosts.
+      var unused = Endpoint.parseAll(hosts, 1);
+    }
+    return hosts;
+  }
+
+  private String path() {
+    int from = position;
+    String path = take(next("?#"));
+    rejectMisplacedPassword(from - 1);
+    if (!strict || isSentinel()) {
+      return decode(path);
+    }
+    rejectStray(from, position);
+    return decode(path.replaceFirst("/$", ""));
+  }
+
+  private void option() {
+    int from = position;
+    if (from == next("&#")) {
+      return;
+    }
+    String name = decode(take(next("=&#")));
+    if (name.isEmpty() || (strict && !name.matches("[\\w.-]+")) || !skip("=")) {
+      rejectStray(from, position);
+      throw new IllegalArgumentException(
+          "The option at position "
+              + (from + 1)
+              + " of the address must be name=value, as in ?ttl=10s; in a value write '&' as %26");
+    }
+    String value = take(next("&#"));
+    if (strict && !Secrets.isSecret(name)) {
+      rejectMisplacedPassword(from);
+      if (!FREE_TEXT.contains(name)) {
+        rejectStray(from, position);
+      }
+    }
+    if (position == end && name.equals("prefix") && scheme.matches("redlocks?|rediss?-plain")) {
+      // Whitespace is valid in these keys. Dropping it would select other locks.
+      value += text.substring(end);
+    }
+    put(redis && name.equals("database") ? "db" : name, decode(value));
+  }
+
+  private void put(String name, String value) {
+    if (options.put(name, value) != null) {
+      throw new IllegalArgumentException(
+          "The address repeats the option " + Secrets.optionName(name, options.keySet()));
+    }
+  }
+
+  /** Lettuce puts the master in the fragment or in an option, and the database in the path. */
+  private String master(String path) {
+    String master = options.remove("sentinelMasterId");
+    if (skip("#")) {
+      int from = position;
+      String fragment = decode(take(next("?&#")));
+      rejectStray(from, position);
+      rejectMisplacedPassword(from);
+      if (position < end) {
+        throw new IllegalArgumentException("#MASTER must end the address; put options before it");
+      }
+      if (master != null && !master.equals(fragment)) {
+        throw twoMasters();
+      }
+      master = fragment;
+    }
+    if (master == null) {
+      return path;
+    }
+    if (path.matches("[0-9]+/?")) {
+      String database = path.replace("/", "");
+      if (!options.computeIfAbsent("db", name -> database).equals(database)) {
+        throw new IllegalArgumentException(
+            "The address names two databases, one in the path and one in an option");
+      }
+    } else if (!path.isEmpty() && !path.equals(master)) {
+      throw twoMasters();
+    }
+    return master;
+  }
+
+  private boolean isSentinel() {
+    return redis && scheme.endsWith("-sentinel");
+  }
+
+  /** The index of the next of these characters, or the end. */
+  private int next(String delimiters) {
+    int index = position;
+    while (index < end && delimiters.indexOf(text.charAt(index)) < 0) {
+      index++;
+    }
+    return index;
+  }
+
+  private String take(int to) {
+    String taken = text.substring(position, to);
+    position = to;
+    return taken;
+  }
+
+  private boolean skip(String expected) {
+    boolean found = text.startsWith(expected, position);
+    if (found) {
+      position += expected.length();
+    }
+    return found;
+  }
+
+  private void rejectStray(int from, int to) {
+    Optional<String> stray = PastedText.stray(text, from, to);
+    if (stray.isPresent()) {
+      throw new IllegalArgumentException("The address has " + stray.get() + "; remove it");
+    }
+  }
+
+  /** After a wrong separator, a password would be part of a value that messages print. */
+  private void rejectMisplacedPassword(int from) {
+    Matcher misplaced = MISPLACED_PASSWORD.matcher(text).region(from, position);
+    if (strict && misplaced.find()) {
+      throw new IllegalArgumentException(
+          "The address has a wrong separator at position "
+              + (misplaced.start() + 1)
+              + "; write '?' before the first option and '&' before the others");
+    }
+  }
+
+  private IllegalArgumentException missingSlashes() {
+    rejectStray(position, Math.min(end, position + 2));
+    if (!strict && text.indexOf('@') >= 0) {
+      return missingScheme();
+    }
+    String port = take(next("/?"));
+    return new IllegalArgumentException(
+        port.matches("[0-9]{1,5}") && text.indexOf('@') < 0
+            ? "An address begins with a scheme: write redis://%1$s, not %1$s"
+                .formatted(scheme + ":" + port)
+            : "The scheme must be followed by '//': write %1$s://NAME, not %1$s:NAME"
+                .formatted(scheme));
+  }
+
+  private static IllegalArgumentException missingScheme() {
+    return new IllegalArgumentException(
+        "An address begins with a scheme, as in redis://localhost:6379");
+  }
+
+  private static IllegalArgumentException twoMasters() {
+    return new IllegalArgumentException(
+        "The address names two masters; write one of /MASTER?db=3, /3#MASTER and"
+            + " /3?sentinelMasterId=MASTER. In a password write '#' as %23");
+  }
+
+  private static String decode(String text) {
+    try {
+      return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException quotesTheText) {
+      throw new IllegalArgumentException(
+          "A '%' in an address must be followed by two hexadecimal digits; write '%' itself as %25");
+    }
+  }
+}

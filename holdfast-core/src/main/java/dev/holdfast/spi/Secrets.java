@@ -1,0 +1,55 @@
+package dev.holdfast.spi;
+
+import java.util.Collection;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Keeps passwords out of messages about addresses that may be malformed. */
+final class Secrets {
+
+  private static final String MASK = "***";
+  private static final String NAMES = "(?i)(pass(word|wd)?|pwd|auth|secret)";
+  private static final Pattern NAME = Pattern.compile(NAMES);
+  private static final Pattern OPTION = Pattern.compile(NAMES + "=");
+  private static final Pattern LOGIN = Pattern.compile(":/{0,2}");
+
+  /** A colon that no port follows, as in a login whose '@' is missing. */
+  private static final Pattern UNFINISHED_LOGIN =
+      Pattern.compile("://[^/?\\[:\\s]*:(?!([0-9]{1,5}|PORT)([/?#,'\\s]|$))");
+
+  private Secrets() {}
+
+  static boolean isSecret(String option) {
+    return NAME.matcher(option).find();
+  }
+
+  /** Quotes an option's name, unless it may be the rest of a password with an unescaped '&amp;'. */
+  static String optionName(String name, Collection<String> inOrder) {
+    return inOrder.stream().takeWhile(each -> !each.equals(name)).anyMatch(Secrets::isSecret)
+        ? "after the password (in a password write '&' as %26)"
+        : "'" + name + "'";
+  }
+
+  static String redact(String text) {
+    int at = text.lastIndexOf('@');
+    int tail = after(OPTION, text);
+    int login = after(LOGIN, text);
+    if (login > at) {
+      return maskFrom(text, Math.min(tail, after(UNFINISHED_LOGIN, text)));
+    }
+    if (tail <= at) {
+      // The '@' may belong to an option's value, or the option's name to the login.
+      return maskFrom(text, Math.min(login, tail));
+    }
+    return text.substring(0, login) + MASK + maskFrom(text, tail).substring(at);
+  }
+
+  private static int after(Pattern pattern, String text) {
+    Matcher matcher = pattern.matcher(text);
+    return matcher.find() ? matcher.end() : text.length();
+  }
+
+  private static String maskFrom(String text, int index) {
+    return index < text.length() ? text.substring(0, index) + MASK : text;
+  }
+}

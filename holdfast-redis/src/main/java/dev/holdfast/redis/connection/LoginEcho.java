@@ -1,0 +1,25 @@
+package dev.holdfast.redis.connection;
+
+import io.lettuce.core.RedisCommandExecutionException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Redis repeats the arguments of an unknown command: for AUTH and HELLO, the password. */
+final class LoginEcho {
+
+  private static final Pattern UNKNOWN = Pattern.compile("(?i)ERR unknown command .(auth|hello).");
+
+  private LoginEcho() {}
+
+  /** Replaces such a failure, with all its causes, by one without the arguments. */
+  static <T> CompletionStage<T> removeFrom(CompletionStage<T> connecting) {
+    return connecting.exceptionallyCompose(
+        failure -> {
+          Matcher echo = UNKNOWN.matcher(RedisErrors.serverError(failure).orElse(""));
+          return CompletableFuture.failedFuture(
+              echo.find() ? new RedisCommandExecutionException(echo.group()) : failure);
+        });
+  }
+}

@@ -1,0 +1,52 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.StoreAddress;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+
+/**
+ * Handles the values under one prefix that Spring Boot cannot convert: it parses durations such as
+ * {@code 1m30s}, and keeps a misplaced address out of Boot's report, which prints the value. A
+ * converter would also change how the application's own properties are bound.
+ */
+final class PropertyBinding extends AbstractBindHandler {
+
+  private final ConfigurationPropertyName prefix;
+
+  PropertyBinding(String prefix, BindHandler parent) {
+    super(parent);
+    this.prefix = ConfigurationPropertyName.of(prefix);
+  }
+
+  @Override
+  public @Nullable Object onFailure(
+      ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
+      throws Exception {
+    // A BindException comes from a nested property, which has been through here already.
+    if (prefix.isAncestorOf(name) && !(error instanceof BindException)) {
+      String value =
+          String.valueOf(context.getBinder().bind(name, Bindable.of(String.class)).orElse(""));
+      String redacted = StoreAddress.redact(value);
+      if (!redacted.equals(value)) {
+        throw new HoldfastConfigurationException(
+            name + "=" + redacted + " is not a valid value.",
+            "The address of the lock store belongs in holdfast.url.");
+      }
+      if (target.getType().toClass() == Duration.class) {
+        return DurationText.parse(
+            value,
+            cause ->
+                new HoldfastConfigurationException(
+                    name + "=" + value + " " + cause, "Correct " + name + "."));
+      }
+    }
+    return super.onFailure(name, target, context, error);
+  }
+}

@@ -1,0 +1,77 @@
+package dev.holdfast.spring.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.util.Throwables.getStackTrace;
+
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.core.io.support.SpringFactoriesLoader;
+
+class PropertyBindingTest {
+
+  @Test
+  void durations_useTheSharedGrammar() {
+    TestContexts.runner()
+        .withPropertyValues(
+            "wait=1m30s", "holdfast.default-wait=${wait}", "holdfast.session.ttl=1.5s")
+        .run(
+            context -> {
+              assertThat(context.getBean(HoldfastProperties.class).defaultWait()).hasSeconds(90);
+              assertThat(TestContexts.client(context).sessionTtl()).hasMillis(1500);
+            });
+    TestContexts.runner()
+        .withPropertyValues("holdfast.session.ttl=soon")
+        .run(
+            context ->
+                assertThat(TestContexts.analysis(context).getDescription())
+                    .startsWith("holdfast.session.ttl=soon is not a duration"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "holdfast.url",
+        "holdfast.redis",
+        "holdfast.session.ttl",
+        "spring.data.redis.port"
+      })
+  void failureReport_hasNoPassword(String property) {
+    TestContexts.runner()
+        .withPropertyValues("holdfast.url=")
+        .withPropertyValues(property + "=redis://:s3cret/@localhost")
+        .run(
+            context -> {
+              Throwable failure = context.getStartupFailure();
+              assertThat(getStackTrace(failure)).doesNotContain("s3cret");
+              assertThat(report(failure))
+                  .doesNotContain("s3cret")
+                  .containsAnyOf(property + "=", "%2F");
+            });
+  }
+
+  @Test
+  void toString_hasNoPassword() {
+    TestContexts.runner()
+        .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://binding")
+        .withPropertyValues("holdfast.url=redis://:s3cret@localhost", "holdfast.password=s3cret")
+        .run(
+            context ->
+                assertThat(context.getBean(HoldfastProperties.class).toString())
+                    .doesNotContain("s3cret"));
+  }
+
+  /** As Boot chooses it, among the analyzers that need no constructor arguments. */
+  private static String report(Throwable failure) {
+    return SpringFactoriesLoader.forDefaultResourceLocation()
+        .load(FailureAnalyzer.class, null, (type, name, needsArguments) -> {})
+        .stream()
+        .map(analyzer -> analyzer.analyze(failure))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElseThrow()
+        .getDescription();
+  }
+}
