@@ -12,7 +12,6 @@ import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -36,13 +35,13 @@ final class CurrentLeaseContract {
   }
 
   @Test
-  void lease_belongsToTheThread_untilItsLastUnlock() {
+  void lease_belongsToTheThread_untilItsLastUnlock() throws Exception {
     assertThat(lock.currentLease()).isEmpty();
     lock.lock();
     Lease lease = lock.currentLease().orElseThrow();
     lock.lock();
     assertThat(lock.currentLease().map(Lease::fencingToken)).contains(lease.fencingToken());
-    assertThat(CompletableFuture.supplyAsync(lock::currentLease).join()).isEmpty();
+    assertThat(arena.actor().gets(lock::currentLease)).isEmpty();
     assertThatThrownBy(lease::close).hasMessageContaining("unlock()");
     assertThatThrownBy(lease.members().get(0)::close).hasMessageContaining("unlock()");
     lock.unlock();
