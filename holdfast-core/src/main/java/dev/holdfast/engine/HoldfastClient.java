@@ -13,6 +13,7 @@ import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.engine.latch.LatchHome;
 import dev.holdfast.engine.latch.Latches;
 import dev.holdfast.engine.queue.EngineLease;
@@ -175,6 +176,11 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   @Override
   public List<String> storeWarnings() {
     return context.store().warnings();
+  }
+
+  @Override
+  public List<StoreFinding> diagnose() {
+    return new Diagnosis(this).run();
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.holdfast.etcd;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.EtcdErrors;
 import dev.holdfast.etcd.connection.EtcdOptions;
@@ -17,6 +18,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +68,16 @@ final class EtcdStore implements LockStore {
   @Override
   public Optional<Duration> recordTtl() {
     return Optional.empty();
+  }
+
+  @Override
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return parts.cluster.diagnose(parts.keys::session, ttl);
+  }
+
+  @Override
+  public List<String> warnings() {
+    return parts.cluster.warnings();
   }
 
   @Override

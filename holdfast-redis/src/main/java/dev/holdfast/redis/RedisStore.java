@@ -2,6 +2,7 @@ package dev.holdfast.redis;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.Network;
 import dev.holdfast.redis.connection.RedisErrors;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Locks kept in Redis: in a single server, behind sentinels, or in a Cluster. */
@@ -95,6 +97,16 @@ final class RedisStore implements LockStore {
   @Override
   public List<String> warnings() {
     return network.warnings();
+  }
+
+  @Override
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return network.doctor().diagnose(ttl);
+  }
+
+  @Override
+  public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
+    return network.doctor().prepareCleanup(shardOf(scratch));
   }
 
   @Override

@@ -115,6 +115,11 @@ public final class Network {
     return warnings.current();
   }
 
+  /** Checks the servers of all shards. */
+  public RedisDoctor doctor() {
+    return new RedisDoctor(options, context, errors, questions(), keepers);
+  }
+
   /** Where links of a shard are sent to. */
   private final class ShardRedirects implements Link.Redirects {
 

@@ -2,6 +2,7 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.Network;
 import dev.holdfast.redis.connection.RedisErrors;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Locks of the published format, in one Redis or in independent ones by the Redlock algorithm. */
@@ -95,6 +97,17 @@ final class RedlockStore implements LockStore {
   @Override
   public List<String> warnings() {
     return network.warnings();
+  }
+
+  @Override
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return new RedlockDoctor(parts, network.doctor()).diagnose(ttl);
+  }
+
+  @Override
+  public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
+    return CompletableFuture.completedFuture(
+        () -> new RedlockDoctor(parts, network.doctor()).cleanUp(scratch));
   }
 
   @Override
