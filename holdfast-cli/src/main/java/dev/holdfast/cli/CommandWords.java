@@ -1,12 +1,16 @@
 package dev.holdfast.cli;
 
+import dev.holdfast.spi.StoreAddress;
+import java.io.File;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * Splits the words of {@code run} at the first {@code --}: what stands before is ours, what stands
@@ -20,7 +24,11 @@ import picocli.CommandLine.ParameterException;
 record CommandWords(List<String> ours, List<String> command, boolean separated) {
 
   private static final Set<String> ASK_FOR_HELP = Set.of("--help", "-h", "--version", "-V");
+  private static final Pattern OPTION = Pattern.compile("--[^=]+|-[A-Za-z]");
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
+
+  /** How {@code flock} takes a shell command. */
+  private static final Set<String> SHELL_OPTIONS = Set.of("-c", "--command");
 
   static CommandWords split(List<String> words) {
     int at = words.indexOf("--");
@@ -40,12 +48,23 @@ record CommandWords(List<String> ours, List<String> command, boolean separated) 
     if (help || (separated && !command.isEmpty())) {
       return;
     }
-    throw new ParameterException(
+    refuseUnknownOptions(run, beforeCommand);
+    throw new UsageMessages.Redacted(
         run,
         (separated
                 ? "there is no command behind '--'. Try:\n  "
                 : "the command must stand behind '--', so that its options stay its own. Try:\n  ")
             + corrected(run.getCommandSpec()));
+  }
+
+  /** A suggested line must not keep an unknown option, whose value may also be a password. */
+  private static void refuseUnknownOptions(CommandLine run, List<String> words) {
+    for (String word : words) {
+      Matcher option = OPTION.matcher(word);
+      if (option.lookingAt() && !run.getCommandSpec().optionsMap().containsKey(option.group())) {
+        throw new UnmatchedArgumentException(run, List.of(option.group()));
+      }
+    }
   }
 
   /** The line with the {@code --} where it was most likely meant: after the second plain word. */
@@ -57,14 +76,27 @@ record CommandWords(List<String> ours, List<String> command, boolean separated) 
     if (start == ours.size()) {
       return line.append(" COMMAND [ARG...]").toString();
     }
-    ours.subList(start, ours.size()).forEach(word -> line.append(' ').append(quoted(word)));
+    List<String> rest = ours.subList(start, ours.size());
+    if (SHELL_OPTIONS.contains(rest.get(0))) {
+      return line
+          + " sh -c "
+          + (rest.size() == 1
+              ? "'COMMAND'"
+              : quoted(String.join(" ", rest.subList(1, rest.size()))));
+    }
+    if (rest.size() == 1 && rest.get(0).contains(" ") && !new File(rest.get(0)).exists()) {
+      line.append(" sh -c");
+    }
+    rest.forEach(word -> line.append(' ').append(quoted(word)));
     return line.toString();
   }
 
   /** Behind the options and NAME. */
   private int startOfCommand(CommandSpec spec) {
     int end = 0;
-    while (end < ours.size() && plainWords(spec, end + 1) < 2) {
+    while (end < ours.size()
+        && !SHELL_OPTIONS.contains(ours.get(end))
+        && plainWords(spec, end + 1) < 2) {
       end++;
     }
     return end;
@@ -87,7 +119,8 @@ record CommandWords(List<String> ours, List<String> command, boolean separated) 
     return plain;
   }
 
-  private static String quoted(String word) {
+  private static String quoted(String argument) {
+    String word = StoreAddress.redact(argument);
     return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 }

@@ -42,6 +42,8 @@ class CommandWordsTest {
           --wait=10s demo -n make -n      | holdfast run --wait=10s demo -n -- make -n
           demo -E 3 x --help              | holdfast run demo -E 3 -- x --help
           demo                            | holdfast run demo -- COMMAND [ARG...]
+          demo -c echo a                  | holdfast run demo -- sh -c 'echo a'
+          x --url redis://:pw@h ssh a@b   | holdfast run x --url 'redis://***@h' -- ssh a@b
           demo --                         | holdfast run demo -- COMMAND [ARG...]
                                           | holdfast run NAME -- COMMAND [ARG...]
           --wait 10s                      | holdfast run --wait 10s NAME -- COMMAND [ARG...]
@@ -58,6 +60,21 @@ class CommandWordsTest {
     CommandWords words = CommandWords.split(List.of("my lock", "echo", "it's", ""));
     assertThatThrownBy(() -> words.requireSeparator(runLine(words)))
         .hasMessageEndingWith("holdfast run 'my lock' -- echo 'it'\\''s' ''");
+  }
+
+  @Test
+  void missingSeparator_runsOneTextInAShell() {
+    CommandWords words = CommandWords.split(List.of("x", "echo a | wc"));
+    assertThatThrownBy(() -> words.requireSeparator(runLine(words)))
+        .hasMessageEndingWith("holdfast run x -- sh -c 'echo a | wc'");
+  }
+
+  @Test
+  void missingSeparator_doesNotSuggestAnUnknownOption() {
+    CommandWords words = words("x --password s3cret true");
+    assertThatThrownBy(() -> words.requireSeparator(runLine(words)))
+        .hasMessageContaining("--password")
+        .hasMessageNotContaining("s3cret");
   }
 
   @Test

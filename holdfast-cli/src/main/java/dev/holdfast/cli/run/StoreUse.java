@@ -2,6 +2,7 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.cli.report.Notices;
 import dev.holdfast.embedded.SharedRedis;
+import dev.holdfast.spi.StoreAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +39,7 @@ final class StoreUse implements AutoCloseable {
   }
 
   private static boolean isPrivate(String url) {
-    return url.split(":", 2)[0].equalsIgnoreCase(PRIVATE);
+    return StoreAddress.parse(url).scheme().equals(PRIVATE);
   }
 
   String uri() {

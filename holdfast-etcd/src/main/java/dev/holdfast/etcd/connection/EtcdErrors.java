@@ -177,7 +177,8 @@ public final class EtcdErrors {
               options.prefix() + (options.sharedLayout() ? "" : "/"));
     }
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
-      return "; check user and password of the address or the credentials supplier";
+      return "; check user and password of the address or the credentials supplier"
+          + options.loginHint();
     }
     if (text.contains("authentication is not enabled")) {
       return "; leave user and password out of the address, or enable it";

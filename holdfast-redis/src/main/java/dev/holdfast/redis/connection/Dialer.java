@@ -86,7 +86,7 @@ final class Dialer {
     Function<InetSocketAddress, CompletionStage<Reached<T>>> attempt =
         address -> {
           checkOpen();
-          CompletionStage<T> connecting = connect.apply(address);
+          CompletionStage<T> connecting = LoginEcho.removeFrom(connect.apply(address));
           warm.complete(null);
           return connecting.thenApply(value -> new Reached<>(address, value));
         };

@@ -182,7 +182,7 @@ public final class RedisErrors {
       case "WRONGPASS", "NOAUTH" ->
           options.credentialsSupplied()
               ? "; check the user, and the password from the credentials supplier or password file"
-              : "; check user and password of the address";
+              : "; check user and password of the address" + options.loginHint();
       case "DENIED" -> "; it accepts no connections from elsewhere without a password";
       case "MISCONF" -> "; it refuses to write until it can save its data again";
       case "WRONGTYPE" ->

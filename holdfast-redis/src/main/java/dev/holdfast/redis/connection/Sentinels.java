@@ -28,6 +28,7 @@ final class Sentinels {
   private final RedisErrors errors;
   private final List<Endpoint> sentinels;
   private final String master;
+  private final RedisOptions options;
 
   /** What one sentinel says. */
   private record Answer(Endpoint primary, long epoch) {}
@@ -60,6 +61,7 @@ final class Sentinels {
     this.questions = questions;
     this.errors = errors;
     this.sentinels = options.servers();
+    this.options = options;
     this.master = options.master();
   }
 
@@ -97,7 +99,10 @@ final class Sentinels {
     Throwable failure = tally.failure();
     if (tally.answered() > 0 || failure == null) {
       return errors.refused(
-          "no sentinel knows a master named '" + master + "'; check the name behind the hosts",
+          "no sentinel knows a master named '"
+              + master
+              + "'; check the name behind the hosts"
+              + options.unknownMasterHint(),
           "",
           failure);
     }
@@ -107,7 +112,8 @@ final class Sentinels {
             "its sentinels answer "
                 + error.get()
                 + "; see that they are sentinels, and check the options sentinelUser and"
-                + " sentinelPassword, which are not taken from the rest of the address",
+                + " sentinelPassword, which are not taken from the rest of the address"
+                + options.sentinelLoginHint(),
             "",
             failure)
         : errors.of(failure, "");

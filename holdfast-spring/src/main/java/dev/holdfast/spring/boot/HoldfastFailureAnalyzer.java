@@ -7,8 +7,10 @@ import dev.holdfast.spring.LockedDeclarationException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.core.annotation.Order;
 
 /** Says what to change when an application can't start because of its locks. */
+@Order(0) // Before Boot's analyzers, which print property values.
 public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
 
   /** Called by Spring Boot. */

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.boot;
 
+import dev.holdfast.spi.StoreAddress;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,12 @@ public record HoldfastProperties(
     @DefaultValue Spring spring,
     @DefaultValue Metrics metrics,
     @DefaultValue Observations observations) {
+
+  /** Omits the passwords. */
+  @Override
+  public String toString() {
+    return "HoldfastProperties[url=" + StoreAddress.redact(String.valueOf(url)) + "]";
+  }
 
   /**
    * What concerns encrypted connections to the address.
