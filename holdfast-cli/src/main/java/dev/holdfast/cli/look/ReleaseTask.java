@@ -79,9 +79,11 @@ public final class ReleaseTask implements Look.Task {
     return views.stream().flatMap(view -> view.holders().stream()).toList();
   }
 
-  /** Every client of Holdfast has a name. */
+  /** Every client of Holdfast has a name, but plain locks do not store it. */
   private static boolean isForeign(LockView.Holder holder, List<Long> tokens) {
-    return holder.party().client().isEmpty() && tokens.contains(holder.fencingToken());
+    return holder.party().client().isEmpty()
+        && !holder.minimumHoldOnly()
+        && tokens.contains(holder.fencingToken());
   }
 
   private String byForce() {

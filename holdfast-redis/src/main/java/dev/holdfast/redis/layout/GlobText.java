@@ -16,7 +16,7 @@ public final class GlobText {
   private GlobText() {}
 
   /** A text that stands for itself. */
-  static String literal(String text) {
+  public static String literal(String text) {
     StringBuilder glob = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
       literal(text.charAt(i), glob);

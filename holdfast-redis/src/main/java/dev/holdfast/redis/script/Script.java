@@ -24,6 +24,7 @@ public final class Script {
   static final Script EXTEND_PLAIN = new Script("extend-plain-2.lua");
   static final Script EXTEND_SESSION = new Script("extend-session-1.lua");
   static final Script FREE_PLAIN = new Script("free-plain-1.lua");
+  static final Script HOLD_PLAIN = new Script("hold-plain-3.lua");
   static final Script INSPECT_HASH = new Script("inspect-hash-1.lua");
   static final Script INSPECT_LATCH = new Script("inspect-latch-3.lua");
   static final Script INSPECT_LOCK = new Script("inspect-lock-6.lua");
@@ -78,7 +79,7 @@ public final class Script {
 
   /** Those of the published format, in which other programs keep locks too. */
   public static final List<Script> PLAIN =
-      List.of(EXTEND_PLAIN, FREE_PLAIN, LOOK_PLAIN, RAISE_PLAIN, TAKE_PLAIN);
+      List.of(EXTEND_PLAIN, FREE_PLAIN, HOLD_PLAIN, LOOK_PLAIN, RAISE_PLAIN, TAKE_PLAIN);
 
   /** The additional scripts of {@code layout=redisson}, which are loaded on first use. */
   static final List<Script> REDISSON = List.of(ACQUIRE_HASH, EXPIRE_HASH, INSPECT_HASH);
