@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -48,16 +49,21 @@ final class Joining {
   private final Path redisServer;
   private final ServerFolder folder;
 
+  /** The folder of the last server, if it ended with data that was still needed. */
+  private final ServerFolder retained;
+
   Joining(Path stateFolder, Path redisServer) {
     this.stateFolder = stateFolder;
     this.redisServer = redisServer;
     this.folder = new ServerFolder(stateFolder.resolve("run"));
+    this.retained = new ServerFolder(stateFolder.resolve("retained"));
   }
 
   SharedRedis join() throws IOException, InterruptedException {
     try (StartLock lock = StartLock.acquire(stateFolder.resolve("lock"), START_LOCK_WAIT)) {
       while (true) {
-        @Nullable SharedRedis joined = folder.exists() ? joinExisting() : start(Endpoint.fresh());
+        Optional<SharedRedis> used = joinOrResume();
+        @Nullable SharedRedis joined = used.isPresent() ? used.get() : start(Endpoint.fresh());
         if (joined != null) {
           return joined;
         }
@@ -65,12 +71,36 @@ final class Joining {
     }
   }
 
-  /**
-   * Joins the users of a server if there are any; nothing is started for the one who only looks.
-   */
+  /** Joins the users of a server if there are any, and starts one only for retained data. */
   Optional<SharedRedis> joinIfUsed() throws IOException, InterruptedException {
     try (StartLock lock = StartLock.acquire(stateFolder.resolve("lock"), START_LOCK_WAIT)) {
-      return folder.exists() ? Optional.ofNullable(joinExisting()) : Optional.empty();
+      return joinOrResume();
+    }
+  }
+
+  /** Empty if there is neither a server nor retained data. */
+  private Optional<SharedRedis> joinOrResume() throws IOException, InterruptedException {
+    @Nullable SharedRedis joined = null;
+    while (joined == null) {
+      if (folder.exists()) {
+        joined = joinExisting();
+      } else if (retained.isRetainedAt(Instant.now())) {
+        retained.moveTo(folder);
+        joined = start(Endpoint.fresh());
+      } else {
+        retained.remove();
+        return Optional.empty();
+      }
+    }
+    return Optional.of(joined);
+  }
+
+  /** Does what a supervisor does last. */
+  private void retire() throws IOException {
+    if (folder.isRetainedAt(Instant.now()) && !retained.exists()) {
+      folder.moveTo(retained);
+    } else {
+      folder.remove();
     }
   }
 
@@ -89,7 +119,7 @@ final class Joining {
       ServerProbe.shutDown(endpoint.get());
       return start(endpoint.get());
     }
-    folder.remove();
+    retire();
     return null;
   }
 
@@ -113,7 +143,7 @@ final class Joining {
       Files.createFile(user);
       Endpoint endpoint = awaitServer(presence);
       joined = true;
-      return new SharedRedis(endpoint, startedHere, presence, user, folder.presence());
+      return new SharedRedis(endpoint, startedHere, presence, user, folder);
     } catch (NoSuchFileException e) {
       return null; // Sealed.
     } finally {
@@ -143,7 +173,7 @@ final class Joining {
       }
     }
     throw new EmbeddedRedisException(
-        "The embedded Redis does not come up. Its last words in %s:%n%s"
+        "The embedded Redis does not come up. Its last words in %s: %s"
             .formatted(folder.log(), folder.logTail()),
         null);
   }
@@ -152,7 +182,7 @@ final class Joining {
     long deadlineNanos = System.nanoTime() + ENDING_WAIT.toNanos();
     while (folder.exists()) {
       if (System.nanoTime() - deadlineNanos > 0) {
-        folder.remove();
+        retire();
         return;
       }
       Thread.sleep(RETRY_MILLIS);

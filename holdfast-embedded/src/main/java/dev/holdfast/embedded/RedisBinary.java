@@ -28,10 +28,20 @@ public final class RedisBinary {
    *     here (a system library is missing), or if the cache folder can't be written
    */
   public static Path locate() {
-    Path cache = cacheFolder(System.getenv(), System.getProperty("user.home", "")).toAbsolutePath();
-    BinaryResource resource =
-        BinaryResource.forPlatform(System.getProperty("os.name"), System.getProperty("os.arch"));
-    return locate(resource, cache);
+    return locate(resource(), cacheFolder(System.getenv(), System.getProperty("user.home", "")));
+  }
+
+  /** As {@link #locate()}, but unpacks into the state folder if this user has no usable cache. */
+  static Path locate(Path stateFolder) {
+    try {
+      return locate();
+    } catch (EmbeddedRedisException noCache) {
+      return locate(resource(), stateFolder.toAbsolutePath());
+    }
+  }
+
+  private static BinaryResource resource() {
+    return BinaryResource.forPlatform(System.getProperty("os.name"), System.getProperty("os.arch"));
   }
 
   static Path locate(BinaryResource resource, Path cache) {
@@ -50,7 +60,15 @@ public final class RedisBinary {
   /** The rule of the XDG base directories: a relative path counts as not set. */
   static Path cacheFolder(Map<String, String> environment, String home) {
     @Nullable String xdg = environment.get("XDG_CACHE_HOME");
-    Path base = xdg != null && Path.of(xdg).isAbsolute() ? Path.of(xdg) : Path.of(home, ".cache");
-    return base.resolve("holdfast");
+    if (xdg != null && Path.of(xdg).isAbsolute()) {
+      return Path.of(xdg, "holdfast");
+    }
+    String base = StateFolder.home(environment, home);
+    if (base.isEmpty()) {
+      throw new EmbeddedRedisException(
+          "This user has no home folder to unpack the embedded Redis into. Set XDG_CACHE_HOME.",
+          null);
+    }
+    return Path.of(base, ".cache", "holdfast").toAbsolutePath();
   }
 }

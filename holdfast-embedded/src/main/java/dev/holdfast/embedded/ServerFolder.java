@@ -8,6 +8,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import java.util.stream.Stream;
  *   supervise.sh                what runs beside it
  *   presence                    the pipe that every user holds open
  *   users/                      one file for each user; not there any more: the server is ending
+ *   retain/                     files named by the epoch second until which the data is needed
  *   appendonly.aof, redis.log   what the server writes
  * </pre>
  *
@@ -107,6 +109,7 @@ final class ServerFolder {
         save ""
         appendonly yes
         appendfsync no
+        auto-aof-rewrite-min-size 1mb
         maxmemory-policy noeviction
         """
         .formatted(Endpoint.HOST, endpoint.port(), endpoint.password());
@@ -117,9 +120,47 @@ final class ServerFolder {
     try {
       List<String> lines = Files.readAllLines(log());
       return String.join(
-          "\n", lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size()));
+          " | ", lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size()));
     } catch (IOException e) {
       return "(no log: " + e + ")";
+    }
+  }
+
+  /** May be called by any user, without the start lock. */
+  void retainUntil(Instant deadline) throws IOException {
+    Path deadlines = Files.createDirectories(folder.resolve("retain"));
+    Files.write(deadlines.resolve(Long.toString(deadline.getEpochSecond() + 1)), new byte[0]);
+    List<Long> all = deadlines();
+    for (long superseded : all.subList(0, Math.max(0, all.size() - 1))) {
+      Files.deleteIfExists(deadlines.resolve(Long.toString(superseded)));
+    }
+  }
+
+  boolean isRetainedAt(Instant now) throws IOException {
+    return deadlines().stream().anyMatch(deadline -> deadline > now.getEpochSecond());
+  }
+
+  private List<Long> deadlines() throws IOException {
+    try (Stream<Path> files = Files.list(folder.resolve("retain"))) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.matches("[0-9]{1,18}"))
+          .map(Long::valueOf)
+          .sorted()
+          .toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+  }
+
+  /** Moves the folder of a server that has ended. Its supervisor may be quicker. */
+  void moveTo(ServerFolder target) throws IOException {
+    try {
+      Files.deleteIfExists(presence());
+      Files.deleteIfExists(log());
+      Files.move(folder, target.folder, StandardCopyOption.ATOMIC_MOVE);
+    } catch (NoSuchFileException e) {
+      // Moved already.
     }
   }
 

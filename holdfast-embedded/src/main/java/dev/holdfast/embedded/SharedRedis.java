@@ -3,6 +3,8 @@ package dev.holdfast.embedded;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -14,7 +16,7 @@ import java.util.Optional;
  * in whichever way. A server that dies in between is started again within a second at the same
  * address, with its data.
  *
- * <p>What it stores is kept only while it is used. Thread-safe.
+ * <p>What it stores is kept only while it is used or {@linkplain #retainFor retained}. Thread-safe.
  */
 public final class SharedRedis implements AutoCloseable {
 
@@ -22,15 +24,15 @@ public final class SharedRedis implements AutoCloseable {
   private final boolean startedHere;
   private final Presence presence;
   private final Path user;
-  private final Path presencePipe;
+  private final ServerFolder folder;
 
   SharedRedis(
-      Endpoint endpoint, boolean startedHere, Presence presence, Path user, Path presencePipe) {
+      Endpoint endpoint, boolean startedHere, Presence presence, Path user, ServerFolder folder) {
     this.endpoint = endpoint;
     this.startedHere = startedHere;
     this.presence = presence;
     this.user = user;
-    this.presencePipe = presencePipe;
+    this.folder = folder;
   }
 
   /**
@@ -57,7 +59,7 @@ public final class SharedRedis implements AutoCloseable {
   public static SharedRedis join(Path stateFolder) throws InterruptedException {
     try {
       StateFolder.prepare(stateFolder);
-      return new Joining(stateFolder, RedisBinary.locate()).join();
+      return new Joining(stateFolder, RedisBinary.locate(stateFolder)).join();
     } catch (IOException e) {
       throw new EmbeddedRedisException(
           ("The embedded Redis could not be started with its state in %s (%s)."
@@ -92,7 +94,7 @@ public final class SharedRedis implements AutoCloseable {
       return Optional.empty();
     }
     try {
-      return new Joining(stateFolder, RedisBinary.locate()).joinIfUsed();
+      return new Joining(stateFolder, RedisBinary.locate(stateFolder)).joinIfUsed();
     } catch (IOException e) {
       throw new EmbeddedRedisException(
           "The state of the embedded Redis in %s can't be read (%s).".formatted(stateFolder, e), e);
@@ -133,7 +135,22 @@ public final class SharedRedis implements AutoCloseable {
    * @return the pipe; do not read from it or write to it
    */
   public Path presencePipe() {
-    return presencePipe;
+    return folder.presence();
+  }
+
+  /**
+   * Keeps the server's data for at least this long, even if all users exit or crash. The server
+   * still ends with its last user; the next one, including {@link #joinIfUsed()}, resumes it.
+   *
+   * @param time counted from now
+   * @throws EmbeddedRedisException if the state folder cannot be written
+   */
+  public void retainFor(Duration time) {
+    try {
+      folder.retainUntil(Instant.now().plus(time));
+    } catch (IOException e) {
+      throw new EmbeddedRedisException("The embedded Redis cannot retain its data: " + e, e);
+    }
   }
 
   /**

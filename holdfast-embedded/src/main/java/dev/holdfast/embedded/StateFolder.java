@@ -36,8 +36,7 @@ final class StateFolder {
     if (override != null && !override.isEmpty()) {
       return Path.of(override).toAbsolutePath();
     }
-    // "?" is what Java says for a user who is not in the user database.
-    String base = home.isEmpty() || home.equals("?") ? environment.getOrDefault("HOME", "") : home;
+    String base = home(environment, home);
     if (base.isEmpty()) {
       throw new EmbeddedRedisException(
           "The embedded Redis needs a folder for its state, but this user has no home folder."
@@ -47,6 +46,12 @@ final class StateFolder {
           null);
     }
     return Path.of(base, ".cache", "holdfast", "shared-redis-" + machineName(environment));
+  }
+
+  /** Empty if the user has none. */
+  static String home(Map<String, String> environment, String home) {
+    // "?" is what Java says for a user who is not in the user database.
+    return home.isEmpty() || home.equals("?") ? environment.getOrDefault("HOME", "") : home;
   }
 
   private static String machineName(Map<String, String> environment) {

@@ -37,7 +37,7 @@ final class Supervisor implements AutoCloseable {
     Map<String, String> environment = builder.environment();
     @Nullable String path = environment.get("PATH");
     environment.clear();
-    environment.put("PATH", path == null ? "/usr/bin:/bin" : path);
+    environment.put("PATH", path == null ? "/usr/bin:/bin" : path + ":/usr/bin:/bin");
     Process process = builder.start();
     BufferedReader output = process.inputReader(StandardCharsets.US_ASCII);
     if (!"ready".equals(output.readLine())) {

@@ -12,6 +12,7 @@
 #
 #   watching: the word "restart" on the pipe brings the server up again with the present redis.conf.
 #   sealed: "users" does not exist, so nobody can join; the server is stopped, the folder goes away.
+#     If "retain" has a deadline in the future, the folder is set aside for the next server instead.
 #
 # Joining (creating a file in "users") and sealing (removing "users", which works only while it is
 # empty) exclude each other in the file system: no lock is needed, and none can be left behind.
@@ -24,7 +25,7 @@ keep() {
   redis=$1
   shift
   server=
-  trap 'test -z "$server" || kill -KILL "$server" 2>/dev/null; exit 0' TERM
+  trap 'test -z "$server" || kill -KILL "$server" 2>/dev/null; exit 0' VTALRM
   quick_deaths=0
   while [ "$quick_deaths" -lt 5 ]; do
     began=$(date +%s)
@@ -48,7 +49,7 @@ start_keeper() {
 }
 
 stop_keeper() {
-  kill -TERM "$keeper" 2>/dev/null
+  kill -s VTALRM "$keeper" 2>/dev/null
   wait "$keeper" 2>/dev/null
 }
 
@@ -68,7 +69,9 @@ if [ "$1" = --keep ]; then
 fi
 
 redis=$1
-trap '' HUP INT QUIT PIPE
+# A service manager signals every process, but users need the server until they have ended. The
+# keeper inherits this, so it is stopped with a signal that nobody else sends.
+trap '' HUP INT QUIT PIPE TERM USR1 USR2 ALRM ABRT
 # Where the system can do that, a process ends with its parent, even when that was killed.
 bound="setpriv --pdeathsig KILL --"
 $bound true 2>/dev/null || bound=
@@ -97,5 +100,13 @@ done
 stop_keeper
 run=$PWD
 cd .. || exit 1
+now=$(date +%s)
+for deadline in "$run"/retain/*; do
+  if [ -e "$deadline" ] && [ "${deadline##*/}" -gt "$now" ]; then
+    rm -rf retained
+    mv "$run" retained
+    exit
+  fi
+done
 # In one step out of the way, so that a newcomer never sees, or loses files to, half a removal.
 mv "$run" "$run.ended.$$" && rm -rf "$run.ended.$$"

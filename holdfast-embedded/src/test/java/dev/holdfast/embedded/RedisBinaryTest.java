@@ -168,6 +168,14 @@ class RedisBinaryTest {
   }
 
   @Test
+  void cacheFolder_ofAUserWithoutAName_isNeverRelative() {
+    assertThat(RedisBinary.cacheFolder(Map.of("HOME", "/h"), "?"))
+        .isEqualTo(Path.of("/h/.cache/holdfast"));
+    assertThatThrownBy(() -> RedisBinary.cacheFolder(Map.of(), "?"))
+        .hasMessageContaining("XDG_CACHE_HOME");
+  }
+
+  @Test
   void cacheFolder_followsXdg() {
     assertThat(RedisBinary.cacheFolder(Map.of("XDG_CACHE_HOME", "/c"), "/home/a"))
         .isEqualTo(Path.of("/c/holdfast"));

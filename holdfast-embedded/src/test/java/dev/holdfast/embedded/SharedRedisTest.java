@@ -128,6 +128,26 @@ class SharedRedisTest {
   }
 
   @Test
+  void retainedData_outlivesTheServer_untilItsDeadline() throws Exception {
+    try (SharedRedis first = SharedRedis.join(state())) {
+      RawRedis.ask(endpoint(URI.create(first.uriWithPassword())), "INCR runs");
+      first.retainFor(Duration.ofHours(1));
+      first.retainFor(Duration.ofHours(-1));
+    }
+    await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+    try (SharedRedis next = SharedRedis.joinIfUsed(state()).orElseThrow()) {
+      assertThat(RawRedis.ask(endpoint(URI.create(next.uriWithPassword())), "INCR runs"))
+          .isEqualTo(":2");
+    }
+    await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+    try (Stream<Path> deadlines = Files.list(state().resolve("retained/retain"))) {
+      Path deadline = deadlines.findFirst().orElseThrow();
+      Files.move(deadline, deadline.resolveSibling("1"));
+    }
+    assertThat(SharedRedis.joinIfUsed(state())).isEmpty();
+  }
+
+  @Test
   void join_whenNobodyUsesIt_startsARealRedis() throws Exception {
     try (SharedRedis redis = SharedRedis.join(state())) {
       assertThat(redis.startedHere()).isTrue();
