@@ -49,6 +49,12 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <!-- For posix_spawn: Java cannot hand descriptors or a signal mask to a child. -->
+      <groupId>net.java.dev.jna</groupId>
+      <artifactId>jna</artifactId>
+      <version>5.17.0</version>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>

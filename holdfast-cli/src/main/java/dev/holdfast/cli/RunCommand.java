@@ -8,6 +8,7 @@ import dev.holdfast.cli.report.TextNotices;
 import dev.holdfast.cli.report.Verbosity;
 import dev.holdfast.cli.run.Run;
 import dev.holdfast.cli.run.RunOptions;
+import java.text.Normalizer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -40,11 +41,11 @@ import picocli.CommandLine.Spec;
       "",
       "Durations: 500ms, 10s, 2m, 1h, or ISO 8601 such as PT1M30S.",
       "",
-      "COMMAND gets its arguments as they are, without a shell, our standard streams,",
-      "and in its environment HOLDFAST_LOCK, HOLDFAST_TOKEN (the fencing token),",
+      "COMMAND runs without a shell and inherits all file descriptors and the",
+      "environment, plus HOLDFAST_LOCK, HOLDFAST_TOKEN (the fencing token),",
       "HOLDFAST_LEASE, HOLDFAST_STORE, HOLDFAST_LOCKS (all that enclose it) and, with",
-      "--lease, HOLDFAST_EXPIRES_IN (milliseconds). TERM, HUP, USR1, USR2 and WINCH",
-      "are passed on to it; a second TERM kills it.",
+      "--lease, HOLDFAST_EXPIRES_IN (milliseconds). Signals are forwarded to it unless",
+      "it has received them directly; a second TERM kills it.",
       "",
       "Environment:",
       "  HOLDFAST_URL        the store, when there is no --url. The place for a",
@@ -69,6 +70,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  holdfast run backup -- pg_dump -f /backup/db.sql app",
       "  holdfast run nightly --no-wait -E 0 -- ./nightly.sh   (skipped while it runs)",
+      "  holdfast run report -qn -E 0 --at-least 5m -- ./report.sh    (cron, N hosts)",
       "  holdfast run deploy --wait 5m --note 'release 1.7' \\",
       "      --url redis://cache:6379 -- ./deploy.sh",
       "  holdfast run demo -- sh -c 'echo I hold it, token $HOLDFAST_TOKEN'",
@@ -105,9 +107,19 @@ final class RunCommand implements Callable<Integer> {
   private @Nullable Duration lease;
 
   @Option(
+      names = "--at-least",
+      paramLabel = "D",
+      description =
+          "Keep the lock for at least this long after acquiring it, even if COMMAND ends sooner or"
+              + " fails. holdfast still exits when COMMAND does.")
+  private Duration atLeast = Duration.ZERO;
+
+  @Option(
       names = "--ttl",
       paramLabel = "D",
-      description = "How long others wait for our lock after a crash of ours. Default: 30s.")
+      description =
+          "How long others wait for our lock after a crash of ours. A longer pause, such as a"
+              + " system suspend, ends COMMAND. Default: 30s.")
   private @Nullable Duration ttl;
 
   @Option(names = "--fair", description = "Strictly first come, first served.")
@@ -177,23 +189,31 @@ final class RunCommand implements Callable<Integer> {
         json ? new JsonNotices(System.err, verbosity) : new TextNotices(System.err, verbosity);
     NoticeLoggerFinder.sendTo(notices, verbosity);
     DriverLog.install();
-    return new Run(options(), notices, environment).execute();
+    return new Run(options(notices), notices, environment).execute();
   }
 
-  private RunOptions options() {
+  private RunOptions options(Notices notices) {
     check(!(noWait && wait != null), "--no-wait and --wait exclude each other");
     check(!(quiet && verbose), "--quiet and --verbose exclude each other");
     checkLimits();
+    Optional<String> store = StoreOptions.address(url, environment, notices);
+    if (!Normalizer.isNormalized(name, Normalizer.Form.NFC)) {
+      notices.log(
+          System.Logger.Level.WARNING,
+          "the name '%s' is not in Unicode form NFC: its NFC spelling is a different lock"
+              .formatted(name));
+    }
     return new RunOptions(
         name,
         words.command(),
         noWait ? Optional.of(Duration.ZERO) : Optional.ofNullable(wait),
         Optional.ofNullable(lease),
+        atLeast,
         Optional.ofNullable(ttl),
         fair,
         Optional.ofNullable(note),
-        store(),
-        password.credentials(store(), environment),
+        store,
+        password.credentials(store, environment),
         busyExitCode == null ? OptionalInt.empty() : OptionalInt.of(busyExitCode),
         killAfter,
         !noPdeathsig);
@@ -211,6 +231,9 @@ final class RunCommand implements Callable<Integer> {
         lease == null || Limits.allowsLease(lease),
         "--lease must be at least 1ms, not " + word("--lease"));
     check(
+        lease == null || atLeast.compareTo(lease) <= 0,
+        "--at-least must not be longer than --lease");
+    check(
         note == null || Limits.allowsNote(note),
         "--note must have at most 256 characters, this one has "
             + (note == null ? 0 : note.length()));
@@ -220,12 +243,6 @@ final class RunCommand implements Callable<Integer> {
   private String word(String option) {
     @Nullable OptionSpec given = spec.commandLine().getParseResult().matchedOption(option);
     return given == null ? "" : String.join(" ", given.originalStringValues());
-  }
-
-  private Optional<String> store() {
-    return Optional.ofNullable(url)
-        .or(() -> Optional.ofNullable(environment.get("HOLDFAST_URL")))
-        .filter(text -> !text.isEmpty());
   }
 
   private void check(boolean right, String message) {

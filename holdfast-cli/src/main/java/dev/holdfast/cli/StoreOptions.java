@@ -2,6 +2,9 @@ package dev.holdfast.cli;
 
 import dev.holdfast.cli.look.Look;
 import dev.holdfast.cli.report.DriverLog;
+import dev.holdfast.cli.report.Notices;
+import dev.holdfast.cli.report.TextNotices;
+import dev.holdfast.cli.report.Verbosity;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -27,11 +30,22 @@ final class StoreOptions {
   int run(Map<String, String> environment, Look.Task task) throws InterruptedException {
     DriverLog.install();
     Optional<String> store =
-        Optional.ofNullable(url)
-            .or(() -> Optional.ofNullable(environment.get("HOLDFAST_URL")))
-            .filter(text -> !text.isEmpty());
+        address(url, environment, new TextNotices(System.err, Verbosity.NORMAL));
     return new Look(json, System.out, System.err)
         .run(store, password.credentials(store, environment), task);
+  }
+
+  /** The address from the option or the environment; empty for the embedded Redis. */
+  static Optional<String> address(
+      @Nullable String option, Map<String, String> environment, Notices notices) {
+    String address = option != null ? option : environment.get("HOLDFAST_URL");
+    if (address != null && address.isEmpty()) {
+      notices.exclusionWarning(
+          (option != null ? "--url" : "HOLDFAST_URL")
+              + " is empty, so the embedded Redis is used: locks cover this machine only");
+      return Optional.empty();
+    }
+    return Optional.ofNullable(address);
   }
 
   boolean json() {

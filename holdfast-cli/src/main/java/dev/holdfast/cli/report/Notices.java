@@ -35,6 +35,16 @@ public interface Notices {
   /** We end with a code of our own. */
   void failed(String lock, int exitCode, String message);
 
+  /** The lock was not granted in time, which is an outcome rather than an error. */
+  default void busy(String lock, int exitCode, String message) {
+    failed(lock, exitCode, message);
+  }
+
+  /** A warning that the lock excludes fewer processes than intended; shown even when quiet. */
+  default void exclusionWarning(String message) {
+    log(System.Logger.Level.WARNING, message);
+  }
+
   /** A line of the library's log. */
   void log(System.Logger.Level level, String message);
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.cli.report;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -73,8 +74,16 @@ public final class Printable {
         : seconds + "s";
   }
 
-  /** A word as the shell reads it back. */
+  /** A word on one line, as the shell reads it back. */
   public static String word(String text) {
+    if (!text(text).equals(text)) {
+      StringBuilder word = new StringBuilder("$'");
+      for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
+        boolean plain = b >= ' ' && b <= '~' && b != '\'' && b != '\\';
+        word.append(plain ? Character.toString(b) : "\\%03o".formatted(b & 0xff));
+      }
+      return word.append('\'').toString();
+    }
     return text.matches("[A-Za-z0-9_@%+=:,./-]+") && !text.startsWith("-")
         ? text
         : "'" + text.replace("'", "'\\''") + "'";

@@ -27,7 +27,7 @@ public final class TextNotices implements Notices {
   private void say(Verbosity least, String message) {
     if (verbosity.compareTo(least) >= 0) {
       // One call, so that lines of two processes on one terminal do not mix.
-      out.print("holdfast: " + Printable.lines(message) + "\n");
+      out.print("holdfast: " + Printable.text(message) + "\n");
       out.flush();
     }
   }
@@ -109,8 +109,17 @@ public final class TextNotices implements Notices {
 
   @Override
   public void failed(String lock, int exitCode, String message) {
-    boolean expected = exitCode == ExitCode.BUSY.code();
-    say(expected ? Verbosity.NORMAL : Verbosity.QUIET, message);
+    say(Verbosity.QUIET, message);
+  }
+
+  @Override
+  public void busy(String lock, int exitCode, String message) {
+    say(Verbosity.NORMAL, message);
+  }
+
+  @Override
+  public void exclusionWarning(String message) {
+    say(Verbosity.QUIET, "warning: " + message);
   }
 
   @Override

@@ -1,8 +1,10 @@
 package dev.holdfast.cli.run;
 
+import dev.holdfast.cli.posix.Child;
+import dev.holdfast.cli.posix.Signal;
 import dev.holdfast.cli.tree.ProcessTree;
+import dev.holdfast.cli.tree.Reach;
 import dev.holdfast.cli.tree.Watchdog;
-import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -14,14 +16,20 @@ import java.util.function.Consumer;
  */
 final class Command {
 
-  private final Process process;
+  private final Child process;
   private final ProcessTree tree;
   private final Watchdog watchdog;
+  private final SignalRelay relay;
 
-  Command(Process process, ProcessTree tree, Watchdog watchdog) {
+  Command(Child process, ProcessTree tree, Watchdog watchdog, SignalRelay relay) {
     this.process = process;
     this.tree = tree;
     this.watchdog = watchdog;
+    this.relay = relay;
+  }
+
+  SignalRelay relay() {
+    return relay;
   }
 
   /** Calls back from a thread of its own when the command has ended. */
@@ -55,44 +63,30 @@ final class Command {
     return tree.hasEnded();
   }
 
-  /** Sends TERM to it and its descendants. */
-  void terminate() {
+  /** Sends TERM to it and its descendants, except those that the sender has reached. */
+  void terminate(Reach reach) {
     track();
-    process.destroy();
-    tree.terminateExcept(process.pid());
+    signal(Signal.TERM, reach);
+    tree.terminateExcept(process.pid(), reach);
   }
 
   /** Sends KILL to it and its descendants; repeat it for any that were forking. */
   void kill() {
     tree.scanOnce();
-    process.destroyForcibly();
+    process.signal(Signal.KILL);
     tree.kill();
   }
 
   /** Kills it and its descendants, and waits until they have ended. */
   void abort() throws InterruptedException {
-    process.destroyForcibly();
+    process.signal(Signal.KILL);
     tree.killAndAwait();
   }
 
-  /** Forwards a signal to the command alone. Java itself can only send TERM and KILL. */
-  void signal(ReceivedSignal signal) {
-    if (!process.isAlive()) {
-      return; // Its number may belong to another process by now.
-    }
-    try {
-      new ProcessBuilder(
-              "/bin/sh",
-              "-c",
-              "kill -s \"$1\" \"$2\"",
-              "sh",
-              signal.name(),
-              Long.toString(process.pid()))
-          .redirectError(ProcessBuilder.Redirect.DISCARD) // It may have ended meanwhile.
-          .start();
-    } catch (IOException e) {
-      System.getLogger(Command.class.getName())
-          .log(System.Logger.Level.WARNING, "Signal " + signal + " could not be passed on", e);
+  /** Forwards a signal to the command alone, unless the sender has reached it. */
+  void signal(Signal signal, Reach reach) {
+    if (!reach.includes(process.pid())) {
+      process.signal(signal);
     }
   }
 }

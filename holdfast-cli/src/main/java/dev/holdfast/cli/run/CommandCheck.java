@@ -1,6 +1,7 @@
 package dev.holdfast.cli.run;
 
 import dev.holdfast.cli.report.ExitCode;
+import dev.holdfast.cli.report.Printable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -9,6 +10,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -20,6 +22,10 @@ final class CommandCheck {
 
   private static final String DEFAULT_PATH = "/usr/bin:/bin";
   private static final int SHEBANG_MAX = 256;
+  private static final Pattern SHELL_SYNTAX = Pattern.compile("[\\s|&;<>$`*]|^~");
+  private static final Pattern ASSIGNMENT = Pattern.compile("\\w+=\\S*");
+  private static final Set<String> BUILTINS =
+      Set.of("cd", "eval", "exec", "exit", "export", "set", "source", "ulimit", "umask");
 
   /** What the system said, behind what Java tells of it, which names the program again. */
   private static final Pattern SYSTEM_ERROR = Pattern.compile("error=\\d+, (.+)");
@@ -49,8 +55,23 @@ final class CommandCheck {
         notExecutable = problem;
       }
     }
-    return notExecutable.or(
-        () -> Optional.of(new Problem(ExitCode.NOT_FOUND, "command not found: " + command)));
+    return notExecutable.or(() -> Optional.of(notFound("command not found: ", command)));
+  }
+
+  private static Problem notFound(String what, String command) {
+    String hint = "";
+    if (ASSIGNMENT.matcher(command).matches()) {
+      // The value may be a secret.
+      String name = command.substring(0, command.indexOf('='));
+      return new Problem(
+          ExitCode.NOT_FOUND,
+          "%s%s=... To set a variable, try: -- env %s=... COMMAND".formatted(what, name, name));
+    } else if (SHELL_SYNTAX.matcher(command).find()) {
+      hint = ". No shell is involved; to use one, try: -- sh -c " + Printable.word(command);
+    } else if (BUILTINS.contains(command)) {
+      hint = ". It is a shell builtin; try: -- sh -c '" + command + " ...'";
+    }
+    return new Problem(ExitCode.NOT_FOUND, what + command + hint);
   }
 
   /** An empty entry of the search path is the working folder. */
@@ -64,7 +85,7 @@ final class CommandCheck {
 
   private static Optional<Problem> problemOf(String command, Path file) {
     if (!Files.exists(file)) {
-      return Optional.of(new Problem(ExitCode.NOT_FOUND, "no such file: " + command));
+      return Optional.of(notFound("no such file: ", command));
     }
     if (Files.isDirectory(file)) {
       return cantBeExecuted(command, "it is a folder");

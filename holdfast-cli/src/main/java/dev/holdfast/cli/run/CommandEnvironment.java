@@ -20,9 +20,6 @@ import java.util.Optional;
  */
 final class CommandEnvironment {
 
-  /** How the launcher hands over what it had to change so that Java reads UTF-8. */
-  static final String LOCALE_BEFORE = "HOLDFAST_LOCALE_BEFORE";
-
   private CommandEnvironment() {}
 
   static void put(
@@ -36,7 +33,6 @@ final class CommandEnvironment {
     expiresIn.ifPresent(
         rest -> environment.put("HOLDFAST_EXPIRES_IN", Long.toString(rest.toMillis())));
     environment.merge("HOLDFAST_LOCKS", escape(lease.name()) + "=" + token, (a, b) -> a + " " + b);
-    restoreLocale(environment);
   }
 
   /** So that a list of names can be split at blanks and equals signs. */
@@ -52,18 +48,5 @@ final class CommandEnvironment {
               }
             });
     return text.toString();
-  }
-
-  private static void restoreLocale(Map<String, String> environment) {
-    Optional.ofNullable(environment.remove(LOCALE_BEFORE))
-        .ifPresent(
-            before -> {
-              int equals = before.indexOf('=');
-              if (equals < 0) {
-                environment.remove(before);
-              } else {
-                environment.put(before.substring(0, equals), before.substring(equals + 1));
-              }
-            });
   }
 }

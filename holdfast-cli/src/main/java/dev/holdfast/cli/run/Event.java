@@ -2,6 +2,7 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockView;
+import dev.holdfast.cli.posix.Signal;
 import java.util.Optional;
 
 /**
@@ -26,5 +27,5 @@ sealed interface Event {
   record CommandEnded(int exitCode) implements Event {}
 
   /** A signal was sent to us. */
-  record Signalled(ReceivedSignal signal) implements Event {}
+  record Signalled(Signal signal) implements Event {}
 }

@@ -4,8 +4,10 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.cli.posix.Signal;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Notices;
+import dev.holdfast.cli.tree.Reach;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *   RUNNING --TERM to us, passed on--> TOLD --TERM to us again--> KILLED
  *   RUNNING, TOLD --lease nearly over or lost, TERM sent--> LOSING --time is up--> KILLED
  *   any --command has ended--> lock released --> exit: 79 after LOSING, else the command's code
- *   any --HUP, USR1, USR2, WINCH: passed on; INT, CONT: nothing is sent--> same
+ *   any --other signals: forwarded, except CONT--> same
  * </pre>
  *
  * <p>TERM and KILL go to the command's whole process tree. Once either was sent, or a signal has
@@ -47,12 +49,14 @@ final class Guarding {
 
   private final Lease lease;
   private final Command command;
+  private final SignalRelay relay;
   private final LeaseWatch watch;
   private final BlockingQueue<Event> events;
   private final Notices notices;
   private final Duration killAfter;
   private boolean told;
   private boolean stopping;
+  private long stoppingNanos;
   private boolean killed;
   private long killedNanos;
   private boolean warned;
@@ -68,6 +72,7 @@ final class Guarding {
       Duration killAfter) {
     this.lease = lease;
     this.command = command;
+    this.relay = command.relay();
     this.watch = watch;
     this.events = events;
     this.notices = notices;
@@ -99,17 +104,22 @@ final class Guarding {
       if (event instanceof Event.CommandEnded end) {
         ended = end;
         endedNanos = System.nanoTime();
-        if (endedBySignal(end.exitCode())) {
-          terminate();
-        }
-      } else if (event instanceof Event.Signalled signalled) {
-        obey(signalled.signal());
+      } else if (event instanceof Event.Signalled s && s.signal() != Signal.CONT) {
+        relay.add(s.signal(), System.nanoTime());
       }
-      if (killed || (stopping && ended != null && hasPassed(killAfter, endedNanos))) {
+      relay.deliver(System.nanoTime(), this::obey);
+      if (ended != null && endedBySignal(ended.exitCode()) && hasPassed(SIGNAL_DELAY, endedNanos)) {
+        terminate(relay.reach(Signal.TERM, endedNanos));
+      }
+      if (killed
+          || (stopping
+              && ended != null
+              && hasPassed(killAfter, endedNanos)
+              && hasPassed(killAfter, stoppingNanos))) {
         kill();
       }
       command.track();
-      if (ended != null && mayRelease()) {
+      if (ended != null && mayRelease(ended.exitCode())) {
         return ended.exitCode();
       }
       // Waiting for unkillable processes protects nothing once the store has let the lock go.
@@ -125,8 +135,8 @@ final class Guarding {
     return signal > 0 && signal <= SIGNAL_MAX && signal != SIGPIPE;
   }
 
-  private boolean mayRelease() {
-    if (stopping) {
+  private boolean mayRelease(int exitCode) {
+    if (stopping || endedBySignal(exitCode) || relay.holds(Signal.TERM)) {
       return command.treeHasEnded();
     }
     return command.pids().isEmpty() || (hasPassed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
@@ -144,6 +154,7 @@ final class Guarding {
 
   private @Nullable Event next() throws InterruptedException {
     long nanos = ((ended != null || killed) && !warned ? FAST_SCAN : SLOW_SCAN).toNanos();
+    nanos = Math.min(nanos, relay.nanosUntilNext(System.nanoTime()));
     if (!killed) {
       nanos = Math.min(nanos, watch.nanosUntilNextLook(System.nanoTime()));
     }
@@ -157,7 +168,7 @@ final class Guarding {
     long nowNanos = System.nanoTime();
     switch (watch.look(nowNanos)) {
       case TERMINATE -> {
-        terminate();
+        terminate(relay.reach(Signal.TERM, nowNanos));
         notices.losing(lease.name(), watch.reason(), watch.untilKill(nowNanos));
         obeyLease(); // KILL may be due at once.
       }
@@ -166,23 +177,24 @@ final class Guarding {
     }
   }
 
-  private void obey(ReceivedSignal signal) {
-    if (signal == ReceivedSignal.TERM) {
+  private void obey(Signal signal, Reach reach) {
+    if (signal == Signal.TERM) {
       if (told || watch.losing()) {
         kill();
       } else {
         told = true;
-        terminate();
+        terminate(reach);
       }
-    } else if (signal.passedOn()) {
-      command.signal(signal);
+    } else {
+      command.signal(signal, reach);
     }
   }
 
-  private void terminate() {
+  private void terminate(Reach reach) {
     if (!stopping) {
       stopping = true;
-      command.terminate();
+      stoppingNanos = System.nanoTime();
+      command.terminate(reach);
     }
   }
 

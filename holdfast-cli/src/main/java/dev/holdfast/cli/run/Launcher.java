@@ -1,8 +1,11 @@
 package dev.holdfast.cli.run;
 
+import dev.holdfast.cli.posix.Child;
+import dev.holdfast.cli.posix.Posix;
 import dev.holdfast.cli.tree.Marker;
 import dev.holdfast.cli.tree.ProcessTree;
 import dev.holdfast.cli.tree.Watchdog;
+import dev.holdfast.cli.tree.Witness;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +21,11 @@ final class Launcher implements AutoCloseable {
   private final Marker marker = Marker.create();
   private final List<String> words = new ArrayList<>();
   private final Watchdog watchdog;
+  private final Posix posix;
+  private final Witness insider;
+  private final Witness outsider;
 
-  Launcher(RunOptions options, Map<String, String> environment, StoreUse store)
+  Launcher(RunOptions options, Map<String, String> environment, StoreUse store, Posix posix)
       throws InterruptedException {
     words.addAll(marker.wrapper());
     words.addAll(options.command());
@@ -28,6 +34,9 @@ final class Launcher implements AutoCloseable {
       words.addAll(0, Tether.words(environment));
       watchdog.start();
     }
+    this.posix = posix;
+    insider = new Witness(posix, false);
+    outsider = new Witness(posix, true);
   }
 
   /**
@@ -36,19 +45,21 @@ final class Launcher implements AutoCloseable {
    * @throws IOException if the system can't execute it
    */
   Command start(Consumer<Map<String, String>> editEnvironment) throws IOException {
-    ProcessBuilder builder = new ProcessBuilder(words).inheritIO();
-    editEnvironment.accept(builder.environment());
-    builder.environment().put(marker.variable(), "1");
+    SignalRelay relay = new SignalRelay(insider::take, outsider::take);
     ProcessTree tree = new ProcessTree(marker);
     watchdog.watch(tree);
-    Process process = builder.start();
+    Child process =
+        posix.start(words, editEnvironment.andThen(edited -> edited.put(marker.variable(), "1")));
+    relay.reset();
     tree.addRoot(process);
     watchdog.watch(tree);
-    return new Command(process, tree, watchdog);
+    return new Command(process, tree, watchdog, relay);
   }
 
   @Override
   public void close() {
     watchdog.close();
+    insider.close();
+    outsider.close();
   }
 }

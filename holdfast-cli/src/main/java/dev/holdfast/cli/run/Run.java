@@ -6,6 +6,9 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.cli.posix.Posix;
+import dev.holdfast.cli.posix.Signal;
+import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Notices;
 import dev.holdfast.embedded.EmbeddedRedisException;
 import java.io.IOException;
@@ -28,6 +31,12 @@ public final class Run {
   private final Map<String, String> environment;
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
 
+  /**
+   * Whether the main thread reads the events; until then there is nothing to withdraw. Guarded by
+   * this, so that no request follows an exit.
+   */
+  private boolean requested;
+
   public Run(RunOptions options, Notices notices, Map<String, String> environment) {
     this.options = options;
     this.notices = notices;
@@ -41,12 +50,23 @@ public final class Run {
     if (problem.isPresent()) {
       return fail(new Failure(problem.get().code(), problem.get().message()));
     }
-    try (StoreUse store = StoreUse.open(options.url(), notices);
+    Signals.route(this::signalled);
+    try (Posix posix = new Posix(environment, () -> signalled(Signal.QUIT));
+        StoreUse store = StoreUse.open(options.url(), notices);
         LockClient client = connect(store);
-        Launcher launcher = new Launcher(options, environment, store)) {
-      return waitAndGuard(client, launcher);
+        Launcher launcher = new Launcher(options, environment, store, posix)) {
+      return waitAndGuard(store, client, launcher);
     } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
       return fail(Failure.of(e));
+    }
+  }
+
+  /** Runs on the threads that receive signals. */
+  private synchronized void signalled(Signal signal) {
+    if (requested) {
+      events.add(new Event.Signalled(signal));
+    } else if (signal.endsWait()) {
+      System.exit(ExitCode.ofSignal(signal.number()));
     }
   }
 
@@ -64,21 +84,24 @@ public final class Run {
     return wait.compareTo(CONNECT_WAIT_MIN) > 0 ? wait : CONNECT_WAIT_MIN;
   }
 
-  private int waitAndGuard(LockClient client, Launcher launcher) throws InterruptedException {
+  private int waitAndGuard(StoreUse store, LockClient client, Launcher launcher)
+      throws InterruptedException {
     DistributedLock lock = lock(client);
-    try (Signals signals = Signals.route(events)) {
-      Waiting.End end = new Waiting(events, notices).await(lock, options, client.store());
-      if (end instanceof Waiting.Granted granted) {
-        return guard(granted.lease(), client, launcher);
-      } else if (end instanceof Waiting.Stopped stopped) {
-        return stopped.exitCode();
-      }
-      return notGranted(((Waiting.Failed) end).cause());
+    synchronized (this) {
+      requested = true;
     }
+    Waiting.End end = new Waiting(events, notices).await(lock, options, client.store());
+    if (end instanceof Waiting.Granted granted) {
+      store.retainFor(options.atLeast());
+      return guard(granted.lease(), client, launcher);
+    } else if (end instanceof Waiting.Stopped stopped) {
+      return stopped.exitCode();
+    }
+    return notGranted(((Waiting.Failed) end).cause());
   }
 
   private DistributedLock lock(LockClient client) {
-    DistributedLock lock = client.lock(options.name());
+    DistributedLock lock = client.lock(options.name()).atLeast(options.atLeast());
     if (options.fair()) {
       lock = lock.fair();
     }
@@ -121,9 +144,9 @@ public final class Run {
 
   private int notGranted(Throwable cause) {
     Failure failure = Failure.of(cause);
-    if (cause instanceof LockNotAcquiredException && options.busyExitCode().isPresent()) {
-      int code = options.busyExitCode().getAsInt();
-      notices.failed(options.name(), code, failure.message());
+    if (cause instanceof LockNotAcquiredException) {
+      int code = options.busyExitCode().orElse(failure.code().code());
+      notices.busy(options.name(), code, failure.message());
       return code;
     }
     return fail(failure);

@@ -13,6 +13,7 @@ import java.util.OptionalInt;
  * @param command the program and its arguments, at least one word
  * @param waitMax the longest wait; empty means without limit
  * @param leaseTime the bound of the lease; empty means that it is renewed
+ * @param atLeast the minimum hold time; zero for none
  * @param ttl the session's time to live; empty means the store's default
  * @param fair whether to keep the order of arrival strictly
  * @param note a text for others to see
@@ -27,6 +28,7 @@ public record RunOptions(
     List<String> command,
     Optional<Duration> waitMax,
     Optional<Duration> leaseTime,
+    Duration atLeast,
     Optional<Duration> ttl,
     boolean fair,
     Optional<String> note,

@@ -1,17 +1,16 @@
 package dev.holdfast.cli.run;
 
+import dev.holdfast.cli.posix.Signal;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.util.EnumMap;
-import java.util.Map;
+import java.util.EnumSet;
 import java.util.Objects;
-import java.util.Queue;
+import java.util.function.Consumer;
 
 /**
- * Routes signals into the queue of events until it is closed; then what was there before applies
- * again.
+ * Routes signals to a receiver, on threads of the JVM, for the rest of the process.
  *
  * <p>Java has no supported way to this, but every JVM has {@code sun.misc.Signal} in its module
  * jdk.unsupported. It is used here only, and by reflection, because the compiler's warning about it
@@ -20,7 +19,7 @@ import java.util.Queue;
  * <p>A signal that was ignored when we were started, as HUP under nohup, stays ignored, and the
  * command inherits that.
  */
-final class Signals implements AutoCloseable {
+final class Signals {
 
   /** {@code sun.misc.Signal} and {@code sun.misc.SignalHandler}. */
   private record Api(Constructor<?> signal, Method handle, Class<?> handler) {
@@ -38,10 +37,9 @@ final class Signals implements AutoCloseable {
       }
     }
 
-    /** Gives the handler that was there before. */
-    Object set(ReceivedSignal name, Object newHandler) throws InvocationTargetException {
+    void set(Signal name, Object newHandler) throws InvocationTargetException {
       try {
-        return handle.invoke(null, signal.newInstance(name.name()), newHandler);
+        handle.invoke(null, signal.newInstance(name.name()), newHandler);
       } catch (InstantiationException | IllegalAccessException e) {
         throw new IllegalStateException("sun.misc.Signal can't be used", e);
       }
@@ -64,35 +62,22 @@ final class Signals implements AutoCloseable {
     }
   }
 
-  private final Api api = Api.find();
-  private final Map<ReceivedSignal, Object> before = new EnumMap<>(ReceivedSignal.class);
-
   private Signals() {}
 
-  static Signals route(Queue<Event> events) {
-    Signals signals = new Signals();
-    for (ReceivedSignal signal : ReceivedSignal.values()) {
-      signals.set(signal, signals.api.handlerFor(() -> events.add(new Event.Signalled(signal))));
+  static void route(Consumer<Signal> receiver) {
+    Api api = Api.find();
+    for (Signal signal : EnumSet.complementOf(EnumSet.of(Signal.KILL, Signal.QUIT))) {
+      try {
+        api.set(signal, api.handlerFor(() -> receiver.accept(signal)));
+      } catch (InvocationTargetException e) {
+        // Not on this system, or kept by the JVM for itself: then the default applies.
+        System.getLogger(Signals.class.getName())
+            .log(
+                System.Logger.Level.DEBUG,
+                "Signal {0} is left alone: {1}",
+                signal,
+                Objects.requireNonNull(e.getCause()));
+      }
     }
-    return signals;
-  }
-
-  private void set(ReceivedSignal signal, Object handler) {
-    try {
-      before.put(signal, api.set(signal, handler));
-    } catch (InvocationTargetException e) {
-      // Not on this system, or kept by the JVM for itself: then the default applies.
-      System.getLogger(Signals.class.getName())
-          .log(
-              System.Logger.Level.DEBUG,
-              "Signal {0} is left alone: {1}",
-              signal,
-              Objects.requireNonNull(e.getCause()));
-    }
-  }
-
-  @Override
-  public void close() {
-    Map.copyOf(before).forEach(this::set);
   }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.cli.report.Notices;
 import dev.holdfast.embedded.SharedRedis;
 import dev.holdfast.spi.StoreAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ final class StoreUse implements AutoCloseable {
       "the store memory: is inside of this one command, so the lock excludes nobody else. Leave out"
           + " --url and HOLDFAST_URL to share an embedded Redis with all your commands on this"
           + " machine, or name a Redis: --url redis://HOST:6379";
+
+  private static final Duration RETENTION_MAX = Duration.ofDays(36_500);
 
   private final String uri;
   private final @Nullable SharedRedis embedded;
@@ -44,6 +47,13 @@ final class StoreUse implements AutoCloseable {
 
   String uri() {
     return uri;
+  }
+
+  /** Makes a minimum hold time outlive the embedded server, which ends with its last user. */
+  void retainFor(Duration time) {
+    if (embedded != null && !time.isZero()) {
+      embedded.retainFor(time.compareTo(RETENTION_MAX) < 0 ? time : RETENTION_MAX);
+    }
   }
 
   Optional<Path> presencePipe() {

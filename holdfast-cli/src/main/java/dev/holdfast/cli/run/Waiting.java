@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   WAITING --granted--> the command is started
  *           --not granted, store away--> exit
- *           --INT, TERM, HUP--> request withdrawn --> exit 128 + n
+ *           --INT, TERM, HUP, QUIT, ...--> request withdrawn --> exit 128 + n
  *           --USR1, USR2, WINCH, CONT--> WAITING: there is no command yet to pass them on to
  * </pre>
  */

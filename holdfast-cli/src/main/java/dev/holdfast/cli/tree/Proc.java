@@ -14,11 +14,12 @@ import java.util.Set;
  *
  * @param started clock ticks since boot; distinguishes processes that reuse a pid
  */
-record Proc(long pid, long started, long parent) {
+record Proc(long pid, long started, long parent, long group) {
 
   // Fields of /proc/PID/stat, counted from the one after the program name.
   private static final int STATE = 0;
   private static final int PARENT = 1;
+  private static final int GROUP = 2;
   private static final int THREADS = 17;
   private static final int STARTED = 19;
 
@@ -52,7 +53,11 @@ record Proc(long pid, long started, long parent) {
       return Optional.empty();
     }
     return Optional.of(
-        new Proc(pid, Long.parseLong(fields[STARTED]), Long.parseLong(fields[PARENT])));
+        new Proc(
+            pid,
+            Long.parseLong(fields[STARTED]),
+            Long.parseLong(fields[PARENT]),
+            Long.parseLong(fields[GROUP])));
   }
 
   boolean isAlive() {

@@ -1,5 +1,6 @@
 package dev.holdfast.cli.tree;
 
+import dev.holdfast.cli.posix.Child;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,7 +56,8 @@ public final class ProcessTree {
   static ProcessTree restore(Marker marker, List<String> snapshot) {
     ProcessTree tree = new ProcessTree(marker);
     for (int i = 0; i < snapshot.size(); i += 2) {
-      tree.add(new Proc(Long.parseLong(snapshot.get(i)), Long.parseLong(snapshot.get(i + 1)), 0));
+      tree.add(
+          new Proc(Long.parseLong(snapshot.get(i)), Long.parseLong(snapshot.get(i + 1)), 0, 0));
     }
     tree.rescan();
     return tree;
@@ -71,7 +73,7 @@ public final class ProcessTree {
   }
 
   /** Adds the command itself. */
-  public void addRoot(Process root) {
+  public void addRoot(Child root) {
     Proc.of(root.pid()).filter(process -> root.isAlive()).ifPresent(this::add);
   }
 
@@ -95,10 +97,11 @@ public final class ProcessTree {
   }
 
   /**
-   * Sends TERM to the processes of the last scan. The descendants of a nested run get it from that
-   * run instead: many programs treat a second TERM as an order to skip their cleanup.
+   * Sends TERM to the processes of the last scan that do not have it yet. The descendants of a
+   * nested run get it from that run instead: many programs treat a second TERM as an order to skip
+   * their cleanup.
    */
-  public void terminateExcept(long alreadySignalled) {
+  public void terminateExcept(long alreadySignalled, Reach reach) {
     Set<Long> forwarding = new HashSet<>();
     for (Member member : members.values()) {
       if (member.role() == Role.WATCHDOG && members.containsKey(member.process().parent())) {
@@ -109,7 +112,9 @@ public final class ProcessTree {
       Proc process = member.process();
       if (forwarding.contains(process.parent())) {
         forwarding.add(process.pid());
-      } else if (member.role() == Role.COMMAND && process.pid() != alreadySignalled) {
+      } else if (member.role() == Role.COMMAND
+          && process.pid() != alreadySignalled
+          && !reach.includes(process.pid())) {
         process.handle().ifPresent(ProcessHandle::destroy);
       }
     }

@@ -3,7 +3,7 @@
 #
 # Each input line is a snapshot of the process tree. The kernel closes the pipe when the CLI dies;
 # a CLI that exits normally kills this script first.
-trap '' HUP INT QUIT TERM
+trap '' HUP INT QUIT TERM USR1 USR2 ALRM ABRT
 
 # Keep the embedded Redis running: a new one would grant the lock at once. Opening the pipe for
 # reading first keeps the second open from blocking if the server's supervisor is gone.

@@ -45,6 +45,7 @@ final class Holdfast {
     private final Path folder;
     private final List<String> arguments;
     private final Map<String, String> environment = new HashMap<>();
+    private boolean installed;
     private String input = "";
     private List<String> wrapper = List.of();
     private Supplier<List<String>> jvm = ClassArchive::options;
@@ -73,6 +74,27 @@ final class Holdfast {
       return this;
     }
 
+    /** Starts it through the start script of an installation in the folder. */
+    Builder installed() {
+      installed = true;
+      return this;
+    }
+
+    /** The jar is a placeholder: the classes under test come from the options. */
+    private List<String> install(Path run) throws IOException {
+      Path home = run.resolve("an installation");
+      Files.createFile(Files.createDirectories(home.resolve("lib")).resolve("empty.jar"));
+      Path script = Files.createDirectory(home.resolve("bin")).resolve("holdfast");
+      Files.copy(Path.of("src/main/sh/holdfast"), script);
+      List<String> options = new ArrayList<>(jvm.get());
+      options.addAll(List.of("-cp", ClassArchive.classPath()));
+      options.replaceAll(option -> '"' + option + '"');
+      environment.put("HOLDFAST_JAVA_OPTS", "@" + Files.write(run.resolve("options"), options));
+      environment.put("HOLDFAST_JAVA", java().get(0));
+      environment.putIfAbsent("XDG_CACHE_HOME", "/dev/null/none");
+      return List.of(Files.createSymbolicLink(run.resolve("link"), script).toString());
+    }
+
     Builder input(String text) {
       input = text;
       return this;
@@ -84,7 +106,7 @@ final class Holdfast {
       List<String> command =
           new ArrayList<>(List.of("setsid", "env", "--default-signal=HUP,INT,QUIT"));
       command.addAll(wrapper);
-      command.addAll(program(jvm.get()));
+      command.addAll(installed ? install(run) : program(jvm.get()));
       command.addAll(arguments);
       ProcessBuilder builder =
           new ProcessBuilder(command)

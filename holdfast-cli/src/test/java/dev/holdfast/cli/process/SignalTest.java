@@ -7,8 +7,6 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Signals to a running command. */
 @Tag("slow")
@@ -31,29 +29,6 @@ class SignalTest {
     Holdfast run = Holdfast.command(folder, all).start();
     run.awaitOut("ready");
     return run;
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"TERM", "HUP", "USR1", "WINCH"})
-  void passedOn_once(String signal) throws IOException {
-    Holdfast run = start(TELLS);
-    run.signal(signal);
-    run.awaitOut("got-" + signal);
-    run.signal("USR2");
-    assertThat(run.awaitEnd().expect(9).out()).isEqualTo("ready\ngot-" + signal + "\n");
-  }
-
-  @Test
-  void int_isNotPassedOn_becauseTheTerminalDoesIt() throws Exception {
-    Holdfast run = start(TELLS);
-    run.signal("INT");
-    run.signal("USR1");
-    run.awaitOut("got-USR1");
-    assertThat(run.out()).doesNotContain("got-INT");
-    run.pressCtrlC();
-    run.awaitOut("got-INT");
-    run.signal("USR2");
-    assertThat(run.awaitEnd().expect(9).out()).isEqualTo("ready\ngot-USR1\ngot-INT\n");
   }
 
   @Test

@@ -20,6 +20,11 @@ class PrintableTest {
   }
 
   @Test
+  void word_withALineBreak_staysOnOneLine() {
+    assertThat(Printable.word("a\n'1")).isEqualTo("$'a\\012\\0471'");
+  }
+
+  @Test
   void lines_stayLines_andTellTheTerminalNothing() {
     assertThat(Printable.lines("a\u0007\r\nb\tc")).isEqualTo("a\\u{7}\nb\\u{9}c");
   }

@@ -93,4 +93,18 @@ class CommandCheckTest {
               assertThat(problem.message()).contains("/no/such/interpreter");
             });
   }
+
+  @Test
+  void shellSyntax_getsASuggestion() {
+    Map.of(
+            "echo a | wc", "-- sh -c 'echo a | wc'",
+            "/bin/echo hello", "-- sh -c '/bin/echo hello'",
+            "source", "-- sh -c 'source ...'",
+            "KEY=secret", "-- env KEY=... COMMAND")
+        .forEach(
+            (command, hint) ->
+                assertThat(new CommandCheck(Map.of()).problem(command).orElseThrow().message())
+                    .endsWith(hint)
+                    .doesNotContain("secret"));
+  }
 }

@@ -35,17 +35,4 @@ class CommandEnvironmentTest {
         environment, new SettableLease(), "memory:", Optional.of(Duration.ofSeconds(30)));
     assertThat(environment).containsEntry("HOLDFAST_EXPIRES_IN", "30000");
   }
-
-  @Test
-  void put_givesTheLocaleBack() {
-    environment.put("LC_CTYPE", "C.UTF-8");
-    environment.put("HOLDFAST_LOCALE_BEFORE", "LC_CTYPE");
-    CommandEnvironment.put(environment, new SettableLease(), "memory:", Optional.empty());
-    assertThat(environment).doesNotContainKeys("LC_CTYPE", "HOLDFAST_LOCALE_BEFORE");
-
-    environment.put("LC_ALL", "C.UTF-8");
-    environment.put("HOLDFAST_LOCALE_BEFORE", "LC_ALL=C");
-    CommandEnvironment.put(environment, new SettableLease(), "memory:", Optional.empty());
-    assertThat(environment).containsEntry("LC_ALL", "C");
-  }
 }

@@ -1,0 +1,32 @@
+package dev.holdfast.cli;
+
+import java.util.Map;
+import java.util.Properties;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The start script hides {@code JAVA_TOOL_OPTIONS} and its like from our JVM. This applies those of
+ * their system properties that are needed to find the store and to trust it. They are not passed on
+ * the command line, where a key store's password would be visible.
+ */
+final class NetworkProperties {
+
+  private static final Pattern WORD = Pattern.compile("(?:[^\\s'\"]++|'[^']*'|\"[^\"]*\")++");
+  private static final Pattern PROPERTY =
+      Pattern.compile(
+          "-D((?:javax\\.net\\.ssl|java\\.net|sun\\.net|jdk\\.net|jdk\\.tls|https?)\\.[^=]+"
+              + "|java\\.security\\.properties|user\\.home)=(.*)");
+
+  private NetworkProperties() {}
+
+  static void apply(Map<String, String> environment, Properties properties) {
+    Matcher word = WORD.matcher(environment.getOrDefault("HOLDFAST_CALLER_JAVA_OPTIONS", ""));
+    while (word.find()) {
+      Matcher property = PROPERTY.matcher(word.group().replaceAll("(['\"])(.*?)\\1", "$2"));
+      if (property.matches()) {
+        properties.setProperty(property.group(1), property.group(2));
+      }
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package dev.holdfast.cli.posix;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The process state that our caller gave us. The start script records it in {@code
+ * HOLDFAST_CALLER_} variables, because both the shell and the JVM change it.
+ *
+ * <p>A <em>raw</em> string has one character per byte, so it keeps bytes that are not valid text.
+ */
+final class Caller {
+
+  private static final String PREFIX = "HOLDFAST_CALLER_";
+  private static final Charset CHARSET =
+      Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+
+  private final Map<String, String> variables;
+  private final List<String> entries;
+
+  Caller(Map<String, String> variables) {
+    this.variables = variables;
+    StringBuilder encoded = new StringBuilder();
+    for (int part = 0; variables.containsKey(PREFIX + "ENV" + part); part++) {
+      encoded.append(variables.get(PREFIX + "ENV" + part));
+    }
+    entries =
+        isRecorded() ? split(Base64.getDecoder().decode(encoded.toString())) : read("environ");
+  }
+
+  /** False if the JVM was started without the start script. */
+  boolean isRecorded() {
+    return variables.containsKey(PREFIX + "FDS");
+  }
+
+  List<Integer> descriptors() {
+    return Arrays.stream(variables.getOrDefault(PREFIX + "FDS", "0 1 2").split(" ", -1))
+        .filter(word -> !word.isEmpty())
+        .map(Integer::valueOf)
+        .toList();
+  }
+
+  long blocked() {
+    return Long.parseUnsignedLong(variables.getOrDefault(PREFIX + "BLOCKED", "0"), 16);
+  }
+
+  long ignored() {
+    return Long.parseUnsignedLong(variables.getOrDefault(PREFIX + "IGNORED", "0"), 16);
+  }
+
+  /** A copy that may be edited. */
+  Map<String, String> environment() {
+    if (entries.isEmpty() && !isRecorded()) {
+      return new LinkedHashMap<>(variables); // There is no /proc.
+    }
+    Map<String, String> environment = new LinkedHashMap<>();
+    for (String entry : entries) {
+      String[] pair = decode(entry).split("=", 2);
+      if (pair.length == 2) {
+        environment.putIfAbsent(pair[0], pair[1]);
+      }
+    }
+    return environment;
+  }
+
+  /** The raw entries of an edited {@link #environment}; unchanged ones keep their bytes. */
+  List<String> rawEnvironment(Map<String, String> edited) {
+    Map<String, String> originals = new LinkedHashMap<>();
+    entries.forEach(entry -> originals.put(decode(entry), entry));
+    return edited.entrySet().stream()
+        .map(entry -> entry.getKey() + "=" + entry.getValue())
+        .map(entry -> originals.getOrDefault(entry, encode(entry)))
+        .toList();
+  }
+
+  /** Raw words; those that also end our own command line keep their bytes. */
+  static List<String> rawWords(List<String> words) throws IOException {
+    List<String> line = read("cmdline");
+    List<String> raw = new ArrayList<>();
+    int at = line.size() - words.size();
+    for (String word : words) {
+      if (at >= 0 && decode(line.get(at)).equals(word)) {
+        raw.add(line.get(at));
+      } else {
+        requireText(word);
+        raw.add(encode(word));
+      }
+      at++;
+    }
+    return raw;
+  }
+
+  /** Rejects a word in which Java has replaced bytes that it could not decode. */
+  static void requireText(String word) throws IOException {
+    if (word.indexOf('\uFFFD') >= 0) {
+      throw new IOException("an argument is not valid text and cannot be passed on unchanged");
+    }
+  }
+
+  private static List<String> read(String file) {
+    try {
+      return split(Files.readAllBytes(Path.of("/proc/self", file)));
+    } catch (IOException noProc) {
+      return List.of();
+    }
+  }
+
+  private static List<String> split(byte[] terminated) {
+    List<String> parts = List.of(new String(terminated, ISO_8859_1).split("\0", -1));
+    return parts.subList(0, parts.size() - 1);
+  }
+
+  private static String decode(String raw) {
+    return new String(raw.getBytes(ISO_8859_1), CHARSET);
+  }
+
+  private static String encode(String text) {
+    return new String(text.getBytes(CHARSET), ISO_8859_1);
+  }
+}

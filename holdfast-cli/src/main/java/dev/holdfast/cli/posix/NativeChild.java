@@ -1,0 +1,49 @@
+package dev.holdfast.cli.posix;
+
+import dev.holdfast.cli.report.ExitCode;
+
+/** A child that {@link Spawn} started. */
+final class NativeChild implements Child {
+
+  private final Libc libc;
+  private final int pid;
+  private volatile boolean reaped;
+
+  NativeChild(Libc libc, int pid) {
+    this.libc = libc;
+    this.pid = pid;
+  }
+
+  @Override
+  public long pid() {
+    return pid;
+  }
+
+  @Override
+  public boolean isAlive() {
+    return !reaped;
+  }
+
+  @Override
+  public void signal(Signal signal) {
+    if (!reaped) {
+      libc.call("kill", pid, signal.number());
+    }
+  }
+
+  /** Reaps every other child meanwhile: as pid 1 we adopt all orphans. */
+  @Override
+  public int waitFor() {
+    int[] status = new int[1];
+    int ended;
+    do {
+      ended = libc.call("waitpid", -1, status, 0);
+    } while (ended != pid && ended != -1);
+    reaped = true;
+    if (ended == -1) {
+      return ExitCode.INTERNAL.code();
+    }
+    int signal = status[0] & 0x7f;
+    return signal == 0 ? (status[0] >> 8) & 0xff : ExitCode.ofSignal(signal);
+  }
+}

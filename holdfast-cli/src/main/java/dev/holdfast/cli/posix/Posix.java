@@ -1,0 +1,111 @@
+package dev.holdfast.cli.posix;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts a command with the descriptors, environment and signal settings of our caller, all of
+ * which {@link ProcessBuilder} would change. Falls back to that where native calls are impossible.
+ *
+ * <p>Used by the main thread only.
+ */
+public final class Posix implements AutoCloseable {
+
+  private static final int SIGCHLD = 17;
+  private static final long SIG_DFL = 0;
+  private static final int WNOHANG = 1;
+
+  /** ILL, BUS, FPE, SEGV and CHLD: the JVM does not work if they are ignored. */
+  private static final Set<Integer> RESERVED = Set.of(4, 7, 8, 11, SIGCHLD);
+
+  private final Caller caller;
+  private @Nullable Libc libc;
+  private @Nullable QuitPipe quit;
+
+  /** The read end of a pipe that reaches its end when we die. */
+  private int lifeline;
+
+  /**
+   * Takes over QUIT, and ignores the signals that the caller ignores, so that children inherit
+   * that. Install Java's signal handlers first.
+   */
+  public Posix(Map<String, String> environment, Runnable onQuit) {
+    caller = new Caller(environment);
+    try {
+      Libc loaded = Libc.load();
+      lifeline = loaded.pipe()[0];
+      quit = caller.isRecorded() ? new QuitPipe(loaded, onQuit) : null;
+      loaded.call("signal", SIGCHLD, SIG_DFL); // Ignoring it would discard exit codes.
+      for (int signal = 1; signal <= Long.SIZE; signal++) {
+        if ((caller.ignored() & (1L << (signal - 1))) != 0 && !RESERVED.contains(signal)) {
+          loaded.ignore(signal);
+        }
+      }
+      libc = loaded;
+    } catch (IOException e) {
+      System.getLogger(Posix.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "native calls are unavailable, so the command inherits no descriptors above 2 and may"
+                  + " miss signals or receive them twice: "
+                  + e.getMessage());
+    }
+  }
+
+  /** Starts the command, in the caller's environment after the given edit. */
+  public Child start(List<String> words, Consumer<Map<String, String>> edit) throws IOException {
+    Map<String, String> environment = caller.environment();
+    edit.accept(environment);
+    if (libc == null) {
+      return JavaChild.start(words, environment);
+    }
+    Map<Integer, Integer> descriptors = new HashMap<>();
+    caller.descriptors().forEach(descriptor -> descriptors.put(descriptor, descriptor));
+    if (quit != null) {
+      descriptors.replace(QuitPipe.DESCRIPTOR, quit.displaced());
+    }
+    Spawn spawn =
+        new Spawn(
+            Caller.rawWords(words),
+            caller.rawEnvironment(environment),
+            descriptors,
+            caller.blocked(),
+            caller.isRecorded() ? caller.ignored() : -1,
+            false);
+    return new NativeChild(libc, spawn.start(libc));
+  }
+
+  /**
+   * Starts an idle shell that blocks all signals and ends when we do.
+   *
+   * @return its pid; empty if it cannot be started
+   */
+  public OptionalLong startIdle(String name, boolean ownGroup) {
+    if (libc == null) {
+      return OptionalLong.empty();
+    }
+    List<String> words = List.of("/bin/sh", "-c", "read _", name);
+    try {
+      return OptionalLong.of(
+          new Spawn(words, List.of(), Map.of(0, lifeline), -1, 0, ownGroup).start(libc));
+    } catch (IOException e) {
+      return OptionalLong.empty();
+    }
+  }
+
+  @Override
+  public void close() {
+    if (quit != null) {
+      quit.close();
+    }
+    while (libc != null && libc.call("waitpid", -1, new int[1], WNOHANG) > 0) {
+      // In a container without an init process nobody else would reap the idle shells.
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package dev.holdfast.cli.posix;
+
+import java.io.IOException;
+
+/**
+ * Receives QUIT, for which the JVM accepts no Java handler, through a self-pipe.
+ *
+ * <p>A native handler must be async-signal-safe, which a callback into Java is not. The handler is
+ * therefore the C library's {@code eventfd_write}, which writes eight bytes to the descriptor in
+ * its first argument. That argument is the signal number, so the pipe must be descriptor 3. The
+ * start script keeps the JVM from using that descriptor itself.
+ */
+final class QuitPipe implements AutoCloseable {
+
+  static final int DESCRIPTOR = Signal.QUIT.number();
+
+  private final Libc libc;
+  private final int displaced;
+
+  /** Runs the action on a thread of its own for each QUIT. */
+  QuitPipe(Libc libc, Runnable action) throws IOException {
+    this.libc = libc;
+    displaced = libc.checked("dup", DESCRIPTOR);
+    int[] pipe = libc.pipe();
+    libc.checked("dup2", pipe[1], DESCRIPTOR);
+    libc.call("close", pipe[1]);
+    libc.call("signal", Signal.QUIT.number(), libc.function("eventfd_write"));
+    Thread reader =
+        new Thread(
+            () -> {
+              while (libc.call("read", pipe[0], new long[1], (long) Long.BYTES) > 0) {
+                action.run();
+              }
+            },
+            "holdfast-quit");
+    reader.setDaemon(true);
+    reader.start();
+  }
+
+  /** Where the caller's descriptor 3 is now. */
+  int displaced() {
+    return displaced;
+  }
+
+  /** Ends the reader, because an exiting JVM waits 300 ms for a thread in a native call. */
+  @Override
+  public void close() {
+    libc.ignore(Signal.QUIT.number());
+    libc.call("close", DESCRIPTOR);
+  }
+}

@@ -1,0 +1,38 @@
+package dev.holdfast.cli.posix;
+
+/** The signals that a run receives or sends. */
+public enum Signal {
+  HUP(1),
+  INT(2),
+  QUIT(3),
+  ABRT(6),
+  KILL(9),
+  USR1(10),
+  USR2(12),
+  ALRM(14),
+  TERM(15),
+  CONT(18),
+  WINCH(28),
+  PWR(30);
+
+  private final int number;
+
+  Signal(int number) {
+    this.number = number;
+  }
+
+  /** The number on Linux. */
+  public int number() {
+    return number;
+  }
+
+  /** Whether it is in a signal set as {@code /proc} shows them. */
+  public boolean isIn(long set) {
+    return (set & (1L << (number - 1))) != 0;
+  }
+
+  /** Whether it ends a run whose command has not started yet. */
+  public boolean endsWait() {
+    return this != USR1 && this != USR2 && this != CONT && this != WINCH;
+  }
+}

@@ -1,0 +1,100 @@
+package dev.holdfast.cli.posix;
+
+import com.sun.jna.Memory;
+import com.sun.jna.StringArray;
+import java.io.File;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * One call of {@code posix_spawnp}. Strings are {@linkplain Caller raw}, and bit N - 1 of a signal
+ * set stands for signal N.
+ *
+ * @param descriptors maps each descriptor of the child to ours; all others are closed
+ * @param ignored signals that are not reset to their default action
+ */
+record Spawn(
+    List<String> words,
+    List<String> environment,
+    Map<Integer, Integer> descriptors,
+    long blocked,
+    long ignored,
+    boolean ownGroup) {
+
+  private static final int SETPGROUP = 2;
+  private static final int SETSIGDEF = 4;
+  private static final int SETSIGMASK = 8;
+  private static final int ENOEXEC = 8;
+  private static final int SIGSET_WORDS = 16;
+
+  /** Larger than either opaque structure in glibc and musl. */
+  private static final int STRUCTURE_BYTES = 1_024;
+
+  /** Covers the descriptors that other threads open between the listing and the spawn. */
+  private static final int DESCRIPTOR_MARGIN = 128;
+
+  /** Starts the process and returns its pid. */
+  int start(Libc libc) throws IOException {
+    try (Memory actions = new Memory(STRUCTURE_BYTES);
+        Memory attributes = new Memory(STRUCTURE_BYTES)) {
+      libc.call("posix_spawnattr_init", attributes);
+      libc.call("posix_spawnattr_setsigmask", attributes, signalSet(blocked));
+      libc.call("posix_spawnattr_setsigdefault", attributes, signalSet(~ignored));
+      int flags = SETSIGDEF | SETSIGMASK | (ownGroup ? SETPGROUP : 0);
+      libc.call("posix_spawnattr_setflags", attributes, (short) flags);
+      libc.call("posix_spawn_file_actions_init", actions);
+      arrangeDescriptors(libc, actions);
+
+      int[] pid = new int[1];
+      int error = spawn(libc, pid, actions, attributes, words);
+      if (error == ENOEXEC) { // A script without #!, which execvp would hand to the shell.
+        List<String> shell = new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$0\" \"$@\""));
+        shell.addAll(words);
+        error = spawn(libc, pid, actions, attributes, shell);
+      }
+      libc.call("posix_spawn_file_actions_destroy", actions);
+      if (error != 0) {
+        throw libc.failure(error);
+      }
+      return pid[0];
+    }
+  }
+
+  private int spawn(Libc libc, int[] pid, Memory actions, Memory attributes, List<String> line) {
+    StringArray argv = array(line);
+    return libc.call(
+        "posix_spawnp", pid, argv.getPointer(0), actions, attributes, argv, array(environment));
+  }
+
+  /** The JVM does not mark its own descriptors close-on-exec. */
+  private void arrangeDescriptors(Libc libc, Memory actions) {
+    descriptors.forEach(
+        (theirs, ours) -> {
+          if (!theirs.equals(ours)) {
+            libc.call("posix_spawn_file_actions_adddup2", actions, ours, theirs);
+          }
+        });
+    int highest = 0;
+    String[] open = new File("/proc/self/fd").list();
+    for (String name : open == null ? new String[] {"1024"} : open) {
+      highest = Math.max(highest, Integer.parseInt(name));
+    }
+    for (int descriptor = 0; descriptor <= highest + DESCRIPTOR_MARGIN; descriptor++) {
+      if (!descriptors.containsKey(descriptor)) {
+        libc.call("posix_spawn_file_actions_addclose", actions, descriptor);
+      }
+    }
+  }
+
+  private static StringArray array(List<String> strings) {
+    return new StringArray(strings.toArray(String[]::new), "ISO-8859-1");
+  }
+
+  private static long[] signalSet(long signals) {
+    long[] set = new long[SIGSET_WORDS];
+    set[0] = signals;
+    return set;
+  }
+}

@@ -1,0 +1,18 @@
+package dev.holdfast.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.Properties;
+import org.junit.jupiter.api.Test;
+
+class NetworkPropertiesTest {
+
+  @Test
+  void trustStore_isKept_andOtherOptionsAreNot() {
+    String options = "-Xmx1g -Djavax.net.debug=all '-Djavax.net.ssl.trustStore=/a b' -Dany=\"1 2\"";
+    Properties properties = new Properties();
+    NetworkProperties.apply(Map.of("HOLDFAST_CALLER_JAVA_OPTIONS", options), properties);
+    assertThat(properties).containsOnly(Map.entry("javax.net.ssl.trustStore", "/a b"));
+  }
+}

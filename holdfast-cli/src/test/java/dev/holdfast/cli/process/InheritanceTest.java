@@ -1,0 +1,92 @@
+package dev.holdfast.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Through the start script, a command inherits the same as without Holdfast. */
+@Tag("slow")
+class InheritanceTest {
+
+  @TempDir Path folder;
+
+  @AfterEach
+  void endAll() {
+    Holdfast.endAllIn(folder);
+  }
+
+  private Holdfast.Builder script(String script) {
+    return Holdfast.command(folder, "run", "x", "-q", "--url", "memory:", "--")
+        .installed()
+        .inScript(script);
+  }
+
+  /** Runs the script twice: with Holdfast as {@code "$@"}, and with {@code env}. */
+  private void assertSameAsEnv(String script) throws IOException {
+    Holdfast.Ended ended =
+        script("f() {\n" + script + "\n}; f \"$@\" >a; f env >b; test -s a && diff a b | cat -v")
+            .run()
+            .expect(0);
+    assertThat(ended.out() + ended.err()).isEmpty();
+  }
+
+  @Test
+  void descriptors() throws IOException {
+    assertSameAsEnv(
+        """
+        printf 'skipped\\nrest\\n' >file; exec 3<file 30<<<text 200>written; read -r <&3
+        "$@" bash -c 'ls /proc/$$/fd; cat $0; cat <&3; cat <&30; echo w >&200' <(echo pipe)
+        cat written
+        """);
+  }
+
+  @Test
+  void closedDescriptors_andLimits() throws IOException {
+    assertSameAsEnv("ulimit -Sn 100; \"$@\" sh -c 'ls /proc/$$/fd; ulimit -n' <&-");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "--block-signal=USR1,TERM --ignore-signal=HUP,QUIT,PIPE,USR2"})
+  void signalSettings(String settings) throws IOException {
+    assertSameAsEnv("env " + settings + " \"$@\" grep -E 'Sig(Blk|Ign)' /proc/self/status");
+  }
+
+  @Test
+  void environment() throws IOException {
+    assertSameAsEnv(
+        """
+        export -f f
+        env -u PWD -u LC_ALL a.b=1 IFS=x bytes=$'\\xff\\n' big=$(printf %0120000d 0) LANG=xx_XX.UTF-8 \\
+          JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=-bad _JAVA_OPTIONS=-Xms512m \\
+          "$@" env word=café | grep -avE '^(HOLDFAST_(LOCKS?|TOKEN|LEASE|STORE|RUN_.*)|word)='
+        """);
+  }
+
+  @Test
+  void withoutNativeCalls_theCommandStillRuns() throws IOException {
+    Holdfast.Ended ended =
+        Holdfast.command(folder, "run", "x", "--url", "memory:", "--", "env")
+            .installed()
+            .jvm("-Djna.nounpack=true")
+            .environment("JAVA_TOOL_OPTIONS", "-bad")
+            .run()
+            .expect(0);
+    assertThat(ended.out()).contains("JAVA_TOOL_OPTIONS=-bad").doesNotContain("HOLDFAST_CALLER");
+    assertThat(ended.err()).contains("native calls are unavailable");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"700", "777"})
+  void classList_isWrittenOnlyToAPrivateCache(String mode) throws IOException {
+    String script =
+        "mkdir -m " + mode + " cache; XDG_CACHE_HOME=$PWD/cache \"$@\" find cache -name 'list.*'";
+    assertThat(script(script).run().expect(0).out().lines()).hasSize(mode.equals("700") ? 1 : 0);
+  }
+}

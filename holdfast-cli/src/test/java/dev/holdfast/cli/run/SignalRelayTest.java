@@ -1,0 +1,47 @@
+package dev.holdfast.cli.run;
+
+import static dev.holdfast.cli.run.SignalRelay.WINDOW_NANOS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.cli.posix.Signal;
+import dev.holdfast.cli.tree.Reach;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class SignalRelayTest {
+
+  private final AtomicLong inside = new AtomicLong();
+  private final SignalRelay relay =
+      new SignalRelay(() -> OptionalLong.of(inside.getAndSet(0)), () -> OptionalLong.of(0));
+  private final List<Reach> delivered = new ArrayList<>();
+
+  private void hangUp(long nanos, boolean toGroup) {
+    inside.set(toGroup ? 1 : 0);
+    relay.add(Signal.HUP, nanos);
+    advance(nanos);
+  }
+
+  private void advance(long nanos) {
+    relay.deliver(nanos, (signal, reach) -> delivered.add(reach));
+  }
+
+  @Test
+  void pidThenGroup_isOneSignal() {
+    hangUp(0, false);
+    hangUp(WINDOW_NANOS - 1, true);
+    advance(2 * WINDOW_NANOS);
+    assertThat(delivered).containsExactly(Reach.GROUP);
+  }
+
+  @Test
+  void laterSignalsToThePid_areAllForwarded() {
+    hangUp(0, true);
+    hangUp(WINDOW_NANOS + 1, false);
+    hangUp(WINDOW_NANOS + 2, false);
+    advance(3 * WINDOW_NANOS);
+    assertThat(delivered).containsExactly(Reach.GROUP, Reach.NONE, Reach.NONE);
+  }
+}
