@@ -29,7 +29,7 @@ class ExitCodeTest {
   void usage() throws IOException {
     assertThat(run("run", "x", "ls", "-l").expect(64).err()).contains("holdfast run x -- ls -l");
     assertThat(run("run", "x", "--wait", "10", "--", "true").expect(64).err())
-        .contains("'10' is not a duration; write 500ms, 10s");
+        .contains("'10' is not a duration: it has no unit");
     assertThat(run("run", "x", "--bogus", "--", "true").expect(64).err())
         .isEqualTo("holdfast: there is no option --bogus\nSee 'holdfast run --help'.\n");
     assertThat(run("run", "--", "true").expect(64).err())
