@@ -35,6 +35,7 @@ public final class Holdfast implements Runnable {
 
   /** The program. The command is started by this thread, the main one, which lives to the end. */
   public static void main(String[] arguments) {
+    NetworkProperties.apply(System.getenv(), System.getProperties());
     System.exit(execute(List.of(arguments), System.getenv()));
   }
 
@@ -49,7 +50,8 @@ public final class Holdfast implements Runnable {
                 ? new CommandLine(new RunCommand(words, environment))
                 : allCommands(words, environment));
     try {
-      refuseUnreadable(line, arguments);
+      int passedAsBytes = Math.max(0, words.command().size() - 1);
+      refuseUnreadable(line, arguments.subList(0, arguments.size() - passedAsBytes));
       if (run) {
         words.requireSeparator(line);
       } else {
