@@ -3,6 +3,8 @@
  * network: the API, the SPI of stores, and the in-process store.
  */
 module dev.holdfast.core {
+  // For Lettuce, which as an automatic module can't require it.
+  requires jdk.net;
   requires static jdk.jfr;
   requires static transitive org.jspecify;
 

@@ -18,6 +18,7 @@ public final class HelpFiles {
   private static final String ZSH =
       """
       #compdef holdfast
+      function compopt { :; } # Only bash has it.
       eval "$(holdfast completion zsh)"
       _bash_complete -o default -F _complete_holdfast
       """;

@@ -172,8 +172,8 @@ final class Driver {
   }
 
   /**
-   * Modular applications and trimmed runtimes may lack the module {@code jdk.net}. A dead
-   * connection is then detected by its next command, such as a renewal.
+   * A trimmed runtime may lack the module {@code jdk.net}. A dead connection is then detected by
+   * its next command, such as a renewal.
    */
   private static boolean canTuneKeepAlive() {
     try {
