@@ -121,7 +121,7 @@ public record LockView(
      * For stores: this holder with its minimum hold, which is appended to the party's note.
      *
      * @param now the current time
-     * @param left the rest of the minimum hold time; positive
+     * @param left the rest of the minimum hold time
      * @param holderGone whether the holder has released the lock or its session has ended
      * @return a holder whose remaining time includes the minimum
      */

@@ -1,6 +1,7 @@
 package dev.holdfast.etcd;
 
 import dev.holdfast.etcd.Turns.Turn;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
@@ -33,11 +34,13 @@ final class ConcurrencySession implements EntrySession {
 
   private final Parts parts;
   private final EtcdSession session;
+  private final QueuedHolds holds;
   private final Turns turns = new Turns();
 
   ConcurrencySession(Parts parts, EtcdSession session) {
     this.parts = parts;
     this.session = session;
+    this.holds = new QueuedHolds(parts, session);
   }
 
   @Override
@@ -121,6 +124,7 @@ final class ConcurrencySession implements EntrySession {
 
   /** The store has nothing of a request any more: the next one has its turn. */
   private void leave(Turn turn, ResourceId resource, RequestId id) {
+    holds.forget(id);
     if (id.equals(turn.leaving)) {
       turn.leaving = null;
     }
@@ -180,6 +184,12 @@ final class ConcurrencySession implements EntrySession {
   @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     return refused("latches", request.latch());
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    return session.withGrant(resource, id, created -> holds.set(resource, id, minimum));
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnAnswer;
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +58,7 @@ final class EtcdSession implements EntrySession {
   private final Map<RequestId, Place> places = new ConcurrentHashMap<>();
   private final Map<RequestId, Scheduler.Timer> ends = new ConcurrentHashMap<>();
 
+  private final Map<RequestId, MinimumHold> holds = new ConcurrentHashMap<>();
   private final AtomicBoolean ended = new AtomicBoolean();
   private final AtomicReference<@Nullable Watch> watch = new AtomicReference<>();
 
@@ -151,7 +154,17 @@ final class EtcdSession implements EntrySession {
         places.compute(id, (same, known) -> holding.equals(known) ? known : next));
   }
 
+  @Nullable MinimumHold minimumHold(RequestId id) {
+    return holds.get(id);
+  }
+
+  private CompletableFuture<Void> eachHold(Function<MinimumHold, CompletableFuture<?>> operation) {
+    return CompletableFuture.allOf(
+        holds.values().stream().map(operation).toArray(CompletableFuture<?>[]::new));
+  }
+
   void forget(RequestId id) {
+    holds.remove(id);
     places.remove(id);
     Scheduler.Timer end = ends.remove(id);
     if (end != null) {
@@ -212,18 +225,20 @@ final class EtcdSession implements EntrySession {
           Duration limit = ttl.dividedBy(RENEWALS_PER_TTL);
           Duration timeout = parts.calls().timeout();
           Duration bound = limit.compareTo(timeout) < 0 ? limit : timeout;
+          long validUntilNanos = parts.context.time().nanos() + ttl.toNanos();
           CompletableFuture<Void> looked = new HeldLook(parts, this, held).run(bound);
           return new KeepAlive(parts, lease)
               .secondsLeft(bound)
               .thenCombine(looked, (seconds, done) -> seconds)
-              .thenApply(
+              .thenCompose(
                   seconds -> {
                     if (seconds <= 0) {
                       throw new SessionGoneException();
                     }
                     revocations.tellAgain();
-                    return RenewAnswer.RENEWED;
-                  });
+                    return eachHold(hold -> hold.renewed(validUntilNanos, bound));
+                  })
+              .thenApply(covered -> RenewAnswer.RENEWED);
         });
   }
 
@@ -280,6 +295,29 @@ final class EtcdSession implements EntrySession {
   }
 
   @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    return withGrant(
+        resource,
+        id,
+        created ->
+            holds
+                .computeIfAbsent(id, first -> new MinimumHold(parts, this, resource, id, created))
+                .set(minimum));
+  }
+
+  /** Stores a minimum hold, given the create revision of a request that was granted. */
+  CompletionStage<HoldAnswer> withGrant(
+      ResourceId resource, RequestId id, Function<Long, CompletionStage<HoldAnswer>> store) {
+    Place place = places.get(id);
+    Supplier<CompletionStage<HoldAnswer>> none = () -> completed(HoldAnswer.NOT_HOLDING);
+    return call(
+        resource.name(),
+        none,
+        place == null || !place.holds() ? none : () -> store.apply(place.created()));
+  }
+
+  @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
     return call(
         resource.name(),
@@ -321,6 +359,7 @@ final class EtcdSession implements EntrySession {
         parts
             .releases
             .done(any -> true)
+            .thenCompose(done -> eachHold(MinimumHold::detach))
             .thenCompose(done -> parts.calls().repeat(Rpcs.revoke(lease), parts.calls().deadline()))
             .whenComplete(
                 (revoked, failure) -> {

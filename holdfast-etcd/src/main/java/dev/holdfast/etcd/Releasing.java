@@ -13,6 +13,7 @@ import dev.holdfast.spi.ResourceId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes one request back. Its entry's key is named together with the revision at which it was
@@ -25,6 +26,7 @@ final class Releasing {
   private final ResourceId resource;
   private final RequestId id;
   private final KeyRange range;
+  private final @Nullable MinimumHold hold;
   private final long deadlineNanos;
 
   Releasing(Parts parts, EtcdSession session, ResourceId resource, RequestId id) {
@@ -32,6 +34,7 @@ final class Releasing {
     this.session = session;
     this.resource = resource;
     this.id = id;
+    this.hold = session.minimumHold(id);
     this.range = parts.keys.requests(resource);
     this.deadlineNanos = parts.calls().deadline();
   }
@@ -47,8 +50,19 @@ final class Releasing {
               if (epoch == Fence.GONE) {
                 throw new SessionGoneException();
               }
-              return delete();
+              return detachOrDelete();
             });
+  }
+
+  private CompletableFuture<ReleaseAnswer> detachOrDelete() {
+    return hold == null
+        ? delete()
+        : hold.detach()
+            .thenCompose(
+                detached ->
+                    detached
+                        ? CompletableFuture.completedFuture(ended(Outcome.RELEASED, false))
+                        : delete());
   }
 
   private CompletableFuture<ReleaseAnswer> delete() {

@@ -3,6 +3,7 @@ package dev.holdfast.etcd;
 import dev.holdfast.etcd.connection.CallFailedException;
 import dev.holdfast.etcd.connection.Futures;
 import dev.holdfast.etcd.layout.Entry;
+import dev.holdfast.etcd.layout.Line;
 import dev.holdfast.etcd.layout.RevocationText;
 import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.KeyValue;
@@ -39,9 +40,23 @@ final class Revoking {
         .repeat(Rpcs.read(look.whole()), deadlineNanos)
         .thenCompose(
             answer -> {
+              Line line = look.line(answer.steps(), 0);
+              Optional<Entry> hold = line.minimumHold(sequence);
+              if (hold.isPresent()) {
+                return endMinimum(hold.get())
+                    .thenCompose(changed -> run(sequence, token, force))
+                    .thenApply(
+                        rest ->
+                            rest instanceof RevokeAnswer.NotHeld
+                                ? new RevokeAnswer.HoldEnded()
+                                : rest);
+              }
               Optional<Entry> holder =
-                  look.line(answer.steps(), 0).holders().stream()
-                      .filter(entry -> entry.createRevision() == sequence)
+                  line.holders().stream()
+                      .filter(
+                          entry ->
+                              entry.createRevision() == sequence
+                                  && entry.text().minimum().isEmpty())
                       .findFirst();
               if (holder.isEmpty()) {
                 return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
@@ -50,6 +65,21 @@ final class Revoking {
                   ? foreign(holder.get(), force)
                   : note(holder.get(), text.format());
             });
+  }
+
+  /** Returns the entry to its holder's session, or deletes it if the holder is gone. */
+  private CompletableFuture<Boolean> endMinimum(Entry entry) {
+    HoldLeases leases = new HoldLeases(parts, deadlineNanos);
+    if (entry.owner() == 0) {
+      return leases.delete(entry);
+    }
+    return leases
+        .move(entry, entry.text().withMinimum(Optional.empty()), entry.owner())
+        .exceptionallyCompose(
+            failure ->
+                CallFailedException.saysNoLease(failure)
+                    ? leases.delete(entry)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /** Another program holds it, which reads no notes. */

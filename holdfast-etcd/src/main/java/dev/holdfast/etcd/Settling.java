@@ -48,11 +48,12 @@ final class Settling {
   private CompletableFuture<SettleAnswer> write(Entry own, Duration leaseTime) {
     return entry
         .write(own, own.text().bounded(leaseTime, parts.context.time().wallMillis()))
-        .thenApply(
+        // If the entry was rewritten meanwhile, the bound may still be missing.
+        .thenCompose(
             answer ->
-                answer.held() || !answer.steps().get(0).keys().isEmpty()
-                    ? settled(own, leaseTime)
-                    : SettleAnswer.NOT_HOLDING);
+                answer.held()
+                    ? CompletableFuture.completedFuture(settled(own, leaseTime))
+                    : settle(leaseTime));
   }
 
   /**

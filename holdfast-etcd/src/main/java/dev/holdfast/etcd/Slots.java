@@ -60,6 +60,14 @@ final class Slots {
     return keys.request(slot.resource(), lease, slot.number());
   }
 
+  /** Passes a key to another id, so that a repeated release of the first cannot free it. */
+  void rename(RequestId from, RequestId to) {
+    Slot slot = taken.remove(from);
+    if (slot != null) {
+      taken.put(to, slot);
+    }
+  }
+
   /** The store has no entry of a request, and will not get one. */
   void free(RequestId id) {
     Slot slot = taken.remove(id);

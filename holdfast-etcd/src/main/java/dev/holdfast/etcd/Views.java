@@ -2,6 +2,7 @@ package dev.holdfast.etcd;
 
 import dev.holdfast.LockView;
 import dev.holdfast.etcd.layout.Entry;
+import dev.holdfast.etcd.layout.EntryText.Minimum;
 import dev.holdfast.etcd.layout.Line;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ResourceId;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Makes views of lines, which takes one question for each session that holds. */
 final class Views {
@@ -33,7 +35,8 @@ final class Views {
     List<Long> sessions =
         lines.stream()
             .flatMap(line -> line.holders().stream())
-            .map(Entry::session)
+            .flatMap(entry -> Stream.of(entry.session(), entry.owner()))
+            .filter(lease -> lease != 0)
             .distinct()
             .toList();
     for (long session : sessions) {
@@ -54,16 +57,16 @@ final class Views {
       long seconds = remaining.getOrDefault(holder.session(), -1L);
       if (seconds >= 0) {
         holders.add(
-            new LockView.Holder(
-                holder.party(),
-                Instant.ofEpochMilli(holder.text().sinceMillis()),
-                remaining(holder, Duration.ofSeconds(seconds)),
-                Token.of(holder.createRevision(), 0),
-                holder.units()));
+            holder(
+                line,
+                holder,
+                Duration.ofSeconds(seconds),
+                remaining.getOrDefault(holder.owner(), -1L) < 0));
       }
     }
     List<LockView.Waiter> queue =
         line.waiters().stream()
+            .filter(waiter -> waiter.text().minimum().isEmpty())
             .map(
                 waiter ->
                     new LockView.Waiter(
@@ -75,6 +78,25 @@ final class Views {
                         waiter.units()))
             .toList();
     return new LockView(resource.name(), resource.kind().shown(), line.capacity(), holders, queue);
+  }
+
+  private LockView.Holder holder(Line line, Entry entry, Duration lease, boolean gone) {
+    long sequence = entry.text().minimum().map(Minimum::sequence).orElse(entry.createRevision());
+    LockView.Holder holder =
+        new LockView.Holder(
+            entry.party(),
+            Instant.ofEpochMilli(entry.text().sinceMillis()),
+            remaining(entry, lease),
+            Token.of(sequence, 0),
+            entry.units());
+    Entry carrier = parts.keys.isShared() ? line.minimumHold(sequence).orElse(entry) : entry;
+    long nowMillis = parts.context.time().wallMillis();
+    long leftMillis =
+        carrier.text().minimum().map(hold -> hold.endsMillis() - nowMillis).orElse(0L);
+    return gone || leftMillis > 0
+        ? holder.withMinimumHold(
+            Instant.ofEpochMilli(nowMillis), gone ? lease : Duration.ofMillis(leftMillis), gone)
+        : holder;
   }
 
   private Duration remaining(Entry holder, Duration session) {

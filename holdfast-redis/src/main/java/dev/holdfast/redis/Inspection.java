@@ -9,6 +9,7 @@ import dev.holdfast.redis.script.InspectLock.Row;
 import dev.holdfast.redis.script.ReadLatch;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,7 @@ final class Inspection {
   private final LockKeys keys;
   private final List<LockView.Holder> holders = new ArrayList<>();
   private final List<LockView.Waiter> queue = new ArrayList<>();
+  private final List<LockView.Holder> minimumHolds = new ArrayList<>();
   private long capacity;
 
   /** The fields are changed by one answer after the other. */
@@ -64,6 +66,7 @@ final class Inspection {
           if (failure != null) {
             throw new CompletionException(parts.errors.at(link).of(failure, resource.name()));
           }
+          mergeMinimumHolds();
           return new LockView(resource.name(), resource.kind().shown(), capacity, holders, queue);
         });
   }
@@ -86,12 +89,39 @@ final class Inspection {
   }
 
   private void add(Row row) {
-    if (row.request().isEmpty()) {
-      holders.add(ViewText.holder(row.text(), row.remaining(), row.description()));
-    } else if (ViewText.isSharer(row.text())) {
-      holders.add(ViewText.sharer(row.text(), row.remaining(), row.description()));
+    boolean exclusive = row.request().isEmpty();
+    String request = exclusive ? ViewText.request(row.text()) : row.request();
+    if (exclusive || ViewText.isSharer(row.text())) {
+      LockView.Holder holder =
+          exclusive
+              ? ViewText.holder(row.text(), row.remaining(), row.description())
+              : ViewText.sharer(row.text(), row.remaining(), row.description());
+      if (ViewText.isHold(request)) {
+        minimumHolds.add(ViewText.hold(request, holder.units(), holder.party(), row.remaining()));
+      } else {
+        holders.add(holder);
+      }
+      return;
+    }
+    LockView.Waiter waiter = ViewText.waiter(row.text(), request, row.description());
+    if (ViewText.isHold(request)) {
+      minimumHolds.add(ViewText.hold(request, waiter.units(), waiter.party(), row.remaining()));
     } else {
-      queue.add(ViewText.waiter(row.text(), row.request(), row.description()));
+      queue.add(waiter);
+    }
+  }
+
+  /** Shows each minimum hold as part of its holder, or in its place. */
+  private void mergeMinimumHolds() {
+    Instant now = Instant.ofEpochMilli(parts.context.time().wallMillis());
+    List<Long> tokens = holders.stream().map(LockView.Holder::fencingToken).toList();
+    for (LockView.Holder hold : minimumHolds) {
+      int index = tokens.indexOf(hold.fencingToken());
+      if (index < 0) {
+        holders.add(hold.withMinimumHold(now, hold.remaining(), true));
+      } else {
+        holders.set(index, holders.get(index).withMinimumHold(now, hold.remaining(), false));
+      }
     }
   }
 }

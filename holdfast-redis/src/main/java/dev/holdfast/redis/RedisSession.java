@@ -7,12 +7,14 @@ import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.PartyText;
 import dev.holdfast.redis.script.AcknowledgeRevocation;
 import dev.holdfast.redis.script.CloseSession;
+import dev.holdfast.redis.script.HoldLock;
 import dev.holdfast.redis.script.ReleaseLock;
 import dev.holdfast.redis.script.RequestLock;
 import dev.holdfast.redis.script.RequestLock.Patience;
 import dev.holdfast.redis.script.RequestLock.Units;
 import dev.holdfast.redis.script.SettleLock;
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
@@ -240,6 +242,34 @@ final class RedisSession implements StoreSession {
                           }
                           case STALE -> throw stale(resource.name());
                         }));
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    LockKeys keys = parts.keys.lock(resource);
+    long millis = minimum.isZero() ? 0 : LeaseMillis.of(minimum);
+    return call(
+        resource.name(),
+        HoldAnswer.NOT_HOLDING,
+        now ->
+            HoldLock.call(now.link(), keys, now.caller(), id.value(), millis)
+                .thenApply(answer -> held(now, resource, answer))
+                .thenCompose(
+                    answer ->
+                        parts.confirmed && millis > 0 && answer == HoldAnswer.STORED
+                            ? now.link().confirm(parts.keys.sign()).thenApply(confirmed -> answer)
+                            : CompletableFuture.completedFuture(answer)));
+  }
+
+  private HoldAnswer held(SessionState at, ResourceId resource, HoldLock.Answer answer) {
+    if (answer == HoldLock.Answer.STALE) {
+      throw stale(resource.name());
+    }
+    if (answer == HoldLock.Answer.GONE) {
+      gone(at);
+    }
+    return answer == HoldLock.Answer.STORED ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING;
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.RevocationText;
 import dev.holdfast.redis.layout.ViewText;
+import dev.holdfast.redis.script.EndHold;
 import dev.holdfast.redis.script.InspectLock;
 import dev.holdfast.redis.script.InspectLock.Row;
 import dev.holdfast.redis.script.RevokeLease;
@@ -20,7 +21,8 @@ import java.util.concurrent.CompletionStage;
  * Finds the holder that has a sequence, and notes with its session that the lease is taken away.
  *
  * <p>These are two calls. If the holder releases between them, its client finds a note about a
- * request that is finished, and acknowledges it: no other request is named.
+ * request that is finished, and acknowledges it: no other request is named. The grant's minimum
+ * hold is ended first.
  */
 final class Revoking {
 
@@ -37,12 +39,15 @@ final class Revoking {
   }
 
   CompletionStage<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
-    return find(sequence, 0)
+    return EndHold.call(link, keys, sequence)
         .thenCompose(
-            holder ->
-                holder
-                    .map(row -> note(row, token, force))
-                    .orElseGet(() -> CompletableFuture.completedFuture(new RevokeAnswer.NotHeld())))
+            holdEnded ->
+                notifyHolder(sequence, token, force)
+                    .thenApply(
+                        answer ->
+                            holdEnded && answer instanceof RevokeAnswer.NotHeld
+                                ? new RevokeAnswer.HoldEnded()
+                                : answer))
         .handle(
             (answer, failure) -> {
               if (failure != null) {
@@ -50,6 +55,17 @@ final class Revoking {
               }
               return answer;
             });
+  }
+
+  private CompletionStage<RevokeAnswer> notifyHolder(
+      long sequence, OptionalLong token, boolean force) {
+    return find(sequence, 0)
+        .thenCompose(
+            holder ->
+                holder
+                    .map(row -> note(row, token, force))
+                    .orElseGet(
+                        () -> CompletableFuture.completedFuture(new RevokeAnswer.NotHeld())));
   }
 
   private CompletionStage<Optional<Row>> find(long sequence, int skipped) {

@@ -1,6 +1,7 @@
 package dev.holdfast.etcd.layout;
 
 import dev.holdfast.LockView.Party;
+import dev.holdfast.etcd.layout.EntryText.Minimum;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.spi.RequestId;
@@ -11,7 +12,7 @@ import dev.holdfast.spi.RequestId;
  *
  * @param id the request's id
  * @param key its key
- * @param session the lease of its session
+ * @param session the lease of its session, or of its minimum hold
  * @param createRevision its place among the others, and its sequence
  * @param modRevision when it was written last
  * @param text what it says of itself
@@ -43,5 +44,12 @@ public record Entry(
   /** Who asked. */
   public Party party() {
     return text.party();
+  }
+
+  /**
+   * The session of its client, whatever lease it is attached to; 0 if it is only a minimum hold.
+   */
+  public long owner() {
+    return text.minimum().map(Minimum::owner).orElse(session);
   }
 }

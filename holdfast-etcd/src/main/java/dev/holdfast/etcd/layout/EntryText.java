@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param bound how long its lease lasts at most, if it is bounded
  * @param endsMillis when that is over, by its client's wall clock; for people only
  * @param party who asked
+ * @param minimum its minimum hold, if it has one
  */
 public record EntryText(
     String request,
@@ -24,7 +25,17 @@ public record EntryText(
     long sinceMillis,
     Optional<Duration> bound,
     long endsMillis,
-    Party party) {
+    Party party,
+    Optional<Minimum> minimum) {
+
+  /**
+   * A minimum hold.
+   *
+   * @param sequence the grant that it belongs to
+   * @param owner the holder's session; 0 if nobody works under this entry
+   * @param endsMillis when it ends, by its client's wall clock; for display only
+   */
+  public record Minimum(long sequence, long owner, long endsMillis) {}
 
   /** The form of the text. */
   private static final String VERSION = "1";
@@ -34,17 +45,34 @@ public record EntryText(
 
   /** What a session says, which is no request. */
   public EntryText(long sinceMillis, Party party) {
-    this("", 1, sinceMillis, Optional.empty(), 0, party);
+    this("", 1, sinceMillis, Optional.empty(), 0, party, Optional.empty());
   }
 
   /** What a new request says. */
   public EntryText(RequestId request, int units, long sinceMillis, Party party) {
-    this(request.value(), units, sinceMillis, Optional.empty(), 0, party);
+    this(request.value(), units, sinceMillis, Optional.empty(), 0, party, Optional.empty());
   }
 
   /** The same with fewer units. */
   public EntryText withUnits(int fewer) {
-    return new EntryText(request, fewer, sinceMillis, bound, endsMillis, party);
+    return new EntryText(request, fewer, sinceMillis, bound, endsMillis, party, minimum);
+  }
+
+  /** The same with another minimum hold, or none. */
+  public EntryText withMinimum(Optional<Minimum> other) {
+    return new EntryText(request, units, sinceMillis, bound, endsMillis, party, other);
+  }
+
+  /** Only a minimum hold. It has another id, so that a repeated release does not find it. */
+  public EntryText holdOnly(long sequence, long untilMillis) {
+    return new EntryText(
+        "hold:" + request,
+        units,
+        sinceMillis,
+        Optional.empty(),
+        0,
+        party,
+        Optional.of(new Minimum(sequence, 0, untilMillis)));
   }
 
   /** The same with a bounded lease. */
@@ -56,7 +84,8 @@ public record EntryText(
         sinceMillis,
         Optional.of(Duration.ofMillis(millis)),
         nowMillis + millis,
-        party);
+        party,
+        minimum);
   }
 
   /** A part of a millisecond counts as a whole one; what never ends is cut to a thousand years. */
@@ -80,6 +109,12 @@ public record EntryText(
         time -> {
           Words.append(text, "lease", Long.toString(time.toMillis()));
           Words.append(text, "ends", Long.toString(endsMillis));
+        });
+    minimum.ifPresent(
+        hold -> {
+          Words.append(text, "hold", Long.toString(hold.sequence()));
+          Words.append(text, "owner", Long.toString(hold.owner()));
+          Words.append(text, "until", Long.toString(hold.endsMillis()));
         });
     Words.append(text, "client", party.client());
     Words.append(text, "host", party.host());
@@ -106,7 +141,14 @@ public record EntryText(
             Words.number(words, "pid"),
             words.getOrDefault("thread", ""),
             // What a candidate of an election in Go says of itself stands there as it is.
-            words.getOrDefault("note", isOurs(text) ? "" : shortened(text))));
+            words.getOrDefault("note", isOurs(text) ? "" : shortened(text))),
+        words.containsKey("hold")
+            ? Optional.of(
+                new Minimum(
+                    Words.number(words, "hold"),
+                    Words.number(words, "owner"),
+                    Words.number(words, "until")))
+            : Optional.empty());
   }
 
   /** Whether a text has our form. */

@@ -129,6 +129,14 @@ public final class Line {
     return entries.stream().filter(entry -> entry.id().equals(id)).findFirst();
   }
 
+  /** The entry that carries the minimum hold of a grant. */
+  public Optional<Entry> minimumHold(long sequence) {
+    return entries.stream()
+        .filter(
+            entry -> entry.text().minimum().filter(hold -> hold.sequence() == sequence).isPresent())
+        .findFirst();
+  }
+
   /** Those that hold. */
   public List<Entry> holders() {
     return entries.subList(0, holding);

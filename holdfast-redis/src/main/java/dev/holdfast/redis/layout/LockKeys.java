@@ -26,7 +26,7 @@ public record LockKeys(ShardKeys shard, ResourceKind kind, String name) {
     return new String[] {shard.sessions(), record(), queue(), waiters()};
   }
 
-  /** The keys of the script that shows everything. */
+  /** The keys of the scripts that also use the descriptions of clients. */
   public String[] forInspection() {
     return new String[] {
       shard.sessions(), record(), queue(), waiters(), holders(), shard.descriptions()

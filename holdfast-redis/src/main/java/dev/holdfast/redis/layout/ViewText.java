@@ -8,11 +8,13 @@ import dev.holdfast.spi.Token;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Reads the texts of holders and waiters for people. The scripts alone write them. */
 public final class ViewText {
 
+  private static final String HOLD = "hold:";
   private static final int HOLDER_WORDS = 6;
   private static final int SHARER_WORDS = 6;
   private static final int WAITER_WORDS = 5;
@@ -78,6 +80,21 @@ public final class ViewText {
         Optional.of(Instant.ofEpochMilli(Long.parseLong(words[2]))),
         request,
         words[3].equals("all") ? LockView.ALL_UNITS : Integer.parseInt(words[3]));
+  }
+
+  /** The request and session id of a grant's minimum hold. */
+  public static String holdId(long sequence) {
+    return String.format(Locale.ROOT, "%s%016d", HOLD, sequence);
+  }
+
+  /** Whether a request is a minimum hold. */
+  public static boolean isHold(String request) {
+    return request.startsWith(HOLD);
+  }
+
+  /** A minimum hold, with the token and time of the grant that it belongs to. */
+  public static Holder hold(String request, int units, Party party, Duration remaining) {
+    return holder(request.substring(HOLD.length()), units, party, remaining);
   }
 
   private static String[] words(String text, int count) {

@@ -21,11 +21,13 @@ public final class Script {
   static final Script COUNT_LATCH_DOWN = new Script("count-latch-down-4.lua");
   static final Script DELETE_LATCH = new Script("delete-latch-4.lua");
   static final Script EXPIRE_HASH = new Script("expire-hash-1.lua");
+  static final Script END_HOLD = new Script("end-hold-6.lua");
   static final Script EXTEND_PLAIN = new Script("extend-plain-2.lua");
   static final Script EXTEND_SESSION = new Script("extend-session-1.lua");
   static final Script FREE_PLAIN = new Script("free-plain-1.lua");
   static final Script HOLD_PLAIN = new Script("hold-plain-3.lua");
   static final Script INSPECT_HASH = new Script("inspect-hash-1.lua");
+  static final Script HOLD_LOCK = new Script("hold-lock-6.lua");
   static final Script INSPECT_LATCH = new Script("inspect-latch-3.lua");
   static final Script INSPECT_LOCK = new Script("inspect-lock-6.lua");
   static final Script LEAVE_LATCH = new Script("leave-latch-2.lua");
@@ -57,7 +59,9 @@ public final class Script {
           CLOSE_SESSION,
           COUNT_LATCH_DOWN,
           DELETE_LATCH,
+          END_HOLD,
           EXTEND_SESSION,
+          HOLD_LOCK,
           INSPECT_LATCH,
           INSPECT_LOCK,
           LEAVE_LATCH,

@@ -86,3 +86,11 @@ end
 for its, text in pairs(refused) do
   redis.pcall('PUBLISH', channels .. its, text)
 end
+-- Nobody releases a minimum hold, so waiters ask again now to learn when it expires.
+local first = heir or shared[1]
+if first and left > 0 and string.sub(first.request, 1, 5) == 'hold:' then
+  for _, id in ipairs(redis.call('ZRANGE', queue, 0, 99)) do
+    local owner = string.match(redis.call('HGET', waiters, id) or '- -', '^%S+', 3)
+    redis.pcall('PUBLISH', channels .. owner, 'refused ' .. id)
+  end
+end

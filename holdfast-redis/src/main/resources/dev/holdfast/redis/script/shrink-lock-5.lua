@@ -58,6 +58,12 @@ if kept < share.units then
   redis.call('HSET', waiters, request, table.concat({'h', share.session, share.sequence,
     string.format('%.0f', kept), share.bound, share.about}, ' '))
   redis.call('ZADD', holders, string.format('%.0f', share.last), request)
+  -- A writer's minimum hold is downgraded with it.
+  local hold = 'hold:' .. share.sequence
+  local text = holder ~= '' and waited == 'w' and redis.call('HGET', waiters, hold)
+  if text then
+    redis.call('HSET', waiters, hold, (string.gsub(text, ' all ', ' ' .. kept .. ' ', 1)))
+  end
 end
 
 local channels = string.sub(sessions, 1, -2) .. 'c:'
