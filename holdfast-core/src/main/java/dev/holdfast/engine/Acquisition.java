@@ -89,6 +89,9 @@ final class Acquisition {
     Optional<HoldfastException> failure;
     try {
       failure = interruptible ? stored.get() : stored.join();
+      if (interruptible && Thread.interrupted()) {
+        throw new InterruptedException("Interrupted while acquiring '" + resource.name() + "'");
+      }
     } catch (InterruptedException interrupt) {
       giveUp(waiter, queue);
       throw interrupt;

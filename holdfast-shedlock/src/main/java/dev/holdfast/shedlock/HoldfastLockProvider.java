@@ -1,5 +1,6 @@
 package dev.holdfast.shedlock;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import java.time.Duration;
@@ -17,16 +18,14 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * LockProvider provider = new HoldfastLockProvider(client, "jobs");
  * }</pre>
  *
- * <p>The lock belongs to the process that runs the job. This is what it means for the two times of
- * ShedLock:
+ * <p>ShedLock's two times:
  *
  * <ul>
  *   <li><b>{@code lockAtMostFor}</b> ends the lock of a job that hangs. When the process dies, the
- *       job can run elsewhere sooner: within the client's session TTL, 30 seconds by default.
- *   <li><b>{@code lockAtLeastFor}</b> holds the lock after a job that was quick, as long as the
- *       client is open. When it is closed the lock is free at once, and when the process dies,
- *       within the session TTL. Until then another process, whose clock is late, may still find the
- *       job due.
+ *       job can run elsewhere sooner: within the client's session TTL, 30 seconds by default, once
+ *       {@code lockAtLeastFor} has passed.
+ *   <li><b>{@code lockAtLeastFor}</b> is stored before the job starts, and outlives the client and
+ *       the process: see {@link DistributedLock#atLeast}.
  * </ul>
  *
  * <p>A lock can be extended; a provider that keeps locks alive, such as ShedLock's {@code
@@ -71,13 +70,23 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
    */
   @Override
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
+    DistributedLock lock = client.lock(prefix + configuration.getName());
+    try {
+      return acquire(lock.atLeast(configuration.getLockAtLeastFor()), configuration, true);
+    } catch (UnsupportedOperationException thirdPartyLock) {
+      return acquire(lock, configuration, false);
+    }
+  }
+
+  private static Optional<SimpleLock> acquire(
+      DistributedLock lock, LockConfiguration configuration, boolean stored) {
     Optional<Lease> lease;
     try {
-      lease = client.lock(prefix + configuration.getName()).tryAcquire(Duration.ZERO);
+      lease = lock.tryAcquire(Duration.ZERO);
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
       return Optional.empty();
     }
-    return lease.flatMap(held -> JobLock.begin(configuration, held));
+    return lease.flatMap(held -> JobLock.begin(configuration, held, stored));
   }
 }

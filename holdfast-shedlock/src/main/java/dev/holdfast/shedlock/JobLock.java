@@ -1,9 +1,11 @@
 package dev.holdfast.shedlock;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.StoreLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -21,16 +23,19 @@ final class JobLock extends AbstractSimpleLock {
   private static final Logger LOGGER = System.getLogger(JobLock.class.getName());
 
   private final Lease lease;
+  // Whether lockAtLeastFor is in the store; if not, the client's timer enforces it.
+  private final boolean stored;
   private final long beganNanos = System.nanoTime();
 
-  private JobLock(LockConfiguration configuration, Lease lease) {
+  private JobLock(LockConfiguration configuration, Lease lease, boolean stored) {
     super(configuration);
     this.lease = lease;
+    this.stored = stored;
   }
 
   /** The lock from now on; empty if the lease is over. */
-  static Optional<SimpleLock> begin(LockConfiguration configuration, Lease lease) {
-    JobLock lock = new JobLock(configuration, lease);
+  static Optional<SimpleLock> begin(LockConfiguration configuration, Lease lease, boolean stored) {
+    JobLock lock = new JobLock(configuration, lease, stored);
     return lease.closeAfter(configuration.getLockAtMostFor())
         ? Optional.of(lock)
         : Optional.empty();
@@ -38,7 +43,23 @@ final class JobLock extends AbstractSimpleLock {
 
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration newConfiguration) {
-    return begin(newConfiguration, lease);
+    if (!(lease instanceof StoreLease own)) {
+      return begin(newConfiguration, lease, false);
+    }
+    Duration minimum = newConfiguration.getLockAtLeastFor();
+    // First, so that the old lockAtMostFor cannot pass during the round trip.
+    Optional<SimpleLock> extended = begin(newConfiguration, lease, true);
+    if (extended.isEmpty()
+        || (minimum.isZero() && lockConfiguration.getLockAtLeastFor().isZero())) {
+      return extended;
+    }
+    try {
+      return own.holdAtLeast(minimum) ? extended : Optional.empty();
+    } catch (HoldfastException failure) {
+      // The lease is still valid, and an exception would stop KeepAliveLockProvider's extensions.
+      LOGGER.log(Level.WARNING, "The new lockAtLeastFor is not stored: {0}", failure.getMessage());
+      return begin(newConfiguration, lease, false);
+    }
   }
 
   /** Tells of a loss in the log: thrown, it would hide what the job has thrown. */
@@ -46,7 +67,7 @@ final class JobLock extends AbstractSimpleLock {
   protected void doUnlock() {
     Duration ran = Duration.ofNanos(System.nanoTime() - beganNanos);
     Duration stillToHold = lockConfiguration.getLockAtLeastFor().minus(ran);
-    if (stillToHold.compareTo(Duration.ZERO) > 0 && lease.linger(stillToHold)) {
+    if (!stored && stillToHold.compareTo(Duration.ZERO) > 0 && lease.closeAfter(stillToHold)) {
       return;
     }
     if (ran.compareTo(lockConfiguration.getLockAtMostFor()) >= 0) {

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.ClientClosedException;
+import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -40,12 +43,41 @@ class HoldfastLockProviderTest {
   }
 
   @Test
-  void lockAtLeastFor_holdsAfterTheJob_untilTheClientIsClosed() throws Exception {
+  void lockAtLeastFor_outlivesEveryClient() throws Exception {
     provider.lock(job(LONG, LONG)).orElseThrow().unlock();
 
     assertThat(other.lock("report").tryAcquire(SHORT)).isEmpty();
     client.close();
-    assertThat(other.lock("report").tryAcquire(Duration.ZERO)).isPresent();
+    other.close();
+    try (LockClient restarted = LockClient.connect(uri)) {
+      assertThat(new HoldfastLockProvider(restarted).lock(job(LONG, LONG))).isEmpty();
+    }
+  }
+
+  @Test
+  void extend_replacesLockAtLeastFor() {
+    provider.lock(job(LONG, LONG)).orElseThrow().extend(LONG, Duration.ZERO).orElseThrow().unlock();
+    provider.lock(job(LONG, Duration.ZERO)).orElseThrow().extend(LONG, LONG).orElseThrow().unlock();
+    client.close();
+    assertThat(other.lock("report").isLocked()).isTrue();
+  }
+
+  @Test
+  void lockAtLeastFor_withAWrapperThatLacksAtLeast_lastsWhileTheClientIsOpen() {
+    DistributedLock lock =
+        proxy(
+            DistributedLock.class,
+            (self, method, arguments) ->
+                method.isDefault()
+                    ? InvocationHandler.invokeDefault(self, method, arguments)
+                    : method.invoke(client.lock("report"), arguments));
+    LockClient wrapper = proxy(LockClient.class, (self, method, arguments) -> lock);
+    new HoldfastLockProvider(wrapper).lock(job(LONG, LONG)).orElseThrow().unlock();
+    assertThat(other.lock("report").isLocked()).isTrue();
+  }
+
+  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   @Test

@@ -194,6 +194,9 @@ final class FaultySession implements StoreSession {
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
+    if (store.lacksMinimumHolds) {
+      return StoreSession.super.holdAtLeast(resource, id, minimum);
+    }
     return call(
         Call.SETTLE,
         resource.name(),

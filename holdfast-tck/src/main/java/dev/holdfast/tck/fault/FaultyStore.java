@@ -35,6 +35,8 @@ public final class FaultyStore implements LockStore {
   private final StoreContext context;
   private final Connection connection;
   private final Queue<String> complaints = new ConcurrentLinkedQueue<>();
+  // Set by tests, to behave like a store that predates StoreSession.holdAtLeast.
+  volatile boolean lacksMinimumHolds;
 
   /**
    * Puts a bad network in front of a store.

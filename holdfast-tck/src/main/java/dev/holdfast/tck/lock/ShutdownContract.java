@@ -136,8 +136,7 @@ final class ShutdownContract {
   }
 
   @Test
-  void lingeringLeaseAndIncompleteMultiLock_areReleasedWithoutWaiting() throws Exception {
-    assertThat(client.lock(name).acquire(LONG).linger(GRACE)).isTrue();
+  void incompleteMultiLock_isReleasedWithoutWaiting() throws Exception {
     DistributedLock busy = other.lock(name + "-b");
     busy.lock();
     CompletableFuture<Lease> both =
@@ -149,7 +148,6 @@ final class ShutdownContract {
         .failsWithin(LONG)
         .withThrowableThat()
         .withCauseInstanceOf(ClientClosedException.class);
-    assertThat(other.lock(name).isLocked()).isFalse();
     assertThat(other.lock(name + "-a").isLocked()).isFalse();
     busy.unlock();
   }

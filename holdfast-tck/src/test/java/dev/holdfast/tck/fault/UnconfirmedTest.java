@@ -61,7 +61,7 @@ class UnconfirmedTest {
     DistributedLock lock = client.lock("k");
     ExecutorService owner = Executors.newSingleThreadExecutor();
     try {
-      Future<?> locked = owner.submit(lock::lock);
+      Future<?> locked = owner.submit(() -> lock.lock());
       await().until(() -> time.runUntil(locked::isDone, Duration.ZERO));
       time.advance(Duration.ofSeconds(1));
       time.stepWall(Duration.ofSeconds(2));
@@ -79,7 +79,7 @@ class UnconfirmedTest {
     DistributedLock lock = client.lock("k");
     ExecutorService owner = Executors.newSingleThreadExecutor();
     try {
-      Future<?> locked = owner.submit(lock::lock);
+      Future<?> locked = owner.submit(() -> lock.lock());
       await().until(() -> time.runUntil(locked::isDone, Duration.ZERO));
       time.stepWall(Duration.ofHours(1));
       assertThat(owner.submit(lock::isHeldByCurrentThread).get()).isFalse();
@@ -90,5 +90,19 @@ class UnconfirmedTest {
     } finally {
       owner.shutdownNow();
     }
+  }
+
+  @Test
+  void unconfirmedMinimumHold_failsTheAcquisition_andIsRemoved() {
+    network.faults().next(Call.SETTLE, Fate.ANSWER_LOST);
+    network.faults().swallow(call -> call == Call.SETTLE);
+    CompletableFuture<Lease> job = client.lock("k").atLeast(Duration.ofDays(1)).acquireAsync();
+    assertThat(time.runUntil(job::isDone, LONG)).isTrue();
+    assertThatThrownBy(job::join).hasCauseInstanceOf(StoreUnavailableException.class);
+
+    network.faults().calm();
+    CompletableFuture<Lease> next = client.lock("k").acquireAsync(LONG);
+    assertThat(time.runUntil(next::isDone, LONG)).isTrue();
+    assertThat(next).isCompleted();
   }
 }

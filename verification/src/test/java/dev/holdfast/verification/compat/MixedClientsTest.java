@@ -10,7 +10,12 @@ import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockView.Holder;
 import dev.holdfast.Permits;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.RevokeOutcome;
+import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -228,6 +233,51 @@ class MixedClientsTest {
       assertThat(lease.fencingToken()).isGreaterThan(token);
       assertThat(after.semaphore(name + "-permits").availablePermits()).isEqualTo(7);
       assertThat(after.countDownLatch(name + "-latch").getCount()).isEqualTo(5);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"REDIS", "ETCD"})
+  void minimumHold_delaysAReleasedWaiter_afterItsClientClosed(Store store) throws Exception {
+    connect(store, Version.CURRENT);
+    Duration minimum = Duration.ofSeconds(2);
+    long start = System.nanoTime();
+    a.lock(name).atLeast(minimum).acquire(PATIENCE);
+    Future<Lease> waiting = b.lock(name).acquireAsync(PATIENCE);
+    awaitWaiters(store, 1);
+    a.close();
+    get(waiting).close();
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(minimum);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"REDIS", "ETCD"})
+  void minimumHold_outlivesAKillInMidJob_untilItIsRevoked(Store store) throws Exception {
+    connect(store, Version.RELEASED);
+    Lease first = a.lock(name).fair().acquire(PATIENCE);
+    String uri = uri(store).replace("ttl=10m", "ttl=" + JobProcess.TTL.toSeconds() + "s");
+    Future<Lease> waiting;
+    try (LineProcess job = ChildJvm.of(JobProcess.class, uri, name).start()) {
+      await().atMost(PATIENCE.multipliedBy(3)).until(() -> waiters(store) == 1);
+      waiting = a.lock(name).fair().acquireAsync(Duration.ofMinutes(5));
+      awaitWaiters(store, 2);
+      first.close();
+      job.await("ready", PATIENCE);
+      assertThat(a.lock(name).isLocked()).isTrue();
+      job.kill();
+    }
+    // Succeeds once the killed process's session has expired.
+    a.lock(name + JobProcess.OUTLASTED).acquire(PATIENCE).close();
+    assertThat(a.lock(name).tryAcquire(ZERO)).isEmpty();
+    assertThat(a.lock(name).remaining()).isGreaterThan(Duration.ofDays(399));
+    assertThat(waiting).isNotDone();
+
+    Holder hold = current.lock(name).inspect().holders().get(0);
+    assertThat(hold.minimumHoldOnly()).isTrue();
+    assertThat(current.revoke(name, hold.fencingToken(), RevokeMode.LEASE, ZERO))
+        .isEqualTo(RevokeOutcome.RELEASED);
+    try (Lease next = get(waiting)) {
+      assertThat(next.fencingToken()).isGreaterThan(hold.fencingToken());
     }
   }
 

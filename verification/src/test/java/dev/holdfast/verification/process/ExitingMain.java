@@ -29,7 +29,8 @@ public final class ExitingMain {
     Program program = Program.valueOf(arguments[3]);
     Lease handle = client.lock("handle").acquire();
     handle.onLost(() -> System.out.println("lost"));
-    if (program == Program.WAITS && handle.linger(Duration.ofHours(1))) {
+    if (program == Program.WAITS) {
+      handle.close();
       System.out.println("ready");
     }
     client.lock("owned").lock();

@@ -1,0 +1,90 @@
+package dev.holdfast.tck.fault;
+
+import static dev.holdfast.tck.arena.Patience.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The minimum hold time when the store is slow, fails, or does not support it. */
+class MinimumHoldFaultTest {
+
+  private static final Duration SHORT = Duration.ofMillis(200);
+  private static final Duration WAIT = Duration.ofSeconds(20);
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  private final String uri = "memory://hold-" + UUID.randomUUID();
+  private final BadNetwork network = BadNetwork.before(uri, Faults.onlyOrdered());
+  private final LockClient client = LockClient.connect(network.uri());
+  private final LockClient other = LockClient.connect(uri);
+  private final DistributedLock job = client.lock("a").atLeast(HOUR);
+
+  @AfterEach
+  void close() {
+    client.close();
+    other.close();
+    network.close();
+  }
+
+  @Test
+  void interruptWhileItIsStored_leavesNoHold() throws Exception {
+    Thread caller = Thread.currentThread();
+    whenStoring(1, caller::interrupt);
+    assertThatThrownBy(job::lockInterruptibly).isInstanceOf(InterruptedException.class);
+    assertThat(job.getHoldCount()).isZero();
+    // The removal must reach the store before the session ends.
+    client.close();
+    other.lock("a").acquire(WAIT).close();
+  }
+
+  @Test
+  void multiLockCancelledBetweenItsMembers_leavesNoHold() throws Exception {
+    Lease busy = other.lock("a").acquire(WAIT);
+    CompletableFuture<Lease> both =
+        client.multiLock(job, client.lock("b")).atLeast(HOUR).acquireAsync(WAIT);
+    whenStoring(2, () -> both.cancel(false));
+    busy.close();
+    await("the cancellation").until(both::isCancelled);
+    other.multiLock(other.lock("a"), other.lock("b")).acquire(WAIT).close();
+  }
+
+  private void whenStoring(int nth, Runnable action) {
+    AtomicInteger calls = new AtomicInteger();
+    network.faults().delay(Duration.ofMillis(20));
+    network
+        .faults()
+        .swallow(
+            call -> {
+              if (call == Call.SETTLE && calls.incrementAndGet() == nth) {
+                action.run();
+              }
+              return false;
+            });
+  }
+
+  @Test
+  void unsupported_delaysTheRelease() throws Exception {
+    network.store().lacksMinimumHolds = true;
+    long start = System.nanoTime();
+    job.atLeast(SHORT).acquire(WAIT).close();
+    job.atLeast(Duration.ZERO).acquire(WAIT).close();
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(SHORT);
+  }
+
+  @Test
+  void unsupported_endsWithTheClient_withoutDelayingItsShutdown() throws Exception {
+    network.store().lacksMinimumHolds = true;
+    job.acquire(WAIT).close();
+    assertThat(other.lock("a").tryLock()).isFalse();
+    client.shutdown(HOUR);
+    assertThat(other.lock("a").tryLock()).isTrue();
+  }
+}
