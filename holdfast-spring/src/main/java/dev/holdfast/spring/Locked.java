@@ -25,7 +25,8 @@ import org.springframework.core.annotation.AliasFor;
  * thread that has a lock by this annotation takes it again without waiting. A parameter of type
  * {@link Lease} gets the lease when the caller gives null; anywhere else in the thread there is
  * {@link Locks#currentLease()}. When the lock is lost before the method ends, the call ends by
- * {@link LockLostException}.
+ * {@link LockLostException}, even if its transaction has committed: use {@link #fenced} to protect
+ * database writes.
  *
  * <p>On a class it stands for all its public methods that have none of their own. A method that
  * returns a {@link java.util.concurrent.CompletionStage}, a {@code Mono} or a {@code Flux} holds
@@ -121,9 +122,9 @@ public @interface Locked {
   String atMost() default "";
 
   /**
-   * How long the lock is held at least, so that a job that is over at once is not run again by a
-   * process whose clock is late. The method returns when it ends; the lock stays held in the
-   * background, until this process ends at the latest.
+   * The minimum hold time, counted from the acquisition, so that other instances do not repeat a
+   * short job. The call returns when the method ends. The store keeps the lock for the remaining
+   * time, even if this process exits or crashes.
    *
    * @return a duration as for {@link #waitFor}; empty for no such time
    */
@@ -166,6 +167,20 @@ public @interface Locked {
    * @return what is done
    */
   OnLost onLost() default OnLost.REPORT;
+
+  /**
+   * Whether the database rejects this method's transactions once the lock is lost. Every JDBC or
+   * JPA transaction that the method begins on its thread checks the fencing token before its first
+   * statement, and the lease before it commits.
+   *
+   * <p>A rejected call throws {@link FencedRollbackException} if it has committed nothing, and
+   * {@link PartialCommitException} otherwise, whatever {@link #onLost} says. A call that loses the
+   * lock after its last commit returns normally, and the loss is logged. A combination that cannot
+   * be fenced throws {@link LockedDeclarationException}, at startup where possible.
+   *
+   * @return true to fence the method's transactions
+   */
+  boolean fenced() default false;
 
   /**
    * The name of the {@code LockClient} bean, where there are several.

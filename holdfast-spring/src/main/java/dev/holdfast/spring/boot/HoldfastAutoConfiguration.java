@@ -6,6 +6,7 @@ import dev.holdfast.LockClientBuilder;
 import dev.holdfast.LockListener;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.EnableLocked;
+import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.boot.StoreChoice.Store;
 import java.time.Duration;
@@ -25,7 +26,7 @@ import org.springframework.core.env.Environment;
 /** One lock client, and {@code @Locked} methods. */
 @AutoConfiguration
 @ConditionalOnProperty(prefix = "holdfast", name = "enabled", matchIfMissing = true)
-@EnableConfigurationProperties(HoldfastProperties.class)
+@EnableConfigurationProperties({HoldfastProperties.class, HoldfastJdbcProperties.class})
 @EnableLocked
 public class HoldfastAutoConfiguration {
 
@@ -33,6 +34,12 @@ public class HoldfastAutoConfiguration {
 
   /** Called by Spring. */
   public HoldfastAutoConfiguration() {}
+
+  @Bean
+  @ConditionalOnMissingBean
+  FencingSettings holdfastFencingSettings(HoldfastJdbcProperties properties) {
+    return new FencingSettings(properties.initializeSchema());
+  }
 
   @Bean
   @ConditionalOnMissingBean

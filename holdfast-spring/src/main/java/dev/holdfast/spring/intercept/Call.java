@@ -4,10 +4,12 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -37,7 +39,19 @@ record Call(
   }
 
   DistributedLock lock() {
-    return method.lock(client, name);
+    return withMinimum().orElseGet(() -> method.lock(client, name));
+  }
+
+  /** Empty if there is no minimum hold time, or the application's own lock class lacks the view. */
+  Optional<DistributedLock> withMinimum() {
+    try {
+      return method
+          .atLeast()
+          .filter(it -> !it.isZero())
+          .map(it -> method.lock(client, name).atLeast(it));
+    } catch (UnsupportedOperationException custom) {
+      return Optional.empty();
+    }
   }
 
   /** Goes on under a lease that an outer call has taken. */
@@ -45,7 +59,10 @@ record Call(
     if (invocation instanceof ProxyMethodInvocation proxied) {
       proxied.setArguments(method.withLease(invocation.getArguments(), lease));
     }
-    return invocation.proceed();
+    FencedMethod fenced = method.fenced();
+    return fenced == null
+        ? invocation.proceed()
+        : fenced.run(lease, client.store(), method.exclusive(), invocation::proceed);
   }
 
   /** Goes on under a lease of its own, which the thread has until the method returns. */

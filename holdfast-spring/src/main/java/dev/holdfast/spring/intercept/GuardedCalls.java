@@ -8,6 +8,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
+import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -103,12 +104,12 @@ public final class GuardedCalls implements SmartLifecycle {
     }
   }
 
-  /** How long a method has been running under a lease; zero if it never began. */
-  Duration heldFor(Lease lease) {
+  /** How long a method has been running under a lease; empty if it never began. */
+  Optional<Duration> heldFor(Lease lease) {
     guard.lock();
     try {
-      Running call = underWay.get(lease);
-      return call == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - call.sinceNanos());
+      return Optional.ofNullable(underWay.get(lease))
+          .map(call -> Duration.ofNanos(System.nanoTime() - call.sinceNanos()));
     } finally {
       guard.unlock();
     }

@@ -1,10 +1,14 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spring.LockedDeclarationException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,16 +23,16 @@ import org.springframework.expression.ParseException;
 import org.springframework.expression.common.CompositeStringExpression;
 import org.springframework.expression.common.LiteralExpression;
 import org.springframework.expression.common.TemplateParserContext;
+import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
-import org.springframework.util.ObjectUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** The template of a lock's name: text and expressions, checked when it is read. */
 final class LockName {
 
+  private static final Logger LOGGER = System.getLogger(LockName.class.getName());
   private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
   private static final Pattern VARIABLE = Pattern.compile("#([A-Za-z_][A-Za-z0-9_]*)");
@@ -39,6 +43,8 @@ final class LockName {
   private final Method method;
   private final BeanFactory beans;
   private final List<Expression> parts;
+  private final boolean strict;
+  private final AtomicBoolean warned = new AtomicBoolean();
 
   /** What expressions see without a variable. */
   record Root(Object target, Method method, List<@Nullable Object> args, Class<?> targetClass) {}
@@ -47,9 +53,11 @@ final class LockName {
    * Reads a template.
    *
    * @param where the method, for messages
+   * @param strict whether ambiguous values are rejected instead of logged
    * @throws LockedDeclarationException if it can't be read, or names what is not there
    */
-  LockName(String template, String where, Method method, BeanFactory beans) {
+  LockName(String template, String where, Method method, BeanFactory beans, boolean strict) {
+    this.strict = strict;
     this.template = template;
     this.where = where;
     this.method = method;
@@ -184,34 +192,36 @@ final class LockName {
     } catch (EvaluationException failed) {
       throw new IllegalArgumentException(told(part) + "failed: " + failed.getMessage(), failed);
     }
-    if (value != null && !ObjectUtils.isEmpty(value) && !hasText(value.getClass())) {
-      throw new IllegalArgumentException(
-          told(part)
-              + "is a "
-              + value.getClass().getTypeName()
-              + ", whose text differs between equal ones, so calls would not share a lock; name"
-              + " something within it");
-    }
-    String text = ObjectUtils.isEmpty(value) ? "" : String.valueOf(value);
-    if (text.isBlank()) {
-      throw new IllegalArgumentException(
-          told(part)
-              + "is "
-              + (value == null ? "null" : "empty")
-              + ", and so many calls would share one lock; give it a value");
-    }
+    NameValues values = values(part, "");
+    values.check(value);
+    String text = String.valueOf(value);
+    values.checkText(text, method.getDeclaringClass().getClassLoader());
+    new NameOperands(
+            new ExpressionState(context),
+            text.contains("null"),
+            (source, operand) -> values(part, "uses " + source + ", which ").checkOperand(operand))
+        .visit(((SpelExpression) part).getAST(), false);
     return text;
+  }
+
+  private NameValues values(Expression part, String subject) {
+    Consumer<String> reject =
+        problem -> {
+          throw new IllegalArgumentException(told(part) + subject + problem);
+        };
+    // Such a name stays as it is: changing it would split the lock during a rolling deploy.
+    Consumer<String> warn =
+        problem -> {
+          if (!warned.getAndSet(true)) {
+            LOGGER.log(Level.WARNING, told(part) + subject + problem);
+          }
+        };
+    return new NameValues(reject, strict ? reject : warn);
   }
 
   /** How messages about a part begin. */
   private String told(Expression part) {
     return where + ": #{" + part.getExpressionString() + "} in the lock's name '" + template + "' ";
-  }
-
-  /** Whether objects of a class say more of themselves than where they are in memory. */
-  private static boolean hasText(Class<?> type) {
-    Method text = ReflectionUtils.findMethod(type, "toString");
-    return !type.isArray() && text != null && text.getDeclaringClass() != Object.class;
   }
 
   @Override

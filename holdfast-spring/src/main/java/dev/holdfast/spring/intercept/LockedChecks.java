@@ -1,20 +1,28 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Type;
+import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -56,78 +64,159 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  private void check(String bean, Class<?> type) {
-    Set<String> guarded = new HashSet<>();
-    for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-      if (method.getDeclaringClass() != Object.class
-          && !method.isSynthetic()
-          && LockedMethods.annotation(method, type) != null
-          && methods.find(method, type).isPresent()) {
-        guarded.add(method.getName() + Type.getMethodDescriptor(method));
-        warnOf(method, type);
+  /**
+   * Finds a fenced method without relying on any Holdfast bean.
+   *
+   * @param beans all beans
+   * @return the method, for a message; empty if there is none
+   */
+  public static Optional<String> findFenced(ConfigurableListableBeanFactory beans) {
+    for (String name : beans.getBeanDefinitionNames()) {
+      try {
+        Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+        if (type != null && AnnotationUtils.isCandidateClass(type, Locked.class)) {
+          for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
+            Locked locked = LockedMethods.annotation(method, type);
+            if (locked != null && locked.fenced()) {
+              return Optional.of(LockedMethods.where(method, type));
+            }
+          }
+        }
+      } catch (RuntimeException unreadable) {
+        LOGGER.log(Level.DEBUG, "Cannot inspect bean " + name, unreadable);
       }
     }
-    if (guarded.isEmpty() || !warn.getAsBoolean()) {
-      return;
-    }
-    SelfCalls.in(type, guarded)
-        .forEach(
-            call ->
-                LOGGER.log(
-                    Level.WARNING,
-                    "In {0}, {1} on an object of the same class: if that is itself, the call passes"
-                        + " its proxy by and takes no lock. Move the method to another bean",
-                    type.getName(),
-                    call));
-    warnOfAdvice(bean, type);
+    return Optional.empty();
   }
 
-  private void warnOf(Method method, Class<?> type) {
+  private void check(String bean, Class<?> type) {
+    Object instance = beans.containsSingleton(bean) ? beans.getSingleton(bean) : null;
+    Set<String> unfenced = new HashSet<>();
+    Map<String, FencedMethod> fenced = new HashMap<>();
+    for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
+      if (!method.isSynthetic() && LockedMethods.annotation(method, type) != null) {
+        methods
+            .find(method, type)
+            .ifPresent(
+                locked -> {
+                  String signature = method.getName() + Type.getMethodDescriptor(method);
+                  FencedMethod fence = locked.fenced();
+                  if (fence == null) {
+                    unfenced.add(signature);
+                  } else {
+                    fenced.put(signature, fence);
+                  }
+                  checkModifiers(method, type, AopUtils.isJdkDynamicProxy(instance), fence != null);
+                  checkSchedule(method, locked);
+                });
+      }
+    }
+    checkSelfCalls(type, unfenced, false);
+    checkSelfCalls(type, fenced.keySet(), true);
+    // A lazy bean is prepared by its first call, when its migrations have run.
+    if (instance != null
+        && !(instance instanceof FactoryBean)
+        && !(unfenced.isEmpty() && fenced.isEmpty())
+        && !isMock(instance)) {
+      checkAdvice(bean, instance, type, !fenced.isEmpty());
+      fenced.values().forEach(FencedMethod::prepare);
+    }
+  }
+
+  /** A {@code @MockitoBean} has no proxy, and runs none of the real code. */
+  private boolean isMock(Object instance) {
+    try {
+      Method inspect =
+          ClassUtils.forName("org.mockito.Mockito", beans.getBeanClassLoader())
+              .getMethod("mockingDetails", Object.class);
+      Method isMock = inspect.getReturnType().getMethod("isMock");
+      return !(instance instanceof Advised)
+          && (Boolean) isMock.invoke(inspect.invoke(null, instance));
+    } catch (ReflectiveOperationException noMockito) {
+      return false;
+    }
+  }
+
+  /** A way around the lock fails startup for a fenced method, and is a warning for others. */
+  private void report(boolean fenced, String problem) {
+    if (fenced) {
+      throw FencedMethod.refusal("A method", problem);
+    }
+    if (warn.getAsBoolean()) {
+      LOGGER.log(Level.WARNING, problem);
+    }
+  }
+
+  private void checkSelfCalls(Class<?> type, Set<String> guarded, boolean fenced) {
+    if (guarded.isEmpty()) {
+      return;
+    }
+    for (String call : SelfCalls.in(type, guarded)) {
+      report(
+          fenced,
+          ("In %s, %s on an object of the same class: if that is itself, the call passes"
+                  + " its proxy by and takes no lock. Move the method to another bean")
+              .formatted(type.getName(), call));
+    }
+  }
+
+  private void checkModifiers(Method method, Class<?> type, boolean jdkProxy, boolean fenced) {
     int modifiers = method.getModifiers();
     String why =
         Modifier.isStatic(modifiers)
             ? "static"
             : Modifier.isPrivate(modifiers)
                 ? "private"
-                : Modifier.isFinal(modifiers) || Modifier.isFinal(type.getModifiers())
-                    ? "final"
-                    : "";
-    if (!why.isEmpty() && warn.getAsBoolean()) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} is @Locked and {1}, so it can''t be guarded: calls take no lock",
-          LockedMethods.where(method, type),
-          why);
+                : !jdkProxy && Modifier.isFinal(modifiers | type.getModifiers()) ? "final" : "";
+    if (!why.isEmpty()) {
+      report(
+          fenced,
+          "%s is @Locked and %s, so it can't be guarded: calls take no lock"
+              .formatted(LockedMethods.where(method, type), why));
     }
   }
 
-  private void warnOfAdvice(String bean, Class<?> type) {
-    Object instance = beans.containsSingleton(bean) ? beans.getSingleton(bean) : null;
-    if (instance == null) {
-      return;
+  /** An explicit atLeast of zero says that the job only must not overlap. */
+  private static void checkSchedule(Method method, LockedMethod locked) {
+    if (locked.atLeast().isEmpty()
+        && AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).stream()
+            .anyMatch(
+                it ->
+                    it.fixedRate() >= 0
+                        || it.fixedDelay() >= 0
+                        || !it.fixedRateString().isEmpty()
+                        || !it.fixedDelayString().isEmpty())) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} is scheduled with fixedRate or fixedDelay and has no atLeast, so every instance runs"
+              + " it in each period. Set atLeast to slightly less than the period, or to 0 if the"
+              + " lock should only prevent overlapping runs",
+          locked.where());
     }
+  }
+
+  private void checkAdvice(String bean, Object instance, Class<?> type, boolean fenced) {
     boolean locked = false;
     if (instance instanceof Advised advised) {
       for (Advisor advisor : advised.getAdvisors()) {
         if (advisor instanceof LockedAdvisor) {
           locked = true;
         } else if (!locked && advisor.getAdvice().getClass().getName().equals(TRANSACTIONS)) {
-          LOGGER.log(
-              Level.WARNING,
-              "{0}: its transactions begin before their locks, and are committed after the release,"
+          report(
+              fenced,
+              type.getName()
+                  + ": its transactions begin before their locks, and are committed after the release,"
                   + " so the next holder may not see what they wrote. Give the lock the smaller"
-                  + " order",
-              type.getName());
+                  + " order");
         }
       }
     }
     if (!locked) {
-      LOGGER.log(
-          Level.WARNING,
-          "Bean ''{0}'' of {1} has @Locked methods and no proxy: calls take no lock. It was made"
-              + " too early, as a need of a BeanPostProcessor, or it is final or no Spring proxy",
-          bean,
-          type.getName());
+      report(
+          fenced,
+          ("Bean '%s' of %s has @Locked methods and no proxy: calls take no lock. It was made"
+                  + " too early, as a need of a BeanPostProcessor, or it is final or no Spring proxy")
+              .formatted(bean, type.getName()));
     }
   }
 }

@@ -22,6 +22,7 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
   @Override
   public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints.resources().registerPattern("dev/holdfast/redis/script/*.lua");
+    hints.resources().registerPattern("dev/holdfast/guard/jdbc/*.sql");
     // Expressions read it.
     hints.reflection().registerType(LockName.Root.class, MemberCategory.INVOKE_DECLARED_METHODS);
   }

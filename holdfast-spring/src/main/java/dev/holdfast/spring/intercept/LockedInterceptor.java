@@ -5,6 +5,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
@@ -111,7 +112,10 @@ public final class LockedInterceptor implements MethodInterceptor {
   /** Waits for the lock; empty if somebody else held it all the time. */
   Optional<Lease> take(Call call) throws InterruptedException {
     refuseAtTheEnd(call);
-    if (settings.get().warn()) {
+    FencedMethod fenced = call.method().fenced();
+    if (fenced != null) {
+      fenced.checkCaller();
+    } else if (settings.get().warn()) {
       transactions.check(call);
     }
     try {
@@ -169,13 +173,13 @@ public final class LockedInterceptor implements MethodInterceptor {
   }
 
   /**
-   * Gives the lease back, now or when its least time is over.
+   * Releases the lease.
    *
    * @param failure what the work has thrown, which a loss is added to; null for nothing
    */
   void release(Call call, Lease lease, @Nullable Throwable failure) {
     try {
-      Releases.release(calls, call.method(), lease, failure);
+      Releases.release(calls, call, lease, failure);
     } finally {
       calls.end(lease);
     }

@@ -4,6 +4,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.OnLost;
+import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param name the lock's name
  * @param waitFor how long to wait; empty for the default
  * @param lease the bound of the lease; empty for one that is renewed
- * @param atLeast how long to hold it at least
+ * @param atLeast the minimum hold time; empty if none is declared
  * @param mode how others are excluded
  * @param fair whether strict order is asked for
  * @param skip whether to do nothing when it is held by others
@@ -25,13 +26,14 @@ import org.jspecify.annotations.Nullable;
  * @param leaseParameter the index of the parameter that gets the lease; -1 for none
  * @param result what the method returns
  * @param client the name of the client's bean; empty for the only one
+ * @param fenced fences its transactions; null if it is not fenced
  */
 record LockedMethod(
     String where,
     LockName name,
     Optional<Duration> waitFor,
     Optional<Duration> lease,
-    Duration atLeast,
+    Optional<Duration> atLeast,
     Mode mode,
     boolean fair,
     boolean skip,
@@ -39,7 +41,8 @@ record LockedMethod(
     @Nullable Method fallback,
     int leaseParameter,
     Result result,
-    String client) {
+    String client,
+    @Nullable FencedMethod fenced) {
 
   /** When the work of a method has ended. */
   enum Result {

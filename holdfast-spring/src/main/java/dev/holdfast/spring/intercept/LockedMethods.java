@@ -7,6 +7,8 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.IfBusy;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.fence.Fencing;
 import dev.holdfast.spring.intercept.LockedMethod.Result;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -18,21 +20,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Finds, reads and checks the annotations of methods, each once. */
 public final class LockedMethods {
 
   private final ConfigurableBeanFactory beans;
+  private final Supplier<Fencing> fencing;
   private final Map<MethodClassKey, Optional<LockedMethod>> known = new ConcurrentHashMap<>();
 
   /**
@@ -42,6 +49,7 @@ public final class LockedMethods {
    */
   public LockedMethods(ConfigurableBeanFactory beans) {
     this.beans = beans;
+    this.fencing = SingletonSupplier.of(() -> new Fencing((ListableBeanFactory) beans));
   }
 
   /**
@@ -106,18 +114,18 @@ public final class LockedMethods {
     Optional<Duration> wait = duration(locked.waitFor(), "waitFor", where);
     Optional<Duration> lease =
         duration(locked.lease(), "lease", where).map(it -> positive(it, where));
-    Duration atLeast = duration(locked.atLeast(), "atLeast", where).orElse(Duration.ZERO);
-    if (lease.isPresent() && atLeast.compareTo(lease.get()) > 0) {
+    Optional<Duration> atLeast = duration(locked.atLeast(), "atLeast", where);
+    if (lease.isPresent() && atLeast.isPresent() && atLeast.get().compareTo(lease.get()) > 0) {
       throw new LockedDeclarationException(
           where
               + ": a lease of "
               + DurationText.of(lease.get())
               + " can't be held for at least "
-              + DurationText.of(atLeast));
+              + DurationText.of(atLeast.get()));
     }
     return new LockedMethod(
         where,
-        new LockName(resolved(locked.name(), where), where, method, beans),
+        new LockName(resolved(locked.name(), where), where, method, beans, locked.fenced()),
         wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait,
         lease,
         atLeast,
@@ -128,7 +136,24 @@ public final class LockedMethods {
         fallback(locked, method, targetClass),
         leaseParameter(method, where),
         result,
-        locked.client());
+        locked.client(),
+        locked.fenced() ? fenced(method, targetClass, result) : null);
+  }
+
+  private FencedMethod fenced(Method method, Class<?> targetClass, Result result) {
+    String where = where(method, targetClass);
+    if (!ClassUtils.isPresent(
+        "org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
+      throw new LockedDeclarationException(
+          where + " cannot be fenced: spring-jdbc is not on the class path");
+    }
+    if (result != Result.VALUE) {
+      throw FencedMethod.refusal(
+          where,
+          "the work behind a future, Mono or Flux can run on other threads. Call a synchronous"
+              + " fenced method from that work");
+    }
+    return new FencedMethod(fencing.get(), method, targetClass, where);
   }
 
   static String where(Method method, Class<?> targetClass) {

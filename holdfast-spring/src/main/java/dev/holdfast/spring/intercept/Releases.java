@@ -6,11 +6,13 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
 import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.RevokeMode;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.OnLost;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** How guarded calls end: with their release, or because the lock was not to be had. */
@@ -20,13 +22,20 @@ final class Releases {
 
   private Releases() {}
 
-  static void release(
-      GuardedCalls calls, LockedMethod method, Lease lease, @Nullable Throwable failure) {
-    Duration rest = method.atLeast().minus(calls.heldFor(lease));
-    if (rest.compareTo(Duration.ZERO) > 0 && lease.linger(rest)) {
+  static void release(GuardedCalls calls, Call call, Lease lease, @Nullable Throwable failure) {
+    LockedMethod method = call.method();
+    Optional<Duration> ran = calls.heldFor(lease);
+    if (call.withMinimum().isEmpty()) {
+      Duration rest = ran.map(method.atLeast().orElse(Duration.ZERO)::minus).orElse(Duration.ZERO);
+      if (rest.compareTo(Duration.ZERO) > 0 && lease.closeAfter(rest)) {
+        return;
+      }
+    } else if (ran.isEmpty()) {
+      dropMinimum(call, lease);
       return;
     }
-    if (method.onLost() == OnLost.LOG) {
+    // What a fenced call has committed is valid, and an exception would invite a second write.
+    if (method.onLost() == OnLost.LOG || method.fenced() != null) {
       quietly(lease);
       return;
     }
@@ -40,6 +49,18 @@ final class Releases {
     } catch (ReleaseUnknownException unknown) {
       // The work was protected to its end, so its caller must not be told that it failed.
       LOGGER.log(Level.WARNING, unknown.getMessage());
+    }
+  }
+
+  /** Shutdown or cancellation kept the method from starting, so another instance may run it. */
+  private static void dropMinimum(Call call, Lease lease) {
+    quietly(lease);
+    try {
+      call.client().revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException failure) {
+      LOGGER.log(Level.WARNING, "Lock '" + lease.name() + "' keeps its minimum hold time", failure);
     }
   }
 

@@ -70,8 +70,8 @@ final class SelfCalls {
         String descriptor,
         @Nullable String signature,
         String @Nullable [] exceptions) {
-      if ((access & Opcodes.ACC_BRIDGE) != 0) {
-        // The compiler's way from a generic method to the one that overrides it.
+      if ((access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
+        // A bridge only forwards to the overriding method, and a static method has no this.
         return null;
       }
       return new MethodVisitor(SpringAsmInfo.ASM_VERSION) {

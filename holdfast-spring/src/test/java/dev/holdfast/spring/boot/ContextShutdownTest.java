@@ -96,7 +96,8 @@ class ContextShutdownTest {
               work.complete("first");
               assertThat(result).succeedsWithin(LONG);
               assertThat(closed).succeedsWithin(LONG);
-              assertThat(other.list("*")).isEmpty();
+              assertThat(other.list("*")).hasSize(1);
+              assertThat(other.lock("job").isLocked()).isTrue();
             });
   }
 

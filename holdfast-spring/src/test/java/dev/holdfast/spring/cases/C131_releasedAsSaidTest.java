@@ -66,8 +66,9 @@ class C131_releasedAsSaidTest {
   })
   void lock_isFreeAfterTheCall_orKeptAsAsked(String name, boolean free) throws Exception {
     for (boolean fails : new boolean[] {false, true}) {
-      try (var context = TestApplication.start("memory://C131", Guarded.class);
-          LockClient other = LockClient.connect("memory://C131")) {
+      String store = "memory://C131-" + name + fails;
+      try (var context = TestApplication.start(store, Guarded.class);
+          LockClient other = LockClient.connect(store)) {
         Guarded guarded = context.getBean(Guarded.class);
         Method method = Guarded.class.getMethod(name, boolean.class);
         try (Lease taken = other.lock("k").acquire(Duration.ZERO)) {

@@ -124,7 +124,11 @@ public final class DatabaseServer implements AutoCloseable {
   @Override
   public void close() {
     if (process.child().isAlive()) {
-      process.child().signal(program.endSignal());
+      try {
+        process.child().signal(program.endSignal());
+      } catch (IllegalStateException gone) {
+        // At JVM exit another shutdown hook may have ended it first; the wait below confirms that.
+      }
       process.child().awaitExit(END_WAIT_MAX);
     }
     process.close();

@@ -1,0 +1,56 @@
+package dev.holdfast.spring.starter.fenced;
+
+import dev.holdfast.spring.Locked;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+
+/** Runs a test's code inside each kind of annotated method. */
+class Calls {
+  @Locked(name = "#{#id}", fenced = true, waitFor = "2m")
+  @Transactional
+  public void transactional(Object id, Runnable work) {
+    work.run();
+  }
+
+  @Locked(name = "#{#id}", fenced = true, waitFor = "2m")
+  public void programmatic(String id, Runnable work) {
+    work.run();
+  }
+
+  @Locked(name = "#{#id}", fenced = true)
+  @Transactional(propagation = Propagation.REQUIRES_NEW)
+  public void requiresNew(String id, Runnable work) {
+    work.run();
+  }
+
+  @Locked(name = "#{#id}", fenced = true)
+  @Transactional(readOnly = true)
+  public void readOnly(String id, Runnable work) {
+    work.run();
+  }
+
+  @Locked(name = "#{#id}", fenced = true, mode = Locked.Mode.READ)
+  @Transactional
+  public void shared(String id, Runnable work) {
+    work.run();
+  }
+
+  @Locked(name = "#{#id}", fenced = true, onLost = Locked.OnLost.LOG)
+  @Transactional
+  public void logging(String id, Runnable work) {
+    work.run();
+  }
+
+  @Locked(name = "#{#id}", fenced = true)
+  @Transactional
+  @Async
+  public void async(String id, Runnable work) {
+    work.run();
+  }
+
+  @Locked("#{#id}")
+  public void unfenced(String id, Runnable work) {
+    work.run();
+  }
+}

@@ -1,0 +1,73 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.spring.FencedRollbackException;
+import org.flywaydb.core.Flyway;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/** Boot runs the shipped migrations, and fenced methods use Boot's own transaction managers. */
+@Tag("slow")
+class MigrationsTest {
+
+  @EnableAutoConfiguration
+  @Import(Calls.class)
+  static class Application {}
+
+  @ParameterizedTest
+  @EnumSource
+  void flyway_withJdbc(Database database) {
+    String url = database.create();
+    // Skips Flyway's search for stored procedures: the MariaDB fixture has no system tables.
+    Flyway.configure().dataSource(new DriverManagerDataSource(url)).load().baseline();
+    assertFenced(
+        url,
+        DataSourceTransactionManager.class,
+        "--spring.flyway.enabled=true",
+        "--spring.flyway.locations=classpath:db/migration,classpath:dev/holdfast/guard/flyway/{vendor}");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void liquibase_withJpa(Database database) {
+    assertFenced(
+        database.create(),
+        JpaTransactionManager.class,
+        "--spring.liquibase.enabled=true",
+        "--spring.autoconfigure.exclude=");
+  }
+
+  private static void assertFenced(String url, Class<?> manager, String... arguments) {
+    try (var context =
+        new SpringApplicationBuilder(Application.class)
+            .web(WebApplicationType.NONE)
+            .properties(
+                "holdfast.url=memory:",
+                "holdfast.jdbc.initialize-schema=never",
+                "spring.main.banner-mode=off",
+                "spring.main.lazy-initialization=true",
+                "spring.datasource.url=" + url)
+            .run(arguments)) {
+      JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+      Calls calls = context.getBean(Calls.class);
+      assertThat(context.getBean(PlatformTransactionManager.class)).isInstanceOf(manager);
+      calls.transactional("k", () -> {});
+      calls.transactional("K", () -> {});
+      assertThat(jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE)).isEqualTo(2);
+      assertThatThrownBy(() -> calls.transactional("k", () -> {}))
+          .isInstanceOf(FencedRollbackException.class);
+    }
+  }
+}

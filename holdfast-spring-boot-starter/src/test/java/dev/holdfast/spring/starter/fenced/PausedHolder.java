@@ -1,0 +1,78 @@
+package dev.holdfast.spring.starter.fenced;
+
+import dev.holdfast.spring.FencedRollbackException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+
+/** A process whose fenced calls each wait at one point until its standard input ends. */
+public final class PausedHolder {
+
+  enum Point {
+    BEFORE_TRANSACTION,
+    INSIDE_TRANSACTION,
+    BEFORE_COMMIT,
+    AFTER_LEASE_CHECK
+  }
+
+  private static final CompletableFuture<Boolean> RESUMED = new CompletableFuture<>();
+
+  private PausedHolder() {}
+
+  /** Takes a store, a JDBC URL and whether to use JPA, for each application. */
+  public static void main(String[] arguments) throws IOException {
+    List<Bank> banks = new ArrayList<>();
+    for (int i = 0; i < arguments.length; i += 3) {
+      Bank bank = new Bank(arguments[i], arguments[i + 1], Boolean.parseBoolean(arguments[i + 2]));
+      bank.manager.addListener(
+          new TransactionExecutionListener() {
+            @Override
+            public void beforeCommit(TransactionExecution transaction) {
+              reach(Point.AFTER_LEASE_CHECK);
+            }
+          });
+      // Loads classes now, so that it does not starve the renewals later.
+      bank.open("warm-up");
+      bank.transaction(() -> bank.deposit("warm-up", 1));
+      banks.add(bank);
+    }
+    for (Bank bank : banks) {
+      for (Point point : Point.values()) {
+        String id = banks.indexOf(bank) + ":" + point;
+        new Thread(() -> System.out.println("ended " + id + " " + call(bank, id)), id).start();
+      }
+    }
+    System.in.readAllBytes();
+    RESUMED.complete(true);
+  }
+
+  private static String call(Bank bank, String id) {
+    try {
+      bank.calls.programmatic(
+          id,
+          () -> {
+            reach(Point.BEFORE_TRANSACTION);
+            bank.calls.transactional(
+                id,
+                () -> {
+                  bank.deposit(id, 1);
+                  reach(Point.INSIDE_TRANSACTION);
+                  Bank.beforeCommit(() -> reach(Point.BEFORE_COMMIT));
+                });
+          });
+      return "committed";
+    } catch (RuntimeException failure) {
+      return failure instanceof FencedRollbackException ? "rolled back" : failure.toString();
+    }
+  }
+
+  private static void reach(Point point) {
+    if (Thread.currentThread().getName().endsWith(point.name())) {
+      System.out.println("reached " + point);
+      RESUMED.join();
+    }
+  }
+}

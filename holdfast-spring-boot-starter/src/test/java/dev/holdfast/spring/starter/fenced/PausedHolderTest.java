@@ -1,0 +1,136 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.spring.starter.fenced.PausedHolder.Point;
+import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
+import dev.holdfast.testing.server.EtcdServer;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisSentinel;
+import dev.holdfast.testing.server.RedisServer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** One SIGSTOP outlasts leases at every point of a transaction, in every store and database. */
+@Tag("slow")
+class PausedHolderTest {
+
+  private static final Duration LONG = Duration.ofMinutes(3);
+
+  private final List<Bank> banks = new ArrayList<>();
+
+  @Test
+  void overtakenHolder_rollsBack_unlessItCommitsBeforeItsSuccessorReads() {
+    try (RedisServer a = RedisServer.start();
+        RedisServer b = RedisServer.start();
+        RedisServer c = RedisServer.start();
+        EtcdServer etcd = EtcdServer.start();
+        RedisSentinel sentinel = RedisSentinel.builder().start();
+        RedisCluster cluster = RedisCluster.builder().replicas(0).start()) {
+      String nodes =
+          Stream.of(a, b, c)
+              .map(it -> it.host() + ":" + it.port())
+              .collect(Collectors.joining(","));
+      List<String> stores =
+          List.of(
+              a.uri(),
+              etcd.uri(),
+              sentinel.uri(),
+              cluster.uri(),
+              a.uri().replace("redis:", "redis-plain:"),
+              "redlock://" + nodes + "?longestTtl=0s&nodeTimeout=2s");
+      try (LineProcess holder = start(stores)) {
+        overtake(holder);
+      } finally {
+        banks.forEach(Bank::close);
+      }
+    }
+  }
+
+  private LineProcess start(List<String> stores) {
+    List<String> arguments = new ArrayList<>();
+    for (int i = 0; i < stores.size(); i++) {
+      String store = stores.get(i);
+      String url = List.of(Database.values()).get(i % 3).create();
+      Bank bank = new Bank(store, url, false);
+      banks.add(bank);
+      for (Point point : Point.values()) {
+        bank.open(i + ":" + point);
+      }
+      arguments.addAll(
+          List.of(
+              store + (store.contains("?") ? "&" : "?") + "ttl=6s",
+              url,
+              String.valueOf(i % 2 == 1)));
+    }
+    return ChildJvm.of(PausedHolder.class, arguments.toArray(String[]::new))
+        .options("-XX:TieredStopAtLevel=1")
+        .start();
+  }
+
+  private void overtake(LineProcess holder) {
+    awaitAll(holder, "reached ");
+    holder.pause();
+    Set<String> acquired = ConcurrentHashMap.newKeySet();
+    Map<String, CompletableFuture<Void>> successors = new HashMap<>();
+    forEachCall(
+        (bank, id) ->
+            successors.put(
+                id,
+                CompletableFuture.runAsync(
+                    () ->
+                        bank.calls.programmatic(
+                            id,
+                            () -> {
+                              acquired.add(id);
+                              bank.transaction(() -> bank.deposit(id, 10));
+                            }),
+                    task -> new Thread(task).start())));
+    await().atMost(LONG).until(() -> acquired.size() == successors.size());
+    successors.forEach(
+        (id, successor) -> {
+          if (id.endsWith(Point.BEFORE_TRANSACTION.name())) {
+            assertThat(successor).as(id).succeedsWithin(LONG);
+          } else {
+            assertThat(successor).as(id).isNotDone();
+          }
+        });
+
+    holder.resume();
+    holder.closeInput();
+    awaitAll(holder, "ended ");
+    forEachCall(
+        (bank, id) -> {
+          boolean committed = id.endsWith(Point.AFTER_LEASE_CHECK.name());
+          assertThat(holder.lines())
+              .contains("ended " + id + (committed ? " committed" : " rolled back"));
+          assertThat(successors.get(id)).as(id).succeedsWithin(LONG);
+          assertThat(bank.balance(id)).as(id).isEqualTo(committed ? 11 : 10);
+        });
+  }
+
+  private void awaitAll(LineProcess holder, String beginning) {
+    forEachCall((bank, id) -> holder.await(beginning, LONG));
+  }
+
+  private void forEachCall(BiConsumer<Bank, String> action) {
+    for (Bank bank : banks) {
+      for (Point point : Point.values()) {
+        action.accept(bank, banks.indexOf(bank) + ":" + point);
+      }
+    }
+  }
+}

@@ -1,0 +1,3 @@
+databaseChangeLog:
+  - include:
+      file: dev/holdfast/guard/liquibase/changelog.yaml

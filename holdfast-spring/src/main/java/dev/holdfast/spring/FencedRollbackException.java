@@ -1,0 +1,29 @@
+package dev.holdfast.spring;
+
+import dev.holdfast.HoldfastException;
+
+/**
+ * A {@linkplain Locked#fenced fenced} call lost its lock and committed nothing. Retrying the call
+ * cannot write to the database twice.
+ */
+public final class FencedRollbackException extends HoldfastException {
+
+  private static final long serialVersionUID = 1L;
+
+  /**
+   * Creates the exception.
+   *
+   * @param method the fenced method
+   * @param lockName the lock that was lost
+   * @param store the store's address without secrets
+   * @param cause the stale token, lost lease or database error that ended the transaction
+   */
+  public FencedRollbackException(String method, String lockName, String store, Throwable cause) {
+    super(
+        "%s lost lock '%s' and was rolled back. Nothing was committed, so the call can be retried"
+            .formatted(method, lockName),
+        lockName,
+        store,
+        cause);
+  }
+}

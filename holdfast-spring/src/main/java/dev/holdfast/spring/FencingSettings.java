@@ -1,0 +1,20 @@
+package dev.holdfast.spring;
+
+/**
+ * Settings for {@linkplain Locked#fenced fenced} methods. Without Spring Boot, declare a bean of
+ * this type to change the default.
+ *
+ * @param initializeSchema when to create the guard table
+ */
+public record FencingSettings(InitializeSchema initializeSchema) {
+
+  /** When to create the guard table. Only applications with a fenced method create it. */
+  public enum InitializeSchema {
+    /** In every database that fenced methods use. */
+    ALWAYS,
+    /** Only in an in-memory H2 database. The default. */
+    EMBEDDED,
+    /** Never: a migration creates it. */
+    NEVER
+  }
+}

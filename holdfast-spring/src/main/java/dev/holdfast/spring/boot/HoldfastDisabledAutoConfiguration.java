@@ -1,0 +1,29 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.spring.intercept.LockedChecks;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+
+/** Fails startup if {@code holdfast.enabled=false} would let fenced methods run unfenced. */
+@AutoConfiguration(after = HoldfastAutoConfiguration.class)
+@ConditionalOnMissingBean(LockedChecks.class)
+public class HoldfastDisabledAutoConfiguration {
+
+  /** Called by Spring. */
+  public HoldfastDisabledAutoConfiguration() {}
+
+  @Bean
+  SmartInitializingSingleton holdfastDisabledCheck(ConfigurableListableBeanFactory beans) {
+    return () ->
+        LockedChecks.findFenced(beans)
+            .ifPresent(
+                method -> {
+                  throw new HoldfastConfigurationException(
+                      method + " cannot be fenced: Holdfast is disabled",
+                      "Remove holdfast.enabled=false. To run without a store, set holdfast.url=memory:");
+                });
+  }
+}

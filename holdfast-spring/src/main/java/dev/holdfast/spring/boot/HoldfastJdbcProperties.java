@@ -1,0 +1,13 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.spring.FencingSettings.InitializeSchema;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties {@code holdfast.jdbc.*}.
+ *
+ * @param initializeSchema When to create the guard table for fenced methods.
+ */
+@ConfigurationProperties("holdfast.jdbc")
+public record HoldfastJdbcProperties(@DefaultValue("embedded") InitializeSchema initializeSchema) {}

@@ -1,0 +1,104 @@
+package dev.holdfast.spring.intercept;
+
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.expression.EvaluationException;
+import org.springframework.expression.spel.ExpressionState;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.BeanReference;
+import org.springframework.expression.spel.ast.Elvis;
+import org.springframework.expression.spel.ast.MethodReference;
+import org.springframework.expression.spel.ast.OpPlus;
+import org.springframework.expression.spel.ast.Projection;
+import org.springframework.expression.spel.ast.Selection;
+import org.springframework.expression.spel.ast.StringLiteral;
+import org.springframework.expression.spel.ast.Ternary;
+import org.springframework.util.ObjectUtils;
+
+/**
+ * Finds the values that an expression joins into text, where null or an empty string would go
+ * unnoticed. SpEL has no hook for intermediate results, so they are evaluated a second time.
+ */
+final class NameOperands {
+
+  private static final Set<String> TEXT_METHODS =
+      Set.of("concat", "format", "formatted", "join", "valueOf", "toString");
+
+  private final ExpressionState state;
+  private final boolean callBeans;
+  private final BiConsumer<String, @Nullable Object> check;
+
+  /**
+   * Evaluates nothing yet.
+   *
+   * @param callBeans whether to repeat calls to beans, which may be expensive
+   * @param check receives each operand's source text and value
+   */
+  NameOperands(
+      ExpressionState state, boolean callBeans, BiConsumer<String, @Nullable Object> check) {
+    this.state = state;
+    this.callBeans = callBeans;
+    this.check = check;
+  }
+
+  void visit(SpelNode node, boolean operand) {
+    if (node instanceof StringLiteral || node instanceof Projection || node instanceof Selection) {
+      return;
+    }
+    if (node instanceof Ternary) {
+      evaluate(
+          node.getChild(0),
+          condition -> {
+            if (condition instanceof Boolean chosen) {
+              visit(node.getChild(chosen ? 1 : 2), operand);
+            }
+          });
+    } else if (node instanceof Elvis) {
+      evaluate(
+          node.getChild(0),
+          value -> {
+            boolean absent = ObjectUtils.isEmpty(value);
+            visit(node.getChild(absent ? 1 : 0), operand && absent);
+          });
+    } else {
+      if (operand && !(node instanceof OpPlus)) {
+        evaluate(node, value -> check.accept(node.toStringAST(), value));
+      }
+      // What a bean makes of its arguments is its own business.
+      for (int i = 0;
+          i < node.getChildCount() && !(node.getChild(i) instanceof BeanReference);
+          i++) {
+        visit(node.getChild(i), joins(node));
+      }
+    }
+  }
+
+  private static boolean joins(SpelNode node) {
+    return node instanceof OpPlus
+        || (node instanceof MethodReference method
+            && TEXT_METHODS.contains(method.getName())
+            // Objects.toString(value, default) handles null.
+            && !(method.getName().equals("toString") && node.getChildCount() > 1));
+  }
+
+  private void evaluate(SpelNode node, Consumer<@Nullable Object> then) {
+    if (!callBeans && usesBean(node)) {
+      return;
+    }
+    try {
+      then.accept(node.getValue(state));
+    } catch (EvaluationException skipped) {
+      // The whole expression succeeded, so it never reached this operand.
+    }
+  }
+
+  private static boolean usesBean(SpelNode node) {
+    boolean found = node instanceof BeanReference;
+    for (int i = 0; i < node.getChildCount() && !found; i++) {
+      found = usesBean(node.getChild(i));
+    }
+    return found;
+  }
+}

@@ -1,0 +1,144 @@
+package dev.holdfast.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.ClientClosedException;
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.spring.intercept.GuardedCalls;
+import dev.holdfast.spring.intercept.LockTaker;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/** The minimum hold time of annotated methods. */
+class JobsTest {
+
+  private final String store = "memory://" + UUID.randomUUID();
+
+  static class Jobs {
+    @Locked(name = "plain", atLeast = "1h")
+    public void plain() {}
+
+    @Locked(name = "fair", atLeast = "1h", atMost = "1h", fair = true)
+    public void fair() {}
+
+    @Locked(name = "read", atLeast = "1h", mode = Locked.Mode.READ)
+    public void read() {}
+
+    @Locked(name = "stage", atLeast = "1h")
+    public CompletableFuture<String> stage() {
+      return CompletableFuture.completedFuture("done");
+    }
+  }
+
+  @Test
+  void minimum_outlivesTheApplication() {
+    try (LockClient other = LockClient.connect(store)) {
+      try (var context = TestApplication.start(store, Jobs.class)) {
+        Jobs jobs = context.getBean(Jobs.class);
+        jobs.plain();
+        jobs.fair();
+        jobs.read();
+        jobs.stage().join();
+      }
+      assertThat(List.of("plain", "fair", "read", "stage"))
+          .noneMatch(name -> other.lock(name).tryLock());
+    }
+  }
+
+  static class StopsAfterAcquiring {
+    @Bean
+    LockTaker taker(GuardedCalls calls) {
+      return (client, lock, wait) -> {
+        Optional<Lease> lease = lock.tryAcquire(wait);
+        calls.stop();
+        return lease;
+      };
+    }
+  }
+
+  @Test
+  void jobThatShutdownKeptFromStarting_leavesNoMinimum() {
+    try (LockClient other = LockClient.connect(store);
+        var context = TestApplication.start(store, Jobs.class, StopsAfterAcquiring.class)) {
+      assertThatThrownBy(context.getBean(Jobs.class)::plain)
+          .isInstanceOf(ClientClosedException.class);
+      assertThat(other.lock("plain").isLocked()).isFalse();
+    }
+  }
+
+  static class Decorated {
+    @Bean(destroyMethod = "")
+    @Primary
+    LockClient decorator(LockClient lockClient) {
+      return (LockClient) withoutAtLeast(lockClient);
+    }
+
+    private static Object withoutAtLeast(Object target) {
+      ProxyFactory proxy = new ProxyFactory(target);
+      proxy.addAdvice(
+          (MethodInterceptor)
+              call -> {
+                if (call.getMethod().getName().equals("atLeast")) {
+                  throw new UnsupportedOperationException();
+                }
+                Object result = call.proceed();
+                return result instanceof DistributedLock ? withoutAtLeast(result) : result;
+              });
+      return proxy.getProxy();
+    }
+  }
+
+  @Test
+  void customLockWithoutTheView_isHeldByTheClient() {
+    try (var context = TestApplication.start(store, Jobs.class, Decorated.class);
+        LockClient client = context.getBean(LockClient.class)) {
+      context.getBean(Jobs.class).plain();
+      assertThat(client.lock("plain").isLocked()).isTrue();
+    }
+  }
+
+  static class Periodic {
+    @Scheduled(fixedRate = 1000)
+    @Locked("job")
+    public void rate() {}
+
+    @Scheduled(cron = "@daily")
+    @Scheduled(fixedDelayString = "1s")
+    @Locked("job")
+    public void delay() {}
+
+    @Scheduled(cron = "@daily")
+    @Locked("job")
+    public void cron() {}
+
+    @Scheduled(fixedRate = 1000)
+    @Locked(name = "job", atLeast = "900ms")
+    public void once() {}
+
+    @Scheduled(fixedRate = 1000)
+    @Locked(name = "job", atLeast = "0")
+    public void everywhere() {}
+  }
+
+  @Test
+  void periodicJobWithoutAMinimum_isLoggedAtStartup() {
+    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+      TestApplication.start(store, Periodic.class).close();
+      assertThat(warnings.texts())
+          .allMatch(text -> text.contains("has no atLeast"))
+          .map(text -> text.substring(0, text.indexOf(' ')))
+          .containsExactlyInAnyOrder("Periodic.rate()", "Periodic.delay()");
+    }
+  }
+}
