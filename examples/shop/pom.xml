@@ -28,11 +28,6 @@
       <version>${holdfast.version}</version>
     </dependency>
     <dependency>
-      <groupId>dev.holdfast</groupId>
-      <artifactId>holdfast-guard</artifactId>
-      <version>${holdfast.version}</version>
-    </dependency>
-    <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>

@@ -1,9 +1,7 @@
 package com.example.shop;
 
-import dev.holdfast.guard.StaleTokenException;
-import dev.holdfast.guard.spring.JdbcTemplateGuard;
+import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.Locked;
-import dev.holdfast.spring.Locks;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -14,17 +12,14 @@ public class Shop {
 
   private final JdbcTemplate database;
   private final TransactionTemplate transactions;
-  private final JdbcTemplateGuard guard;
+  private final TransactionTemplate reads;
   private final Payments payments;
 
-  Shop(
-      JdbcTemplate database,
-      TransactionTemplate transactions,
-      JdbcTemplateGuard guard,
-      Payments payments) {
+  Shop(JdbcTemplate database, TransactionTemplate transactions, Payments payments) {
     this.database = database;
     this.transactions = transactions;
-    this.guard = guard;
+    this.reads = new TransactionTemplate(transactions.getTransactionManager());
+    reads.setReadOnly(true);
     this.payments = payments;
   }
 
@@ -32,19 +27,23 @@ public class Shop {
    * The lock spans the look at the stock, the payment and the write. A transaction could not: it
    * would be open, with its rows locked, for as long as somebody else's service takes.
    *
-   * <p>A lost lock is only logged, because the guard decides whether it matters.
+   * <p>Both transactions are fenced. The first is read-only, so a rollback of the second means that
+   * nothing was written.
    */
-  @Locked(name = "item:#{#item}", onLost = Locked.OnLost.LOG)
+  @Locked(name = "item:#{#item}", fenced = true)
   public String buy(String item, String customer) {
     int stock =
-        database.queryForObject("SELECT stock FROM item WHERE name = ?", Integer.class, item);
+        reads.execute(
+            status ->
+                database.queryForObject(
+                    "SELECT stock FROM item WHERE name = ?", Integer.class, item));
     if (stock == 0) {
       throw new SoldOutException(item);
     }
     String payment = payments.charge(customer, item);
     try {
       transactions.executeWithoutResult(status -> record(item, customer, payment, stock - 1));
-    } catch (StaleTokenException tooLate) {
+    } catch (FencedRollbackException tooLate) {
       // We were away for so long that others got the lock, and perhaps the last piece.
       payments.refund(payment);
       throw tooLate;
@@ -53,7 +52,6 @@ public class Shop {
   }
 
   private void record(String item, String customer, String payment, int stock) {
-    guard.check(Locks.currentLease().orElseThrow());
     database.update("UPDATE item SET stock = ? WHERE name = ?", stock, item);
     database.update("INSERT INTO purchase VALUES (?, ?, ?)", payment, item, customer);
   }

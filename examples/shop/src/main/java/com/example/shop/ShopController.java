@@ -1,7 +1,7 @@
 package com.example.shop;
 
 import dev.holdfast.LockNotAcquiredException;
-import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.spring.FencedRollbackException;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -25,7 +25,7 @@ class ShopController {
     return shop.buy(item, customer);
   }
 
-  @ExceptionHandler({LockNotAcquiredException.class, StaleTokenException.class})
+  @ExceptionHandler({LockNotAcquiredException.class, FencedRollbackException.class})
   @ResponseStatus(HttpStatus.SERVICE_UNAVAILABLE)
   String busy() {
     return "Many want this at the moment, please try again";
