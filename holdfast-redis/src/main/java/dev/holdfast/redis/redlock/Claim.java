@@ -1,6 +1,7 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.Request;
@@ -77,7 +78,7 @@ final class Claim {
     String name = request.resource().name();
     this.next = new NextTry(parts, serial, parts.key(name), this::attempt);
     this.term = new Term(parts, session.ttl());
-    this.cleanup = new Cleanup(parts, serial, parts.key(name));
+    this.cleanup = new Cleanup(parts, serial);
   }
 
   Request request() {
@@ -308,6 +309,27 @@ final class Claim {
         });
     return stored.thenApply(
         result -> result == Renewed.LOST ? SettleAnswer.NOT_HOLDING : SettleAnswer.SETTLED);
+  }
+
+  CompletableFuture<HoldAnswer> holdAtLeast(Duration minimum) {
+    CompletableFuture<Extension.Result> stored = new CompletableFuture<>();
+    serial.run(
+        () -> {
+          if (phase == Phase.HELD) {
+            keys().holdAtLeast(minimum, stored::complete);
+          } else {
+            stored.complete(new Extension.Result.Lost());
+          }
+        });
+    return stored.thenApply(
+        result -> {
+          if (result instanceof Extension.Result.Failed failed) {
+            throw failed.why();
+          }
+          return result instanceof Extension.Result.Extended
+              ? HoldAnswer.STORED
+              : HoldAnswer.NOT_HOLDING;
+        });
   }
 
   // ---- releasing -------------------------------------------------------------------------------

@@ -17,20 +17,18 @@ final class Cleanup {
 
   private final RedlockParts parts;
   private final Serial serial;
-  private final String key;
   private final List<Runnable> waiting = new ArrayList<>();
   private int inFlight;
 
-  Cleanup(RedlockParts parts, Serial serial, String key) {
+  Cleanup(RedlockParts parts, Serial serial) {
     this.parts = parts;
     this.serial = serial;
-    this.key = key;
   }
 
   /** Deletes the key on a node if it has the value of a round. */
-  CompletionStage<FreePlain.Answer> free(Node node, Round round) {
+  CompletionStage<FreePlain.Answer> free(Node node, Round round, Node.Release release) {
     inFlight++;
-    CompletionStage<FreePlain.Answer> freed = freeAfterRequest(node, round);
+    CompletionStage<FreePlain.Answer> freed = freeAfterRequest(node, round, release);
     freed.whenComplete((answer, failure) -> serial.run(this::answered));
     return freed;
   }
@@ -39,17 +37,18 @@ final class Cleanup {
    * A deletion can overtake the request that it undoes: an unknown script is sent again, and Netty
    * writes a command from its own thread ahead of those that other threads have queued.
    */
-  private CompletionStage<FreePlain.Answer> freeAfterRequest(Node node, Round round) {
+  private CompletionStage<FreePlain.Answer> freeAfterRequest(
+      Node node, Round round, Node.Release release) {
     String value = round.value();
     CompletionStage<TakePlain.Answer> request = round.inFlight(node);
-    CompletionStage<FreePlain.Answer> first = node.free(key, value);
+    CompletionStage<FreePlain.Answer> first = node.free(release, value);
     if (request == null) {
       return first;
     }
     return request
         .handle((answer, failure) -> answer instanceof TakePlain.Answer.Held)
         .thenCombine(first, (refused, answer) -> refused || answer == FreePlain.Answer.FREED)
-        .thenCompose(gone -> gone ? first : node.free(key, value));
+        .thenCompose(gone -> gone ? first : node.free(release, value));
   }
 
   private void answered() {

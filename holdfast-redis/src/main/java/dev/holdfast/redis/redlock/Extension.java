@@ -76,13 +76,13 @@ final class Extension {
   }
 
   /** Asks all nodes. */
-  void begin(String value, long millis, long number) {
-    String key = parts.key(lockName);
+  void begin(KeyCommands commands, long millis) {
     for (Node node : parts.nodes()) {
       try {
         Link link = node.link();
         pending++;
-        ExtendPlain.call(link, key, parts.counter(key), value, millis, number, /* restore= */ false)
+        commands
+            .extend(link, millis, /* restore= */ false)
             .whenComplete(
                 (answer, failure) -> serial.run(() -> answered(node, link, answer, failure)));
       } catch (HoldfastException none) {

@@ -30,13 +30,18 @@ final class Node implements LinkKeeper.Listener {
   /** A server process, and the latest moment at which it can have started. */
   private record Life(String process, String run, long startedNanos) {}
 
+  /** A command that releases one value; idempotent, and may be sent by any thread. */
+  interface Release {
+    CompletionStage<FreePlain.Answer> send(Link link);
+  }
+
   private final int index;
   private final String name;
   private final RedlockParts parts;
   private final Set<String> channels = ConcurrentHashMap.newKeySet();
 
-  /** The values that may still be set on this node, each with its key. */
-  private final Map<String, String> debts = new ConcurrentHashMap<>();
+  /** The values that may still be set on this node, each with its release. */
+  private final Map<String, Release> debts = new ConcurrentHashMap<>();
 
   /** The releases that are on their way. */
   private final Set<CompletionStage<FreePlain.Answer>> freeing = ConcurrentHashMap.newKeySet();
@@ -182,24 +187,25 @@ final class Node implements LinkKeeper.Listener {
   }
 
   /** Frees a lock here if the value holds it; later, if the node is away. */
-  CompletionStage<FreePlain.Answer> free(String key, String value) {
+  CompletionStage<FreePlain.Answer> free(Release release, String value) {
     Link link;
     try {
       link = link();
     } catch (HoldfastException none) {
-      owe(key, value, null);
+      owe(release, value, null);
       return CompletableFuture.failedFuture(none);
     }
-    return free(link, key, value);
+    return free(link, release, value);
   }
 
-  private CompletionStage<FreePlain.Answer> free(Link link, String key, String value) {
+  private CompletionStage<FreePlain.Answer> free(Link link, Release release, String value) {
     CompletionStage<FreePlain.Answer> freed =
-        FreePlain.call(link, key, value)
+        release
+            .send(link)
             .whenComplete(
                 (answer, failure) -> {
                   if (failure != null) {
-                    owe(key, value, link);
+                    owe(release, value, link);
                   } else {
                     answered();
                     debts.remove(value);
@@ -218,15 +224,15 @@ final class Node implements LinkKeeper.Listener {
         .exceptionally(failure -> null);
   }
 
-  private void owe(String key, String value, @Nullable Link failed) {
+  private void owe(Release release, String value, @Nullable Link failed) {
     if (debts.size() >= DEBTS_MAX) {
       return;
     }
-    debts.put(value, key);
+    debts.put(value, release);
     try {
       Link now = link();
       if (now != failed && debts.remove(value) != null) {
-        CompletionStage<FreePlain.Answer> unused = free(now, key, value);
+        CompletionStage<FreePlain.Answer> unused = free(now, release, value);
       }
     } catch (HoldfastException none) {
       // The next link pays it.
@@ -236,9 +242,9 @@ final class Node implements LinkKeeper.Listener {
   private void payDebts(Link link) {
     Map.copyOf(debts)
         .forEach(
-            (value, key) -> {
-              if (debts.remove(value, key)) {
-                CompletionStage<FreePlain.Answer> unused = free(link, key, value);
+            (value, release) -> {
+              if (debts.remove(value, release)) {
+                CompletionStage<FreePlain.Answer> unused = free(link, release, value);
               }
             });
   }

@@ -1,7 +1,6 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.redis.connection.Link;
-import dev.holdfast.redis.script.ExtendPlain;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Serial;
 import java.time.Duration;
@@ -35,6 +34,9 @@ final class OwnKeys {
   private final BitSet unverified = new BitSet();
   // At most one restoration per node is in flight, so none can arrive after its verification.
   private final BitSet restoring = new BitSet();
+  private KeyCommands commands;
+  // Has the last minimum hold that succeeded. No other may outlast the release.
+  private KeyCommands confirmed;
   private boolean released;
 
   /**
@@ -50,6 +52,8 @@ final class OwnKeys {
     this.term = term;
     this.cleanup = cleanup;
     this.round = over;
+    this.commands = new KeyCommands(parts, parts.key(lockName), over, term.ttlMillis());
+    this.confirmed = commands;
     this.spread = new SerialTimer(parts, serial);
     parts.nodes().forEach(node -> touched.set(node.index(), over.mayHold(node.index())));
   }
@@ -83,7 +87,30 @@ final class OwnKeys {
               }
               end.accept(result);
             })
-        .begin(value(), millis, number());
+        .begin(commands, millis);
+  }
+
+  /** Replaces the minimum hold, by an extension that carries it. */
+  void holdAtLeast(Duration minimum, Consumer<Extension.Result> end) {
+    KeyCommands proposed = commands.holding(minimum, term.ttlMillis());
+    commands = proposed;
+    if (minimum.isZero()) {
+      // If this rollback fails, the release completes it.
+      confirmed = proposed;
+    }
+    if (!live()) {
+      end.accept(new Extension.Result.Lost());
+      return;
+    }
+    extend(
+        result -> {
+          if (!released
+              && result instanceof Extension.Result.Extended
+              && proposed.edition() > confirmed.edition()) {
+            confirmed = proposed;
+          }
+          end.accept(released ? new Extension.Result.Lost() : result);
+        });
   }
 
   /** Adds the nodes that rivals had, so that a bare majority does not last until a renewal. */
@@ -112,15 +139,8 @@ final class OwnKeys {
     touched.set(index);
     unverified.set(index);
     restoring.set(index);
-    String key = parts.key(lockName);
-    ExtendPlain.call(
-            link,
-            key,
-            parts.counter(key),
-            value(),
-            term.nextMillis(),
-            number(),
-            /* restore= */ true)
+    commands
+        .extend(link, term.nextMillis(), /* restore= */ true)
         .whenComplete((answer, failure) -> serial.run(() -> verify(index, failure == null)));
   }
 
@@ -128,7 +148,7 @@ final class OwnKeys {
   private void verify(int index, boolean answered) {
     if (released) {
       // The release may have overtaken the restoration.
-      var unused = cleanup.free(parts.nodes().get(index), round);
+      var unused = cleanup.free(parts.nodes().get(index), round, commands::release);
     }
     if (!answered || !live()) {
       restoring.clear(index);
@@ -149,7 +169,7 @@ final class OwnKeys {
     released = true;
     for (Node node : parts.nodes()) {
       if (touched.get(node.index())) {
-        var unused = cleanup.free(node, round);
+        var unused = cleanup.free(node, round, commands::release);
       }
     }
   }
@@ -158,7 +178,8 @@ final class OwnKeys {
   CompletableFuture<ReleaseAnswer> free() {
     released = true;
     spread.cancel();
+    commands = commands.revertedTo(confirmed);
     return new Freeing(parts, serial, lockName, unverified::get)
-        .begin(touched, node -> cleanup.free(node, round));
+        .begin(touched, node -> cleanup.free(node, round, commands::release));
   }
 }

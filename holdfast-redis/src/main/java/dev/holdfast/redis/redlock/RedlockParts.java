@@ -4,6 +4,8 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.connection.RedisErrors;
+import dev.holdfast.redis.script.HoldPlain;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
 import java.lang.System.Logger;
@@ -19,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +45,7 @@ final class RedlockParts {
   private final NodeTime nodeTime;
   private final SecureRandom secrets = new SecureRandom();
   private final Random random = new Random();
+  private final AtomicBoolean warnedOfHold = new AtomicBoolean();
 
   /** By channel, who is to be told of its messages. Changed only within compute. */
   private final Map<String, Set<NextTry>> waiting = new ConcurrentHashMap<>();
@@ -129,6 +133,15 @@ final class RedlockParts {
     return COUNTERS + key;
   }
 
+  /** The key of a minimum hold's state: the counter's counter, which no lock can have. */
+  String holdState(String key) {
+    return counter(counter(key));
+  }
+
+  HoldPlain.Target target(String key, String value, long number) {
+    return new HoldPlain.Target(key, counter(key), holdState(key), value, number);
+  }
+
   // ---- what goes wrong -------------------------------------------------------------------------
 
   /** What messages call the store. */
@@ -200,6 +213,22 @@ final class RedlockParts {
               + " that share nothing.",
           node.name(),
           description());
+    }
+  }
+
+  /** Warns once. Exclusion is not at risk, because the lease itself never exceeds the TTL. */
+  void warnIfBeyondQuarantine(String lockName, Duration minimum) {
+    Duration quarantine = options.longestTtl();
+    if (!quarantine.isZero()
+        && minimum.compareTo(quarantine) > 0
+        && warnedOfHold.compareAndSet(false, true)) {
+      LOGGER.log(
+          Level.WARNING,
+          "The minimum hold time {0} of ''{1}'' exceeds longestTtl={2}, so it can end early if nodes"
+              + " restart without their data. Enable persistence, or raise longestTtl in all clients.",
+          DurationText.of(minimum),
+          lockName,
+          DurationText.of(quarantine));
     }
   }
 

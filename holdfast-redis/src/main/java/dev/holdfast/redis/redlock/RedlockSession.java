@@ -1,6 +1,7 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
@@ -176,8 +177,7 @@ final class RedlockSession implements StoreSession {
     return new Looking(parts, resource.name())
         .begin()
         .handle(
-            (view, failure) ->
-                new ReleaseAnswer(outcome, failure == null && !view.holders().isEmpty()));
+            (found, failure) -> new ReleaseAnswer(outcome, failure == null && found.isPresent()));
   }
 
   @Override
@@ -188,6 +188,17 @@ final class RedlockSession implements StoreSession {
       return CompletableFuture.completedFuture(SettleAnswer.NOT_HOLDING);
     }
     return claim.settle(leaseTime);
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId request, Duration minimum) {
+    Claim claim = claims.get(request);
+    if (claim == null) {
+      return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
+    }
+    parts.warnIfBeyondQuarantine(resource.name(), minimum);
+    return claim.holdAtLeast(minimum);
   }
 
   @Override

@@ -212,7 +212,7 @@ final class RedlockStore implements LockStore {
       return CompletableFuture.completedFuture(
           new LockView(resource.name(), resource.kind().shown(), 0, List.of(), List.of()));
     }
-    return new Looking(parts, resource.name()).begin();
+    return new Looking(parts, resource.name()).view();
   }
 
   @Override
@@ -222,13 +222,15 @@ final class RedlockStore implements LockStore {
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return refused("list of what is held, because any key may be a lock", "");
+    return new CounterScan(parts, pattern, cursor).page();
   }
 
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    return refused("way to reach a holder", resource.name());
+    return resource.kind() == ResourceKind.LOCK
+        ? new HoldRevocation(parts, resource.name()).run(sequence, force)
+        : CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
   }
 
   private <T> CompletionStage<T> refused(String what, String lockName) {

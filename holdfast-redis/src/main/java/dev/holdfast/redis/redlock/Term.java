@@ -28,6 +28,10 @@ final class Term {
     this.ttlMillis = ttl.toMillis();
   }
 
+  long ttlMillis() {
+    return ttlMillis;
+  }
+
   /** Whether keys that began to be set at a time are still set. */
   boolean covers(long startNanos, long millis) {
     return leftNanos(startNanos, millis) > 0;

@@ -26,7 +26,9 @@ local value, lasts, number, restore = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 local held = redis.call('GET', plain)
 if held and held ~= value then
-  return 'other'
+  -- A later hold-plain-3.lua may have overtaken this call, and has then renewed the lease itself.
+  local overtaken = string.match(held, '^hf:%d+:(hf:.*)$') == value
+  return overtaken and 'extended' or 'other'
 end
 if not held and restore ~= '1' then
   return 'none'
@@ -34,6 +36,9 @@ end
 local last = tonumber(redis.call('GET', counter) or 0)
 if last < tonumber(number) then
   redis.call('SET', counter, number, 'PX', '86400000')
+else
+  -- Listings find a lock by its counter.
+  redis.call('PEXPIRE', counter, '86400000')
 end
 if not held then
   redis.call('SET', plain, value, 'NX', 'PX', lasts)

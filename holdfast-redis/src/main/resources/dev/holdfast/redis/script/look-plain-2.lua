@@ -2,7 +2,8 @@
 Looks who holds a lock on this node. Changes nothing.
 
 KEYS[1] plain      the lock: exists while it is held, and has the holder's value
-KEYS[2] counter    the last number that was given for the lock on this node
+KEYS[2] counter    the last number that was given for the lock on this node; or the state of
+                   hold-plain-3.lua, which is then returned in place of the number
 
 Returns 'free'            nobody holds it
         'held NUMBER NUMBER TEXT'  milliseconds left, -1 for no end; the number of the lock, 0 for

@@ -1,0 +1,75 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.redis.connection.Link;
+import dev.holdfast.redis.script.ExtendPlain;
+import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.redis.script.HoldPlain;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The commands that extend and release one lease. Once the lease has had a minimum hold, each of
+ * them carries it, so that it reaches the nodes that have missed or lost it.
+ *
+ * <p>Immutable: a node that is away runs the release later, on a network thread.
+ *
+ * @param edition how often the minimum hold was set; 0 for never
+ * @param holdEndNanos when it ends
+ * @param ceilingMillis how long the key can last at most
+ */
+record KeyCommands(
+    RedlockParts parts,
+    String key,
+    String value,
+    long number,
+    int edition,
+    long holdEndNanos,
+    long ceilingMillis) {
+
+  KeyCommands(RedlockParts parts, String key, Round round, long ttlMillis) {
+    this(parts, key, round.value(), round.number(), 0, round.startNanos(), ttlMillis);
+  }
+
+  /** Replaces the minimum hold by one that starts now. */
+  KeyCommands holding(Duration minimum, long ttlMillis) {
+    long nanos = minimum.toNanos();
+    return new KeyCommands(
+        parts,
+        key,
+        value,
+        number,
+        edition + 1,
+        parts.now() + nanos,
+        Math.max(ttlMillis, roundUp(nanos)));
+  }
+
+  /** Returns to an earlier minimum hold, also on the nodes that have stored this one. */
+  KeyCommands revertedTo(KeyCommands earlier) {
+    return edition == earlier.edition
+        ? this
+        : new KeyCommands(
+            parts, key, value, number, edition + 1, earlier.holdEndNanos, earlier.ceilingMillis);
+  }
+
+  CompletionStage<ExtendPlain.Answer> extend(Link link, long millis, boolean restore) {
+    return edition == 0
+        ? ExtendPlain.call(link, key, parts.counter(key), value, millis, number, restore)
+        : HoldPlain.extend(link, parts.target(key, value, number), hold(), millis, restore);
+  }
+
+  CompletionStage<FreePlain.Answer> release(Link link) {
+    return edition == 0
+        ? FreePlain.call(link, key, value)
+        : HoldPlain.release(link, parts.target(key, value, number), hold());
+  }
+
+  private HoldPlain.Hold hold() {
+    return new HoldPlain.Hold(
+        edition, roundUp(Math.max(0, holdEndNanos - parts.now())), ceilingMillis);
+  }
+
+  private static long roundUp(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(nanos + 999_999);
+  }
+}
