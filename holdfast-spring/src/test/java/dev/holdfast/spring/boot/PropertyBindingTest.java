@@ -3,14 +3,22 @@ package dev.holdfast.spring.boot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.util.Throwables.getStackTrace;
 
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 
 class PropertyBindingTest {
+
+  @EnableConfigurationProperties(HoldfastProperties.class)
+  @Import(StoreChoice.class)
+  static class WithoutClient {}
 
   @Test
   void durations_useTheSharedGrammar() {
@@ -61,6 +69,27 @@ class PropertyBindingTest {
             context ->
                 assertThat(context.getBean(HoldfastProperties.class).toString())
                     .doesNotContain("s3cret"));
+  }
+
+  @Test
+  void properties_areMergedIntoAnyAddressForm() {
+    var runner = new ApplicationContextRunner().withUserConfiguration(WithoutClient.class);
+    String expected = "redis-sentinel://:p%40@h/m?db=3&eviction=refuse";
+    for (String properties :
+        List.of(
+            "holdfast.url=valkey-sentinel://h/3#m holdfast.password=p@",
+            "holdfast.url= spring.data.redis.sentinel.master=m spring.data.redis.sentinel.nodes=h spring.data.redis.password=p@ spring.data.redis.database=3")) {
+      runner
+          .withPropertyValues(properties.split(" ", -1))
+          .run(
+              context ->
+                  assertThat(
+                          context
+                              .getBean(StoreChoice.class)
+                              .get()
+                              .urlWith(HoldfastProperties.Eviction.REFUSE))
+                      .isEqualTo(expected));
+    }
   }
 
   /** As Boot chooses it, among the analyzers that need no constructor arguments. */
