@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +32,11 @@ public final class HistoryChecker {
   private final List<Doubt> doubts;
   private final List<Violation> violations = new ArrayList<>();
   private final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
-  private final Map<String, List<ObservedLease>> leases = new HashMap<>();
+  private final List<ObservedLease> leases = new ArrayList<>();
+  private final List<ObservedLease> work = new ArrayList<>();
+  private final List<ObservedLease> coveredWork = new ArrayList<>();
   private long requests;
+  private long exempt;
 
   private HistoryChecker(Set<String> killed, List<ForcedEnd> forced, List<Doubt> doubts) {
     this.killed = killed;
@@ -64,14 +68,39 @@ public final class HistoryChecker {
       Path folder, Set<String> killed, List<ForcedEnd> forced, List<Doubt> doubts) {
     HistoryChecker checker = new HistoryChecker(killed, forced, doubts);
     logs(folder).forEach(checker::read);
-    checker.leases.forEach(
-        (lock, ofLock) -> new LeaseRules(lock, ofLock, checker.violations::add).check());
-    long confirmed =
-        checker.leases.values().stream()
-            .flatMap(List::stream)
-            .filter(ObservedLease::confirmed)
-            .count();
-    return new HistoryReport(checker.violations, checker.requests, checker.outcomes, confirmed);
+    return checker.judge();
+  }
+
+  private HistoryReport judge() {
+    Map<Primitive, Long> checked = new EnumMap<>(Primitive.class);
+    leases.stream()
+        .filter(ObservedLease::confirmed)
+        .forEach(lease -> checked.merge(lease.claim().primitive(), 1L, Long::sum));
+    Map<Primitive, Long> shared = new EnumMap<>(Primitive.class);
+    for (Overlap overlap : overlaps(leases).toList()) {
+      overlap
+          .conflict()
+          .ifPresentOrElse(
+              rule -> report(rule, overlap.toString()),
+              () -> shared.merge(overlap.entering().claim().primitive(), 1L, Long::sum));
+    }
+    conflicts(coveredWork).forEach(overlap -> report(Rule.WORK_OVERLAP, overlap.toString()));
+    byName(leases).forEach((lock, ofLock) -> new TokenRules(lock, ofLock, violations::add).check());
+    long worked = coveredWork.stream().filter(ObservedLease::confirmed).count();
+    return new HistoryReport(
+        violations, requests, outcomes, checked, shared, exempt, worked, conflicts(work).count());
+  }
+
+  private static Map<String, List<ObservedLease>> byName(List<ObservedLease> intervals) {
+    return intervals.stream().collect(Collectors.groupingBy(ObservedLease::lock));
+  }
+
+  private static Stream<Overlap> overlaps(List<ObservedLease> intervals) {
+    return byName(intervals).values().stream().map(Overlap::among).flatMap(List::stream);
+  }
+
+  private static Stream<Overlap> conflicts(List<ObservedLease> intervals) {
+    return overlaps(intervals).filter(overlap -> overlap.conflict().isPresent());
   }
 
   private static List<Path> logs(Path folder) {
@@ -133,11 +162,20 @@ public final class HistoryChecker {
     for (RequestTrace trace : traces.values()) {
       trace.end(wasKilled);
       trace.outcome().ifPresent(outcome -> outcomes.merge(outcome, 1L, Long::sum));
-      trace
-          .lease()
-          .flatMap(lease -> known(client, lease))
-          .ifPresent(
-              lease -> leases.computeIfAbsent(lease.lock(), name -> new ArrayList<>()).add(lease));
+      trace.lease().ifPresent(lease -> addLease(client, lease));
+      trace.work().ifPresent(work::add);
+      trace.coveredWork().flatMap(covered -> known(client, covered)).ifPresent(coveredWork::add);
+    }
+  }
+
+  private void addLease(String client, ObservedLease lease) {
+    if (forced.stream().anyMatch(end -> end.client().equals(client) && end.isMissedBy(lease))) {
+      report(Rule.FORCE_KNOWN, client + ": still believes in " + lease);
+    }
+    Optional<ObservedLease> known = known(client, lease);
+    known.ifPresent(leases::add);
+    if (!known.equals(Optional.of(lease))) {
+      exempt++;
     }
   }
 
@@ -146,9 +184,6 @@ public final class HistoryChecker {
     Optional<ObservedLease> known = Optional.of(lease);
     for (ForcedEnd end : forced) {
       if (end.client().equals(client)) {
-        if (end.isMissedBy(lease)) {
-          report(Rule.FORCE_KNOWN, client + ": still believes in " + lease);
-        }
         known = known.flatMap(end::remainderOf);
       }
     }

@@ -10,7 +10,7 @@ package dev.holdfast.testing.history;
  * @param lock name of the lock
  * @param request number of the request within the client
  * @param token fencing token, 0 where there is none, or {@link HistoryLog#UNKNOWN_TOKEN}
- * @param detail outcome of a request or of a release, or empty
+ * @param detail depends on the kind; may be empty
  */
 public record HistoryEvent(
     String source,
@@ -25,7 +25,7 @@ public record HistoryEvent(
   /** What happened. */
   public enum Kind {
 
-    /** A thread is about to ask for the lock. */
+    /** A thread is about to ask for the lock; the detail is a {@link Claim}. */
     REQUEST,
 
     /** The request has ended, in one of the ways of {@link Outcome}. */
@@ -36,6 +36,9 @@ public record HistoryEvent(
 
     /** The lease says that it is held; the moment is before the question. */
     HELD,
+
+    /** A piece of work has ended; the detail is the deadline that the lease reported before it. */
+    WORKED,
 
     /** The lease says that it is lost. */
     LOST,
@@ -53,6 +56,8 @@ public record HistoryEvent(
     NOT_IN_TIME,
     INTERRUPTED,
     UNREACHABLE,
+    TOO_FEW_REPLICAS,
+    SHUT_DOWN,
     CANCELLED,
     FAILED
   }

@@ -53,6 +53,8 @@ final class HistoryLine {
 
   private static void requireKnownDetail(HistoryEvent event) {
     switch (event.kind()) {
+      case REQUEST -> Claim.parse(event.detail());
+      case WORKED -> Long.parseLong(event.detail());
       case OUTCOME -> HistoryEvent.Outcome.valueOf(event.detail());
       case LEAVE -> HistoryEvent.Ending.valueOf(event.detail());
       default -> {}

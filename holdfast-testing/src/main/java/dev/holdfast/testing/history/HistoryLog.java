@@ -39,8 +39,8 @@ import java.util.function.BooleanSupplier;
 public final class HistoryLog implements AutoCloseable {
 
   /**
-   * In place of a token that nobody has told: that of a lock which a thread owns. Such a lease is
-   * checked for exclusion, not for its token.
+   * In place of a token where there is none, as for permits. Such a lease is checked for exclusion,
+   * not for its token.
    */
   public static final long UNKNOWN_TOKEN = -1;
 
@@ -90,8 +90,13 @@ public final class HistoryLog implements AutoCloseable {
    * @return the number of the request, for all that follows
    */
   public long request(String name) {
+    return request(name, Claim.of(Primitive.LOCK));
+  }
+
+  /** Like {@link #request(String)}, for any primitive. */
+  public long request(String name, Claim claim) {
     long request = requests.incrementAndGet();
-    write(now(), Kind.REQUEST, name, request, 0, "");
+    write(now(), Kind.REQUEST, name, request, 0, claim.toString());
     return request;
   }
 
@@ -134,6 +139,18 @@ public final class HistoryLog implements AutoCloseable {
     boolean held = isHeld.getAsBoolean();
     write(nanos, held ? Kind.HELD : Kind.LOST, name, request, token, "");
     return held;
+  }
+
+  /**
+   * Records that the calling thread has been working under a lease until now.
+   *
+   * @param name name of the lock
+   * @param request number of the request
+   * @param token fencing token of the lease
+   * @param deadlineNanos {@link #now} before the work, plus the validity that remained after that
+   */
+  public void worked(String name, long request, long token, long deadlineNanos) {
+    write(now(), Kind.WORKED, name, request, token, Long.toString(deadlineNanos));
   }
 
   /**

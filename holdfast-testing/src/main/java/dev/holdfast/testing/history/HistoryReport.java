@@ -12,24 +12,36 @@ import java.util.stream.Collectors;
  * @param violations broken rules, empty if all is well
  * @param requests how many requests there were
  * @param outcomes how they ended; those of killed processes may be missing
- * @param confirmedLeases leases that were seen held, or released with success, after they were got
+ * @param checked leases that were seen held, or released with success, after they were got
+ * @param shared read leases and permits that legally began while others were valid
+ * @param exempt leases that a {@link Doubt} or {@link ForcedEnd} exempts, wholly or in part
+ * @param workIntervals how many intervals of work were checked
+ * @param workOverlaps how often work began during conflicting work, including work that had outrun
+ *     its lease, which only a guard can make harmless
  */
 public record HistoryReport(
-    List<Violation> violations, long requests, Map<Outcome, Long> outcomes, long confirmedLeases) {
+    List<Violation> violations,
+    long requests,
+    Map<Outcome, Long> outcomes,
+    Map<Primitive, Long> checked,
+    Map<Primitive, Long> shared,
+    long exempt,
+    long workIntervals,
+    long workOverlaps) {
 
   private static final int SHOWN_MAX = 50;
 
-  /**
-   * Creates a report.
-   *
-   * @param violations broken rules
-   * @param requests how many requests
-   * @param outcomes how they ended
-   * @param confirmedLeases how many leases
-   */
+  /** Copies the collections. */
   public HistoryReport {
     violations = List.copyOf(violations);
     outcomes = Map.copyOf(outcomes);
+    checked = Map.copyOf(checked);
+    shared = Map.copyOf(shared);
+  }
+
+  /** Returns the number of checked leases of all primitives. */
+  public long confirmedLeases() {
+    return checked.values().stream().mapToLong(Long::longValue).sum();
   }
 
   /**
@@ -49,7 +61,7 @@ public record HistoryReport(
   public String toString() {
     String counts =
         "%d requests %s, %d confirmed leases, %d violations"
-            .formatted(requests, outcomes, confirmedLeases, violations.size());
+            .formatted(requests, outcomes, confirmedLeases(), violations.size());
     return violations.stream()
         .limit(SHOWN_MAX)
         .map(violation -> "\n  " + violation)

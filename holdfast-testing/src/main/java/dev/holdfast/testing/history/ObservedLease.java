@@ -1,5 +1,8 @@
 package dev.holdfast.testing.history;
 
+import java.util.Comparator;
+import java.util.List;
+
 /**
  * A lease as its process has seen it.
  *
@@ -8,6 +11,7 @@ package dev.holdfast.testing.history;
  * behind that moment proves nothing, since the process may have been stopped there.
  *
  * @param lock name of the lock
+ * @param claim what was acquired
  * @param token fencing token, or {@link HistoryLog#UNKNOWN_TOKEN}
  * @param requestNanos before it was asked for
  * @param enterNanos after it was got
@@ -18,6 +22,7 @@ package dev.holdfast.testing.history;
  */
 record ObservedLease(
     String lock,
+    Claim claim,
     long token,
     long requestNanos,
     long enterNanos,
@@ -25,6 +30,17 @@ record ObservedLease(
     long lastValidNanos,
     String lastValidSource,
     boolean confirmed) {
+
+  static List<ObservedLease> confirmedInOrder(List<ObservedLease> leases) {
+    return leases.stream()
+        .filter(ObservedLease::confirmed)
+        .sorted(Comparator.comparingLong(ObservedLease::enterNanos))
+        .toList();
+  }
+
+  boolean exclusive() {
+    return claim.primitive().exclusive();
+  }
 
   boolean tokenKnown() {
     return token != HistoryLog.UNKNOWN_TOKEN;
@@ -34,6 +50,7 @@ record ObservedLease(
   ObservedLease until(long nanos) {
     return new ObservedLease(
         lock,
+        claim,
         token,
         requestNanos,
         enterNanos,
@@ -46,11 +63,19 @@ record ObservedLease(
   /** The same, of which nobody knows whether it was ever valid. */
   ObservedLease unconfirmed() {
     return new ObservedLease(
-        lock, token, requestNanos, enterNanos, enterSource, lastValidNanos, lastValidSource, false);
+        lock,
+        claim,
+        token,
+        requestNanos,
+        enterNanos,
+        enterSource,
+        lastValidNanos,
+        lastValidSource,
+        false);
   }
 
   @Override
   public String toString() {
-    return "token %d (%s to %s)".formatted(token, enterSource, lastValidSource);
+    return "%s token %d (%s to %s)".formatted(claim, token, enterSource, lastValidSource);
   }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   REQUEST -> OUTCOME(not granted)
- *   REQUEST -> OUTCOME(GRANTED) -> ENTER -> (HELD)* -> (LOST)* -> LEAVE?
+ *   REQUEST -> OUTCOME(GRANTED) -> ENTER -> (HELD | WORKED)* -> (LOST)* -> LEAVE?
  * </pre>
  */
 final class RequestTrace {
@@ -27,6 +27,8 @@ final class RequestTrace {
   private @Nullable HistoryEvent lastValid;
   private @Nullable HistoryEvent lost;
   private @Nullable HistoryEvent left;
+  private @Nullable HistoryEvent worked;
+  private long coveredNanos = Long.MIN_VALUE;
 
   /** Begins a trace with its first event, which must be the request itself. */
   RequestTrace(HistoryEvent first, Consumer<Violation> violations) {
@@ -49,6 +51,7 @@ final class RequestTrace {
       case OUTCOME -> outcome(event);
       case ENTER -> enter(event);
       case HELD -> held(event);
+      case WORKED -> worked(event);
       case LOST -> lost(event);
       case LEAVE -> leave(event);
       default -> report(Rule.ORDER, "in the middle of a request", event);
@@ -75,6 +78,12 @@ final class RequestTrace {
       report(Rule.LOSS_IS_FINAL, "held again after it was lost at " + lost.source(), event);
     }
     lastValid = event;
+  }
+
+  private void worked(HistoryEvent event) {
+    requireInside(event);
+    worked = event;
+    coveredNanos = Math.max(coveredNanos, Math.min(event.nanos(), Long.parseLong(event.detail())));
   }
 
   private void lost(HistoryEvent event) {
@@ -120,6 +129,20 @@ final class RequestTrace {
 
   /** The lease that came of the request, if one did. */
   Optional<ObservedLease> lease() {
+    return intervalTo(lastValid);
+  }
+
+  /** The interval in which the holder worked, whether or not its lease was still valid. */
+  Optional<ObservedLease> work() {
+    return intervalTo(worked).filter(ObservedLease::confirmed);
+  }
+
+  /** The part of the work that lay within the validity which the lease had reported. */
+  Optional<ObservedLease> coveredWork() {
+    return work().map(work -> work.until(coveredNanos));
+  }
+
+  private Optional<ObservedLease> intervalTo(@Nullable HistoryEvent end) {
     HistoryEvent start = entered;
     if (start == null) {
       return Optional.empty();
@@ -127,13 +150,14 @@ final class RequestTrace {
     return Optional.of(
         new ObservedLease(
             start.lock(),
+            Claim.parse(asked.kind() == Kind.REQUEST ? asked.detail() : ""),
             start.token(),
             asked.nanos(),
             start.nanos(),
             start.source(),
-            lastValid == null ? start.nanos() : lastValid.nanos(),
-            lastValid == null ? start.source() : lastValid.source(),
-            lastValid != null));
+            end == null ? start.nanos() : end.nanos(),
+            end == null ? start.source() : end.source(),
+            end != null));
   }
 
   private void report(Rule rule, String what, HistoryEvent event) {

@@ -164,10 +164,12 @@ public final class RedisCluster implements AutoCloseable {
 
   /** Waits until every server sees all slots served, each by a primary with its replicas. */
   public void awaitWhole() {
-    Waiting.until(
-        READY_WAIT_MAX,
-        () -> servers.stream().allMatch(server -> knowsAll(server) && seesReplicas(server)),
-        this::state);
+    Waiting.until(READY_WAIT_MAX, this::isWhole, this::state);
+  }
+
+  /** Whether {@link #awaitWhole} would return at once. */
+  public boolean isWhole() {
+    return servers.stream().allMatch(server -> knowsAll(server) && seesReplicas(server));
   }
 
   private boolean seesReplicas(RedisServer server) {

@@ -183,7 +183,8 @@ public final class RedisSentinel implements AutoCloseable {
     Waiting.until(READY_WAIT_MAX, this::isWhole, this::state);
   }
 
-  private boolean isWhole() {
+  /** Whether {@link #awaitWhole} would return at once. */
+  public boolean isWhole() {
     List<Map<String, String>> views = sentinels.stream().map(RedisSentinel::view).toList();
     boolean known =
         views.stream()

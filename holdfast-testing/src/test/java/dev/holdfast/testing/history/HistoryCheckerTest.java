@@ -14,6 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each kind of violation is planted and must be found, and nothing else. */
@@ -79,6 +80,58 @@ class HistoryCheckerTest {
     log("c", lease(1, 90, 165, 166, -1), END);
 
     assertViolates(Rule.EXCLUSION, "b:3 to b:4", "c:3 to c:4");
+  }
+
+  private static String claiming(String claim, String lease) {
+    return lease.replace(" 0 - .", " 0 " + claim + " .");
+  }
+
+  @Test
+  void readers_mayOverlap_withTokensInAnyOrder() throws IOException {
+    log("a", claiming("READ_LOCK", lease(1, 0, 100, 200, 51)), END);
+    log("b", claiming("READ_LOCK", lease(1, 110, 120, 130, 50)), END);
+
+    assertThat(check().assertClean().shared()).containsEntry(Primitive.READ_LOCK, 1L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "READ_LOCK, WRITE_LOCK, 150, 51, READ_WRITE",
+    "MULTI_LOCK, READ_LOCK, 150, 51, READ_WRITE",
+    "MULTI_LOCK, WRITE_LOCK, 150, 51, EXCLUSION",
+    "READ_LOCK, LOCK, 250, 49, TOKEN_RISING",
+    "LOCK, READ_LOCK, 250, 49, TOKEN_RISING"
+  })
+  void conflictsBetweenPrimitives_areFound(
+      String first, String second, long entered, long token, Rule rule) throws IOException {
+    log("a", claiming(first, lease(1, 0, 100, 200, 50)), END);
+    log("b", claiming(second, lease(1, 0, entered, 300, token)), END);
+
+    assertViolates(rule, first, second);
+  }
+
+  @Test
+  void permits_mayReachTheCapacity_butNotExceedIt() throws IOException {
+    log("a", claiming("SEMAPHORE.2.3", lease(1, 0, 100, 200, -1)), END);
+    log("b", claiming("SEMAPHORE.1.3", lease(1, 0, 110, 300, -1)), END);
+    log("c", claiming("SEMAPHORE.2.3", lease(1, 0, 200, 300, -1)), END);
+    check().assertClean();
+
+    log("d", claiming("SEMAPHORE.1.3", lease(1, 0, 120, 130, -1)), END);
+
+    assertViolates(Rule.PERMITS, "a:3", "b:3", "d:3");
+  }
+
+  @Test
+  void work_mayOverlapOnlyAfterItsDeadline_evenIfTheLeaseIsReportedLost() throws IOException {
+    String lost = "310 LEAVE main lock 1 50 LOST .\n";
+    log("a", LEASE_OF_A, "300 WORKED main lock 1 50 200 .\n", lost, END);
+    log("b", lease(1, 90, 200, 210, 51), "220 WORKED t lock 1 51 900 .\n", END);
+    assertThat(check().assertClean().workOverlaps()).isEqualTo(1);
+
+    log("a", LEASE_OF_A, "300 WORKED main lock 1 50 201 .\n", lost, END);
+
+    assertViolates(Rule.WORK_OVERLAP, "a:3 to a:5", "b:3 to b:5");
   }
 
   @Test

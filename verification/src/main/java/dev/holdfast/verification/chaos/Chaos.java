@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -22,16 +23,16 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     usageHelpWidth = 100,
     description = {
-      "Lets processes fight for a lock while they are killed, paused and cut off, and checks",
-      "afterwards that no two held it at once, that tokens rose, that every request has ended,",
-      "that no guarded write was lost and that nothing is left in the store."
+      "Runs processes that contend for locks, read-write locks, multi-locks and a semaphore while",
+      "processes, networks and servers fail. Then checks exclusion, fencing tokens, guarded writes",
+      "and leftovers. See docs/internals/testing.md."
     },
     footer = {
       "",
       "Examples:",
       "  dev/chaos",
       "  dev/chaos --duration 10m --names 3 --store redis-7.0",
-      "  dev/chaos --duration 10m --store etcd",
+      "  dev/chaos --duration 10m --store cluster --pace 500ms",
       "  dev/chaos --duration 10m --store redlock",
       "  dev/chaos --duration 20s --plant split      (must fail)",
       "",
@@ -44,12 +45,15 @@ public final class Chaos implements Callable<Integer> {
   private static final int FAULTS_SHOWN_MAX = 60;
   private static final Duration TTL_MIN = Duration.ofMillis(500);
   private static final Duration TTL_MAX = Duration.ofMinutes(1);
+  private static final Duration PACE_MAX = Duration.ofSeconds(5);
 
   @Option(
       names = "--duration",
       paramLabel = "TIME",
       defaultValue = "60s",
-      description = "How long, such as 90s or 10m. Default: ${DEFAULT-VALUE}.")
+      description =
+          "How long, such as 90s or 10m; longer if required faults are still missing."
+              + " Default: ${DEFAULT-VALUE}.")
   private Duration duration = Duration.ZERO;
 
   @Option(
@@ -63,15 +67,15 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "STORE",
       defaultValue = "redis-6.2",
       description =
-          "redis-6.2; redis-7.0, which is the redis-server in PATH; etcd, three of those in PATH; or"
-              + " redlock, over five Redis 6.2."
+          "One of ${COMPLETION-CANDIDATES}. redis-7.0, sentinel, cluster and etcd use the server"
+              + " in PATH."
               + " Default: ${DEFAULT-VALUE}.")
   private ChaosStore store = ChaosStore.REDIS_6_2;
 
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
-      description = "TTL of the sessions. Default: 2s, and 5s on etcd.")
+      description = "TTL of the sessions. Default: 2s; 5s on etcd; 6s on sentinel and cluster.")
   private @Nullable Duration ttl;
 
   @Option(names = "--processes", paramLabel = "N", defaultValue = "4", description = "Default: 4.")
@@ -87,19 +91,31 @@ public final class Chaos implements Callable<Integer> {
   @Option(
       names = "--names",
       paramLabel = "N",
-      defaultValue = "1",
-      description = "How many locks. Default: ${DEFAULT-VALUE}.")
+      defaultValue = "2",
+      description = "How many locks; multi-locks need two. Default: ${DEFAULT-VALUE}.")
   private int names;
+
+  @Option(
+      names = "--pace",
+      paramLabel = "TIME",
+      defaultValue = "2ms",
+      description =
+          "Mean idle time of a thread between requests, up to 5s. A longer time needs less CPU."
+              + " Default: ${DEFAULT-VALUE}.")
+  private Duration pace = Duration.ZERO;
 
   @Option(
       names = "--plant",
       paramLabel = "FAULT",
       defaultValue = "none",
       description =
-          "Plants a fault that the checks must find, and does nothing else to the processes: deaf"
-              + " (they work on after the end of a lease), split (one keeps its locks apart),"
-              + " forged-token (deaf, and the guard is shown made-up tokens).")
+          "Plants a bug that the checks must find, and injects only the faults that expose it: deaf,"
+              + " split, forged-token, unlocked-read, extra-permit, partial-multi, close-on-term"
+              + " or unfenced.")
   private Plant plant = Plant.NONE;
+
+  @Option(names = "--keep-logs", description = "Keep the logs of a successful run too.")
+  private boolean keepLogs;
 
   @SuppressWarnings("UnusedVariable") // The annotation alone does the work.
   @Option(names = "--help", usageHelp = true, description = "Show this.")
@@ -125,8 +141,9 @@ public final class Chaos implements Callable<Integer> {
   public static int run(String... arguments) {
     return new CommandLine(new Chaos())
         .registerConverter(Duration.class, Chaos::duration)
-        .registerConverter(ChaosStore.class, Chaos::store)
-        .registerConverter(Plant.class, Chaos::plant)
+        .registerConverter(
+            ChaosStore.class, text -> oneOf(ChaosStore.values(), ChaosStore::toString, text))
+        .registerConverter(Plant.class, text -> oneOf(Plant.values(), ChaosReport::label, text))
         .setParameterExceptionHandler(Chaos::wrongArguments)
         .execute(arguments);
   }
@@ -145,25 +162,36 @@ public final class Chaos implements Callable<Integer> {
     if (processes < 1 || threads < 1 || names < 1) {
       return refuse("--processes, --threads and --names must be 1 or more");
     }
+    if (pace.compareTo(PACE_MAX) > 0) {
+      return refuse("--pace must be at most 5s");
+    }
     long drawn = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
     ChaosOptions options =
-        new ChaosOptions(duration, drawn, ttl, store, processes, threads, names, plant);
+        new ChaosOptions(duration, drawn, ttl, store, processes, threads, names, plant, pace);
+    if (options.primitives().isEmpty()) {
+      return refuse(
+          "--plant " + ChaosReport.label(plant) + " needs another --store or more --names");
+    }
     System.out.printf(
         Locale.ROOT,
-        "seed %d: %s, TTL %s, %s, %d processes with %d threads, %d names%n",
+        "seed %d: %s, TTL %s, %s, %d processes with %d threads, %d names, pace %s%n",
         drawn,
         DurationText.of(duration),
         DurationText.of(ttl),
         store,
         processes,
         threads,
-        names);
+        names,
+        DurationText.of(pace));
     Path folder = Files.createTempDirectory("holdfast-chaos-");
+    System.err.println("Logging to " + folder);
     ChaosReport report = new ChaosRun(options, folder, System.err::println).run();
     report.lines().forEach(System.out::println);
     List<String> faults = report.faults();
     if (faults.isEmpty()) {
-      delete(folder);
+      if (!keepLogs) {
+        delete(folder);
+      }
       System.out.println("No fault was found.");
       return 0;
     }
@@ -190,26 +218,13 @@ public final class Chaos implements Callable<Integer> {
     }
   }
 
-  private static ChaosStore store(String text) {
-    return switch (text) {
-      case "redis-6.2" -> ChaosStore.REDIS_6_2;
-      case "redis-7.0" -> ChaosStore.REDIS_7_0;
-      case "etcd" -> ChaosStore.ETCD;
-      case "redlock" -> ChaosStore.REDLOCK;
-      default ->
-          throw new CommandLine.TypeConversionException(
-              "'" + text + "' is none of redis-6.2, redis-7.0, etcd, redlock");
-    };
-  }
-
-  private static Plant plant(String text) {
-    for (Plant plant : Plant.values()) {
-      if (plant.name().toLowerCase(Locale.ROOT).replace('_', '-').equals(text)) {
-        return plant;
-      }
+  private static <T> T oneOf(T[] values, Function<T, String> label, String text) {
+    List<String> labels = Stream.of(values).map(label).toList();
+    if (!labels.contains(text)) {
+      throw new CommandLine.TypeConversionException(
+          "'" + text + "' is none of " + String.join(", ", labels));
     }
-    throw new CommandLine.TypeConversionException(
-        "'" + text + "' is none of none, deaf, split, forged-token");
+    return values[labels.indexOf(text)];
   }
 
   private static void delete(Path folder) throws IOException {

@@ -1,99 +1,145 @@
 package dev.holdfast.verification.chaos;
 
 import dev.holdfast.testing.history.HistoryReport;
+import dev.holdfast.testing.history.Primitive;
+import dev.holdfast.verification.chaos.worker.WorkerStats;
 import dev.holdfast.verification.chaos.worker.WorkerStats.Snapshot;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
- * What came of a run.
+ * The result of a run.
  *
+ * @param options how it was configured
+ * @param elapsed from the first fault to the recovery from the last
  * @param history what the checker found in the logs
- * @param counted what the workers have counted; of killed ones up to shortly before
- * @param mischief what was done to them
- * @param counters for each lock the value of its guarded counter and how many writes the guard has
- *     accepted
- * @param leftovers keys in Redis that should not be there
+ * @param counted what the workers counted; for killed ones, up to shortly before the kill
+ * @param injected how often each possible fault was completed
+ * @param writes the guarded writes of all locks
+ * @param leftovers keys in the store that should not be there
  * @param problems whatever else must not happen
  */
-public record ChaosReport(
+record ChaosReport(
+    ChaosOptions options,
+    Duration elapsed,
     HistoryReport history,
     Snapshot counted,
-    List<String> mischief,
-    Map<String, Counter> counters,
+    Map<Mischief, Long> injected,
+    Writes writes,
     List<String> leftovers,
     List<String> problems) {
 
   /**
-   * A guarded counter at the end.
+   * The guarded writes.
    *
-   * @param value its value
-   * @param accepted how many writes the guard has accepted, each of which should have added one
+   * @param accepted how many the guard accepted; each should have added one to a counter
+   * @param rejected how many it rejected as stale
+   * @param lost how many accepted ones are missing from the counters
    */
-  public record Counter(long value, long accepted) {
+  record Writes(long accepted, long rejected, long lost) {}
 
-    /**
-     * Updates that were overwritten by somebody who had not seen them.
-     *
-     * @return how many
-     */
-    public long lostUpdates() {
-      return accepted - value;
-    }
-  }
-
-  /**
-   * Copies the lists.
-   *
-   * @param history what the checker found
-   * @param counted what the workers have counted
-   * @param mischief what was done
-   * @param counters the guarded counters
-   * @param leftovers keys that should not be there
-   * @param problems whatever else must not happen
-   */
-  public ChaosReport {
-    mischief = List.copyOf(mischief);
-    counters = Map.copyOf(counters);
-    leftovers = List.copyOf(leftovers);
-    problems = List.copyOf(problems);
-  }
-
-  /**
-   * All that is wrong.
-   *
-   * @return for people; empty if all is well
-   */
-  public List<String> faults() {
+  /** Everything that is wrong; empty if the run has passed. */
+  List<String> faults() {
     List<String> faults = new ArrayList<>();
     history.violations().forEach(violation -> faults.add(violation.toString()));
-    counters.forEach(
-        (lock, counter) -> {
-          if (counter.lostUpdates() != 0) {
-            faults.add(
-                "LOST_UPDATE: %d of %d guarded writes for %s are lost"
-                    .formatted(counter.lostUpdates(), counter.accepted(), lock));
-          }
-        });
+    if (writes.lost() != 0) {
+      faults.add(
+          "LOST_UPDATE: %d of %d guarded writes are lost"
+              .formatted(writes.lost(), writes.accepted()));
+    }
     leftovers.forEach(key -> faults.add("LEFT_OVER: " + key));
     problems.forEach(problem -> faults.add("PROBLEM: " + problem));
+    missingEvidence().forEach(missing -> faults.add("VACUOUS: no " + missing));
     return faults;
   }
 
-  /**
-   * The figures of the run.
-   *
-   * @return lines for people
-   */
-  public List<String> lines() {
-    long accepted = counters.values().stream().mapToLong(Counter::accepted).sum();
+  private List<String> missingEvidence() {
+    List<String> missing = new ArrayList<>();
+    for (Primitive primitive : options.primitives()) {
+      if (!history.checked().containsKey(primitive)) {
+        missing.add(label(primitive) + " lease was checked");
+      }
+    }
+    injected.forEach(
+        (mischief, count) -> {
+          if (mischief.required() && count == 0) {
+            missing.add(label(mischief) + " fault was completed");
+          }
+        });
+    if (injected.containsKey(Mischief.AIMED_PAUSE) && writes.rejected() == 0) {
+      missing.add("stale write was rejected");
+    }
+    return missing;
+  }
+
+  /** The figures of the run. The last three lines are a Markdown table. */
+  List<String> lines() {
+    Map<Mischief, Long> survived = new EnumMap<>(Mischief.class);
+    injected.keySet().stream()
+        .filter(mischief -> mischief == Mischief.TERM || mischief.changesTopology())
+        .forEach(mischief -> survived.put(mischief, counted.get(mischief.name())));
     return List.of(
-        "requests        %d %s".formatted(history.requests(), history.outcomes()),
-        "leases          %d, of which %d were seen valid and are checked; %d or more handed on"
-            .formatted(counted.leases(), history.confirmedLeases(), counted.handedOn()),
-        "losses told     " + counted.losses(),
-        "guarded writes  %d accepted, %d refused as stale".formatted(accepted, counted.stale()),
-        "done to them    " + String.join(", ", mischief));
+        "duration        %d s".formatted(elapsed.toSeconds()),
+        "requests        " + counts(history.outcomes()),
+        "leases checked  " + counts(history.checked()),
+        "  shared        " + counts(history.shared()),
+        "  held through  " + counts(survived),
+        "  handed off    " + counted.get(WorkerStats.HANDED_OFF),
+        "leases lost     " + counted.get(WorkerStats.LOST),
+        "leases exempt   " + history.exempt(),
+        "work intervals  %d checked; %d overlaps, counting work that outran its lease"
+            .formatted(history.workIntervals(), history.workOverlaps()),
+        "guarded writes  %d accepted, %d rejected as stale, %d lost"
+            .formatted(writes.accepted(), writes.rejected(), writes.lost()),
+        "faults          " + counts(injected),
+        "| store | seed | lock | write | read | multi | semaphore | exempt | faults | KILL | TERM"
+            + " | failovers | slot moves | writes | stale, rejected | violations |",
+        "| --- ".repeat(cells().size()) + "|",
+        cells().stream().map(String::valueOf).collect(Collectors.joining(" | ", "| ", " |")));
+  }
+
+  private List<Object> cells() {
+    List<Object> cells = new ArrayList<>(List.of(options.store(), options.seed()));
+    for (Primitive primitive : Primitive.values()) {
+      cells.add(history.checked().getOrDefault(primitive, 0L));
+    }
+    Collections.addAll(
+        cells,
+        history.exempt(),
+        sum(injected, any -> true),
+        sum(injected, Mischief.KILL::equals),
+        sum(injected, Mischief.TERM::equals),
+        sum(injected, Mischief::isFailover),
+        sum(injected, Mischief.SLOT_MOVE::equals),
+        writes.accepted(),
+        writes.rejected(),
+        faults().size());
+    return cells;
+  }
+
+  private static <K> long sum(Map<K, Long> counts, Predicate<K> which) {
+    return counts.entrySet().stream()
+        .filter(count -> which.test(count.getKey()))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
+  }
+
+  private static <K extends Enum<K>> String counts(Map<K, Long> counts) {
+    List<String> parts = new ArrayList<>();
+    new TreeMap<>(counts).forEach((key, count) -> parts.add(label(key) + " " + count));
+    return sum(counts, any -> true) + (parts.isEmpty() ? "" : ": " + String.join(", ", parts));
+  }
+
+  /** A constant as the command line and the report spell it. */
+  static String label(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

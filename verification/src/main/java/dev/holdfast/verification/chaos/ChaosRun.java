@@ -3,23 +3,25 @@ package dev.holdfast.verification.chaos;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.history.HistoryChecker;
-import dev.holdfast.testing.history.HistoryReport;
+import dev.holdfast.testing.history.Primitive;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
-import dev.holdfast.verification.chaos.ChaosReport.Counter;
+import dev.holdfast.verification.chaos.ChaosReport.Writes;
 import dev.holdfast.verification.chaos.worker.GuardedCounter;
 import dev.holdfast.verification.chaos.worker.Plant;
 import dev.holdfast.verification.chaos.worker.WorkerOptions;
+import dev.holdfast.verification.chaos.worker.WorkerStats;
 import dev.holdfast.verification.chaos.worker.WorkerStats.Snapshot;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -27,16 +29,27 @@ import java.util.function.Consumer;
  * fail, and then judges what they have written down.
  *
  * <p>The seed decides what is drawn. The run is not repeated exactly by it, since real processes
- * run at their own pace, but the same kinds of things happen in the same order.
+ * run at their own pace.
  */
-public final class ChaosRun {
+final class ChaosRun {
 
-  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** For a process that is gone to leave the queue: its TTL and a slow machine. */
   private static final Duration FREE_WAIT_MORE = Duration.ofSeconds(10);
 
+  /** How long a run may exceed its duration to complete the required faults and leases. */
+  private static final Duration OVERTIME_MAX = Duration.ofMinutes(4);
+
+  /** Leases of each primitive that each worker has to work under before the run may end. */
+  private static final int LEASES_MIN = 3;
+
+  /** The same with a planted fault, which needs enough chances to show. */
+  private static final int PLANTED_LEASES_MIN = 30;
+
+  private final List<Post> posts = new ArrayList<>();
+  private final List<String> problems = new ArrayList<>();
   private final ChaosOptions options;
   private final Path folder;
   private final Consumer<String> progress;
@@ -48,7 +61,7 @@ public final class ChaosRun {
    * @param folder an empty folder for the logs
    * @param progress gets a line from time to time
    */
-  public ChaosRun(ChaosOptions options, Path folder, Consumer<String> progress) {
+  ChaosRun(ChaosOptions options, Path folder, Consumer<String> progress) {
     this.options = options;
     this.folder = folder;
     this.progress = progress;
@@ -59,100 +72,155 @@ public final class ChaosRun {
    *
    * @return what came of it
    */
-  public ChaosReport run() {
-    List<Post> posts = new ArrayList<>();
+  ChaosReport run() throws IOException {
     try (Servers servers = options.store().start(options.ttl());
-        RedisServer guarded = RedisServer.start(RedisVersion.EMBEDDED_6_2)) {
+        RedisServer guarded = RedisServer.start(RedisVersion.EMBEDDED_6_2);
+        GuardedCounter counter = new GuardedCounter(guarded.host(), guarded.port())) {
+      setPermits(servers);
       for (int i = 1; i <= options.processes(); i++) {
         posts.add(new Post(i, options, folder, servers, guarded.port()));
       }
       posts.forEach(Post::awaitReady);
-      Mischiefs mischiefs = new Mischiefs(posts, servers, options.ttl(), options.seed());
-      rage(posts, mischiefs);
-      progress.accept("Over. Waiting until all requests have ended.");
+      await("the first lease of every worker", () -> posts.stream().allMatch(Post::isWarm));
+      Mischiefs mischiefs = new Mischiefs(posts, servers, counter, options);
+      long startNanos = System.nanoTime();
+      try {
+        inject(mischiefs);
+        progress.accept("Waiting until all faults and requests have ended.");
+        recover(mischiefs, servers);
+      } catch (Fault.TimedOut e) {
+        // The logs may explain it, so they are still checked.
+        problems.add(e.getMessage() + (e.getCause() == null ? "" : ": " + e.getCause()));
+      } finally {
+        Files.write(folder.resolve("faults.txt"), mischiefs.timeline());
+      }
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
       posts.forEach(Post::end);
       posts.forEach(Post::awaitEnd);
-      return judge(posts, mischiefs, servers, guarded);
+      posts.forEach(post -> problems.addAll(post.problems()));
+      return new ChaosReport(
+          options,
+          elapsed,
+          HistoryChecker.check(folder, mischiefs.killed(), servers.forced(), servers.doubts()),
+          posts.stream().map(Post::total).reduce(Snapshot.ZERO, Snapshot::plus),
+          mischiefs.done(),
+          writes(counter),
+          leftovers(servers),
+          problems);
     } finally {
       posts.forEach(Post::close);
     }
   }
 
-  private void rage(List<Post> posts, Mischiefs mischiefs) {
+  private void setPermits(Servers servers) {
+    if (options.primitives().contains(Primitive.SEMAPHORE)) {
+      try (LockClient client = connect(servers)) {
+        int extra = options.plant() == Plant.EXTRA_PERMIT ? 1 : 0;
+        client.semaphore(WorkerOptions.SEMAPHORE).trySetPermits(WorkerOptions.PERMITS + extra);
+      }
+    }
+  }
+
+  /** With long timeouts, because the speed of a busy machine is not under test. */
+  private static LockClient connect(Servers servers) {
+    return LockClient.connect(
+        servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.options());
+  }
+
+  private void inject(Mischiefs mischiefs) {
     Random random = new Random(options.seed());
     long startNanos = System.nanoTime();
-    long nextNanos = startNanos;
-    long progressNanos = startNanos + PROGRESS_NANOS;
-    while (System.nanoTime() - startNanos < options.duration().toNanos()) {
-      mischiefs.tick();
-      if (options.plant() == Plant.NONE && System.nanoTime() - nextNanos >= 0) {
-        mischiefs.next();
-        nextNanos = System.nanoTime() + quietNanos(random);
+    long nextNanos = 0;
+    long progressNanos = PROGRESS_NANOS;
+    while (true) {
+      long nanos = System.nanoTime() - startNanos;
+      long overtimeNanos = nanos - options.duration().toNanos();
+      if (overtimeNanos > OVERTIME_MAX.toNanos()
+          || (overtimeNanos >= 0 && mischiefs.missing().isEmpty() && allHaveWorked())) {
+        return;
       }
-      if (System.nanoTime() - progressNanos >= 0) {
+      if (nanos >= nextNanos) {
+        if (overtimeNanos < 0) {
+          mischiefs.next();
+          nextNanos = nanos + quietNanos(random);
+        } else {
+          mischiefs.nextMissing();
+          nextNanos = nanos + options.ttl().toNanos() / 10;
+        }
+      }
+      mischiefs.tick();
+      if (nanos >= progressNanos) {
         progressNanos += PROGRESS_NANOS;
-        tellProgress(posts, mischiefs, System.nanoTime() - startNanos);
+        tellProgress(mischiefs, nanos);
       }
       LockSupport.parkNanos(TICK_NANOS);
     }
-    mischiefs.endAll();
   }
 
-  /** Half of the time a network works, else nobody would ever get a lock. */
+  private boolean allHaveWorked() {
+    int min = options.plant() == Plant.NONE ? LEASES_MIN : PLANTED_LEASES_MIN;
+    return posts.stream()
+        .map(Post::counted)
+        .allMatch(
+            counts -> options.primitives().stream().allMatch(p -> counts.get(p.name()) >= min));
+  }
+
+  private void recover(Mischiefs mischiefs, Servers servers) {
+    while (!mischiefs.isIdle()) {
+      LockSupport.parkNanos(TICK_NANOS);
+      mischiefs.tick();
+    }
+    await("the servers to recover", servers::isHealthy);
+    for (Post post : posts) {
+      long before = post.counted().leases();
+      await(post.name() + " to acquire a lease again", () -> post.counted().leases() > before);
+    }
+  }
+
+  private static void await(String what, BooleanSupplier condition) {
+    Fault waiting = new Fault().await(what, condition);
+    while (!waiting.advance()) {
+      LockSupport.parkNanos(10 * TICK_NANOS);
+    }
+  }
+
+  /** Leaves the workers time to acquire locks between faults. */
   private long quietNanos(Random random) {
     long ttlNanos = options.ttl().toNanos();
-    return ttlNanos / 20 + random.nextLong(ttlNanos / 2);
+    return options.pace().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
   }
 
-  private void tellProgress(List<Post> posts, Mischiefs mischiefs, long nanos) {
+  private void tellProgress(Mischiefs mischiefs, long nanos) {
     Snapshot sum = posts.stream().map(Post::counted).reduce(Snapshot.ZERO, Snapshot::plus);
-    int done = mischiefs.done().values().stream().mapToInt(Integer::intValue).sum();
     progress.accept(
-        "%3d s: %d requests, %d leases, %d losses told, %d faults done, %d processes killed"
+        "%3d s: %d leases, %d lost, %d faults"
             .formatted(
                 TimeUnit.NANOSECONDS.toSeconds(nanos),
-                sum.requests(),
                 sum.leases(),
-                sum.losses(),
-                done,
-                mischiefs.killed().size()));
+                sum.get(WorkerStats.LOST),
+                mischiefs.done().values().stream().mapToLong(Long::longValue).sum()));
   }
 
-  private ChaosReport judge(
-      List<Post> posts, Mischiefs mischiefs, Servers servers, RedisServer guarded) {
-    List<String> problems = new ArrayList<>();
-    posts.forEach(post -> problems.addAll(post.problems()));
-    HistoryReport history =
-        HistoryChecker.check(folder, mischiefs.killed(), servers.forced(), servers.doubts());
-    return new ChaosReport(
-        history,
-        posts.stream().map(Post::total).reduce(Snapshot.ZERO, Snapshot::plus),
-        mischiefs.summary(),
-        counters(guarded),
-        leftovers(servers, problems),
-        problems);
-  }
-
-  private Map<String, Counter> counters(RedisServer guarded) {
-    Map<String, Counter> counters = new LinkedHashMap<>();
-    try (GuardedCounter counter = new GuardedCounter(guarded.host(), guarded.port())) {
-      for (String lock : WorkerOptions.lockNames(options.names())) {
-        counters.put(lock, new Counter(counter.value(lock), counter.accepted(lock)));
-      }
-    }
-    return counters;
+  private Writes writes(GuardedCounter counter) {
+    List<String> locks = WorkerOptions.lockNames(options.names());
+    long accepted = locks.stream().mapToLong(counter::accepted).sum();
+    return new Writes(
+        accepted,
+        locks.stream().mapToLong(counter::rejected).sum(),
+        accepted - locks.stream().mapToLong(counter::value).sum());
   }
 
   /** Each lock can be had again, and then nothing is left but the constant keys. */
-  private List<String> leftovers(Servers servers, List<String> problems) {
+  private List<String> leftovers(Servers servers) {
     Duration wait = options.ttl().plus(FREE_WAIT_MORE);
-    // Patient, because nothing is asked here about how quick a busy machine is.
-    try (LockClient client =
-        LockClient.connect(servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.options())) {
+    try (LockClient client = connect(servers)) {
       for (String lock : WorkerOptions.lockNames(options.names())) {
         try (Lease lease = client.lock(lock).acquire(wait)) {
           progress.accept(lock + " is free again; its token is " + lease.fencingToken());
         }
+      }
+      if (options.primitives().contains(Primitive.SEMAPHORE)) {
+        client.semaphore(WorkerOptions.SEMAPHORE).acquire(WorkerOptions.PERMITS, wait).close();
       }
       return servers.leftovers();
     } catch (InterruptedException e) {

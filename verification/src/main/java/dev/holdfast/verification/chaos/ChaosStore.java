@@ -3,26 +3,35 @@ package dev.holdfast.verification.chaos;
 import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
 
-/** What can keep the locks of a run. */
+/** The stores of {@code --store}. A new one needs a constant here and a {@link Servers} class. */
 public enum ChaosStore {
 
   /** The oldest Redis that is supported, out of a jar. */
-  REDIS_6_2("Redis 6.2", 2),
+  REDIS_6_2("redis-6.2", 2),
 
   /** The {@code redis-server} in PATH. */
-  REDIS_7_0("Redis of the PATH", 2),
+  REDIS_7_0("redis-7.0", 2),
+
+  /** Plain locks on one Redis 6.2. */
+  REDIS_PLAIN("redis-plain", 2),
+
+  /** The {@code redis-server} in PATH behind sentinels. */
+  SENTINEL("sentinel", 6),
+
+  /** A Cluster of the {@code redis-server} in PATH. */
+  CLUSTER("cluster", 6),
 
   /** Three members of the {@code etcd} in PATH. */
-  ETCD("etcd of three members", 5),
+  ETCD("etcd", 5),
 
   /** Five Redis of the oldest version, independent of each other. */
-  REDLOCK("Redlock over five Redis 6.2", 2);
+  REDLOCK("redlock", 2);
 
-  private final String title;
+  private final String flag;
   private final Duration ttl;
 
-  ChaosStore(String title, int ttlSeconds) {
-    this.title = title;
+  ChaosStore(String flag, int ttlSeconds) {
+    this.flag = flag;
     this.ttl = Duration.ofSeconds(ttlSeconds);
   }
 
@@ -35,11 +44,19 @@ public enum ChaosStore {
     return ttl;
   }
 
+  /** Whether it queues requests, and so has fair locks, read-write locks and semaphores. */
+  boolean hasQueues() {
+    return this != REDIS_PLAIN && this != REDLOCK;
+  }
+
   /** Starts the servers for sessions of a TTL. */
   Servers start(Duration sessionTtl) {
     return switch (this) {
-      case REDIS_6_2 -> new RedisServers(RedisVersion.EMBEDDED_6_2);
-      case REDIS_7_0 -> new RedisServers(RedisVersion.DISTRIBUTION);
+      case REDIS_6_2 -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis");
+      case REDIS_7_0 -> new RedisServers(RedisVersion.DISTRIBUTION, "redis");
+      case REDIS_PLAIN -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis-plain");
+      case SENTINEL -> new SentinelServers();
+      case CLUSTER -> new ClusterServers();
       case ETCD -> new EtcdServers(sessionTtl);
       case REDLOCK -> new RedlockServers(sessionTtl);
     };
@@ -47,6 +64,6 @@ public enum ChaosStore {
 
   @Override
   public String toString() {
-    return title;
+    return flag;
   }
 }

@@ -1,17 +1,15 @@
 package dev.holdfast.verification.chaos;
 
 import dev.holdfast.testing.history.ForcedEnd;
-import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdCluster;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** Three members of an etcd cluster, of which one at a time may be down. */
 final class EtcdServers implements Servers {
@@ -21,7 +19,9 @@ final class EtcdServers implements Servers {
   private final EtcdCluster cluster = EtcdCluster.start();
   private final List<ForcedEnd> forced = new ArrayList<>();
   private final long ttlNanos;
-  private boolean oneIsDown;
+
+  /** As of the last health check. */
+  private EtcdServer leader = cluster.members().get(0);
 
   EtcdServers(Duration ttl) {
     this.ttlNanos = ttl.toNanos();
@@ -29,10 +29,7 @@ final class EtcdServers implements Servers {
 
   @Override
   public Network network() {
-    return new Network(
-        cluster.members().stream()
-            .map(member -> TcpProxy.ofBytes("127.0.0.1", member.port()))
-            .toList());
+    return Network.ofBytes(cluster.members().stream().map(EtcdServer::port));
   }
 
   @Override
@@ -41,78 +38,62 @@ final class EtcdServers implements Servers {
   }
 
   @Override
-  public List<Mischief> lots() {
-    // What is done to single messages needs a proxy that understands them.
-    return List.copyOf(
-        EnumSet.complementOf(
-            EnumSet.of(
-                Mischief.LATE_PUSHES,
-                Mischief.DROP_REQUEST,
-                Mischief.DROP_REPLY,
-                Mischief.SILENCE,
-                Mischief.DROP_PUSH,
-                Mischief.SERVER_LOSS,
-                Mischief.ONE_WAY,
-                Mischief.CLOCK_STEP)));
+  public Set<Mischief> faults() {
+    return EnumSet.of(
+        Mischief.SERVER_PAUSE,
+        Mischief.SERVER_RESTART,
+        Mischief.LEADER_MOVE,
+        Mischief.COMPACTION,
+        Mischief.REVOCATION);
   }
 
   @Override
-  public Optional<Runnable> strike(Mischief mischief, Post post, Random random) {
-    if (oneIsDown) {
-      return Optional.empty();
-    }
-    try {
-      // Two times of three, and by chance, it is the one that leads.
-      EtcdServer leader = cluster.leader();
-      List<EtcdServer> members = cluster.members();
-      EtcdServer member =
-          random.nextInt(3) > 0 ? leader : members.get(random.nextInt(members.size()));
-      // One that has just been started again still lacks what the others have.
-      members.forEach(each -> each.raw().leader());
-      return Optional.of(strike(mischief, post, leader, member));
-    } catch (IllegalStateException | UncheckedIOException notWhole) {
-      return Optional.empty();
+  public boolean isHealthy() {
+    leader = cluster.leader();
+    String id = leader.raw().member();
+    return cluster.members().stream().allMatch(member -> member.raw().leader().equals(id));
+  }
+
+  @Override
+  public void plan(Draw draw, Fault fault) {
+    EtcdServer member = draw.random().nextInt(3) > 0 ? leader : draw.oneOf(cluster.members());
+    switch (draw.mischief()) {
+      case SERVER_PAUSE -> fault.lasting(draw.time(), member::pause, member::resume);
+      case SERVER_RESTART -> fault.lasting(draw.time(), member::kill, member::restart);
+      // A request to the leader fails if an election intervenes.
+      default -> fault.orMiss(Duration.ZERO, () -> administer(draw));
     }
   }
 
-  private Runnable strike(Mischief mischief, Post post, EtcdServer leader, EtcdServer member) {
-    switch (mischief) {
-      case SERVER_PAUSE -> {
-        member.pause();
-        return down(member::resume);
-      }
-      case SERVER_RESTART -> {
-        member.kill();
-        return down(member::restart);
-      }
+  private boolean administer(Draw draw) {
+    switch (draw.mischief()) {
       case LEADER_MOVE -> {
-        EtcdServer next = cluster.members().stream().filter(m -> m != leader).findAny().get();
+        EtcdServer next = draw.oneOf(cluster.members().stream().filter(m -> m != leader).toList());
         leader.raw().moveLeader(next.raw().member());
       }
       case COMPACTION -> leader.raw().compact();
-      case REVOCATION -> revoke(leader.raw(), post.name());
-      default -> throw new IllegalStateException("Nothing is known of " + mischief);
+      case REVOCATION -> {
+        return revoke(leader.raw(), draw.post().name());
+      }
+      default -> throw draw.unsupported();
     }
-    return EtcdServers::nothing;
+    return true;
   }
 
-  private Runnable down(Runnable up) {
-    oneIsDown = true;
-    return () -> {
-      up.run();
-      oneIsDown = false;
-    };
-  }
-
-  private void revoke(RawEtcd raw, String client) {
+  private boolean revoke(RawEtcd raw, String client) {
     for (RawEtcd.Stored session : raw.keys(SESSIONS)) {
       if (session.value().contains(" client=" + client + " ")) {
         long before = System.nanoTime();
-        raw.revoke(session.lease());
-        forced.add(new ForcedEnd(client, before, System.nanoTime() + ttlNanos));
-        return;
+        try {
+          raw.revoke(session.lease());
+        } finally {
+          // A revocation that timed out may still have been applied.
+          forced.add(new ForcedEnd(client, before, System.nanoTime() + ttlNanos));
+        }
+        return true;
       }
     }
+    return false;
   }
 
   @Override
@@ -120,13 +101,13 @@ final class EtcdServers implements Servers {
     return List.copyOf(forced);
   }
 
-  /** What can't be undone. */
-  private static void nothing() {}
-
   @Override
   public List<String> leftovers() {
-    return cluster.members().get(0).raw().keys("hf/lock/").stream()
+    return Stream.of("hf/lock/", "hf/semaphore/")
+        .flatMap(prefix -> leader.raw().keys(prefix).stream())
         .map(RawEtcd.Stored::key)
+        // A semaphore's capacity stays.
+        .filter(key -> !key.endsWith("/"))
         .toList();
   }
 

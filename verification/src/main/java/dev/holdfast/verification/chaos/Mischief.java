@@ -1,13 +1,18 @@
 package dev.holdfast.verification.chaos;
 
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** What is done to the workers, their networks and the servers. */
+/** What is done to the workers, their networks and the servers, in that order. */
 enum Mischief {
   /** A process is killed, and another one started in its place. */
-  KILL(2),
+  KILL(1),
+  /** A process gets SIGTERM while it works under a lease, and is replaced when it has exited. */
+  TERM(2),
+  /** A process is stopped between its check and its write, until another holder has written. */
+  AIMED_PAUSE(6),
   /** A process is stopped for longer than its TTL, and then goes on. */
   LONG_PAUSE(3),
   /** A process is stopped for less than its TTL. */
@@ -24,10 +29,12 @@ enum Mischief {
   DEAF_CLIENT(2),
   /** Everything takes longer. */
   DELAY(2),
-  /** Messages take longer than answers. */
-  LATE_PUSHES(2),
   /** No new connection, and the present ones are cut. */
   REFUSE(2),
+  /** A process can't reach one of several servers. */
+  ONE_WAY(3),
+  /** Messages take longer than answers. */
+  LATE_PUSHES(2),
   /** A request is lost, and its connection with it. */
   DROP_REQUEST(3),
   /** An answer is lost, and its connection with it. */
@@ -42,8 +49,6 @@ enum Mischief {
   SERVER_RESTART(1),
   /** One of several servers is restarted without its data. */
   SERVER_LOSS(2),
-  /** A process can't reach one of several servers. */
-  ONE_WAY(3),
   /** The clocks of one or more servers are stepped, and later set right. */
   CLOCK_STEP(3),
   /** Another member of the cluster leads. */
@@ -51,7 +56,50 @@ enum Mischief {
   /** The store forgets its history. */
   COMPACTION(2),
   /** Somebody ends the session of a process by force. */
-  REVOCATION(2);
+  REVOCATION(2),
+  /** A primary is killed, and restarted once a replica has been promoted. */
+  CRASH_FAILOVER(4),
+  /** A primary is stopped, and resumed once a replica has been promoted. */
+  FREEZE_FAILOVER(3),
+  /** An operator promotes the replica of a healthy primary. */
+  MANUAL_FAILOVER(2),
+  /** The slot of a lock moves to another primary, with its keys split between both for a time. */
+  SLOT_MOVE(5);
+
+  /** Faults of workers and their networks, which apply to every store. */
+  static Set<Mischief> common() {
+    return EnumSet.range(KILL, REFUSE);
+  }
+
+  /** The faults of single Redis messages, and some more. */
+  static Set<Mischief> messagesAnd(Mischief... more) {
+    Set<Mischief> all = EnumSet.range(LATE_PUSHES, DROP_PUSH);
+    Collections.addAll(all, more);
+    return all;
+  }
+
+  /** Whether {@link Servers#plan} is responsible for it. */
+  boolean ofServers() {
+    return compareTo(SERVER_PAUSE) >= 0;
+  }
+
+  boolean isFailover() {
+    return this == LEADER_MOVE || EnumSet.range(CRASH_FAILOVER, MANUAL_FAILOVER).contains(this);
+  }
+
+  boolean changesTopology() {
+    return isFailover() || this == SLOT_MOVE;
+  }
+
+  /** Whether it makes a lock unavailable to everybody for about a TTL. */
+  boolean blocking() {
+    return this == TERM || this == AIMED_PAUSE || changesTopology();
+  }
+
+  /** Whether a run that could inject it fails unless it did. */
+  boolean required() {
+    return this == KILL || blocking();
+  }
 
   private final int weight;
 

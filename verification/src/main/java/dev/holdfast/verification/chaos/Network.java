@@ -1,25 +1,75 @@
 package dev.holdfast.verification.chaos;
 
 import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.RedisServer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** A network of one worker's own: a way to each server. For one thread. */
-record Network(List<TcpProxy> ways) implements AutoCloseable {
+/**
+ * A network of one worker's own: a proxy for each server. For one thread.
+ *
+ * @param ways the proxies, by the port of their server
+ */
+record Network(Map<Integer, TcpProxy> ways) implements AutoCloseable {
+
+  /** A server in a URI or redirect, in {@code CLUSTER SLOTS}, or in a sentinel's reply. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("(127\\.0\\.0\\.1(?::|\r\n:|\r\n\\$5\r\n))(\\d{5})");
 
   Network {
-    ways = List.copyOf(ways);
+    ways = Map.copyOf(ways);
   }
 
-  /** What the worker connects to: host and port of each way, with commas between. */
-  String address() {
-    return ways.stream().map(way -> way.host() + ":" + way.port()).collect(Collectors.joining(","));
+  /** For servers of any protocol. */
+  static Network ofBytes(Stream<Integer> ports) {
+    return new Network(
+        ports.collect(Collectors.toMap(port -> port, port -> TcpProxy.ofBytes("127.0.0.1", port))));
+  }
+
+  /** Rewrites addresses in replies, so that discovered servers are also reached by proxy. */
+  static Network ofRedis(List<RedisServer> servers) {
+    Map<Integer, TcpProxy> ways = new HashMap<>();
+    servers.forEach(server -> ways.put(server.port(), TcpProxy.to(server.host(), server.port())));
+    Network network = new Network(ways);
+    network.each(way -> way.rewriteReplies(network::translate));
+    return network;
+  }
+
+  private byte[] translate(byte[] reply) {
+    return translate(new String(reply, StandardCharsets.ISO_8859_1))
+        .getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  /** Replaces servers by their proxies. All ports have five digits, so lengths stay correct. */
+  String translate(String text) {
+    return ADDRESS
+        .matcher(text)
+        .replaceAll(
+            address -> {
+              TcpProxy way = ways.get(Integer.parseInt(address.group(2)));
+              return way == null ? "$0" : Matcher.quoteReplacement(address.group(1)) + way.port();
+            });
+  }
+
+  /** The connected proxies that have carried lock scripts; all if there is none. */
+  List<TcpProxy> inUse() {
+    List<TcpProxy> used =
+        ways.values().stream()
+            .filter(way -> way.connectionsOpen() > 0 && way.requests("EVALSHA") > 0)
+            .toList();
+    return used.isEmpty() ? List.copyOf(ways.values()) : used;
   }
 
   /** Does the same to all ways. */
   void each(Consumer<TcpProxy> fault) {
-    ways.forEach(fault);
+    ways.values().forEach(fault);
   }
 
   @Override

@@ -2,15 +2,20 @@ package dev.holdfast.verification.chaos;
 
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
+import dev.holdfast.verification.chaos.worker.Breakpoint;
 import dev.holdfast.verification.chaos.worker.Plant;
 import dev.holdfast.verification.chaos.worker.Worker;
 import dev.holdfast.verification.chaos.worker.WorkerOptions;
 import dev.holdfast.verification.chaos.worker.WorkerStats.Snapshot;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * The place of one worker process, with a network of its own. When the process is killed another
@@ -20,6 +25,7 @@ final class Post implements AutoCloseable {
 
   private static final Duration READY_WAIT_MAX = Duration.ofMinutes(3);
   private static final Duration END_WAIT_MAX = Duration.ofMinutes(3);
+  private static final int EXIT_SIGTERM = 143;
   private static final String STATS = "stats ";
   private static final String PROBLEM = "problem ";
 
@@ -32,6 +38,7 @@ final class Post implements AutoCloseable {
   private final List<String> problems = new ArrayList<>();
   private Snapshot ofEnded = Snapshot.ZERO;
   private int generation;
+  private int breakpoints;
   private LineProcess worker;
   private boolean paused;
 
@@ -51,7 +58,7 @@ final class Post implements AutoCloseable {
     String uri =
         "%s?timeout=%dms&connectTimeout=2s%s%s"
             .formatted(
-                servers.uri(network),
+                network.translate(servers.uri()),
                 timeoutMillis,
                 servers.options(),
                 apart ? "&prefix=apart" : "");
@@ -65,7 +72,10 @@ final class Post implements AutoCloseable {
             options.threads(),
             options.names(),
             options.seed() * 1_000 + number * 100L + generation,
-            options.plant());
+            options.plant(),
+            options.pace(),
+            options.primitives(),
+            options.store().hasQueues());
     return ChildJvm.of(Worker.class, given.arguments())
         .options("-Xmx128m", "-XX:TieredStopAtLevel=1")
         .start();
@@ -84,8 +94,43 @@ final class Post implements AutoCloseable {
     worker.await("ready", READY_WAIT_MAX);
   }
 
-  boolean paused() {
-    return paused;
+  /** Whether the present process has printed a line. */
+  boolean printed(String line) {
+    return worker.lines().contains(line);
+  }
+
+  /** Whether the present process has got past its startup and worked under a lease. */
+  boolean isWarm() {
+    return present().leases() > 0;
+  }
+
+  /** Sets a breakpoint; the result says whether a thread has reached it. */
+  BooleanSupplier breakAt(Breakpoint.Place place, String lock, Mischief mischief) {
+    int id = ++breakpoints;
+    worker.send("break " + id + " " + place + " " + lock + " " + mischief);
+    return () -> printed("reached " + id);
+  }
+
+  void clearBreakpoint() {
+    try {
+      worker.send("continue");
+    } catch (UncheckedIOException exited) {
+      // After SIGTERM it exits as soon as its lease is lost. Its exit code is checked anyway.
+    }
+  }
+
+  void terminate() {
+    worker.terminate();
+  }
+
+  boolean hasExited() {
+    return !worker.child().isAlive();
+  }
+
+  /** Starts the next process after SIGTERM has ended this one. */
+  void replaceTerminated() {
+    awaitExit(EXIT_SIGTERM);
+    relaunch();
   }
 
   void pause() {
@@ -103,13 +148,19 @@ final class Post implements AutoCloseable {
   /** Kills the process and starts the next one; returns the name of the dead one. */
   String replace() {
     String dead = name();
-    worker.kill();
+    if (hasExited()) {
+      problems.add(dead + " exited by itself");
+    }
+    worker.close();
     paused = false;
     collect();
-    worker.close();
+    relaunch();
+    return dead;
+  }
+
+  private void relaunch() {
     generation++;
     worker = launch();
-    return dead;
   }
 
   /** Tells the process to end in order. */
@@ -120,9 +171,13 @@ final class Post implements AutoCloseable {
 
   /** Waits for the orderly end. */
   void awaitEnd() {
+    awaitExit(0);
+  }
+
+  private void awaitExit(int expected) {
     try {
       int code = worker.awaitExit(END_WAIT_MAX);
-      if (code != 0) {
+      if (code != expected) {
         problems.add(name() + " ended with exit code " + code);
       }
     } catch (AssertionError e) {
@@ -138,8 +193,10 @@ final class Post implements AutoCloseable {
         problems.add(name() + ": " + line.substring(PROBLEM.length()));
       }
     }
-    if (!problems.isEmpty()) {
-      worker.errorLines().forEach(line -> problems.add(name() + ": " + line));
+    try {
+      Files.write(folder.resolve(name() + ".stderr"), worker.errorLines());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

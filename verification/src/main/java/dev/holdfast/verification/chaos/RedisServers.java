@@ -1,75 +1,89 @@
 package dev.holdfast.verification.chaos;
 
-import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Random;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
 
-/** One Redis. */
+/** One Redis, with the native layout or plain locks. */
 final class RedisServers implements Servers {
 
   private final RedisServer server;
+  private final String scheme;
 
-  RedisServers(RedisVersion version) {
+  RedisServers(RedisVersion version, String scheme) {
     this.server = RedisServer.start(version);
+    this.scheme = scheme;
   }
 
   @Override
   public Network network() {
-    return new Network(List.of(TcpProxy.to(server.host(), server.port())));
+    return Network.ofRedis(List.of(server));
   }
 
   @Override
   public String uri() {
-    return server.uri();
+    return scheme + "://" + server.host() + ":" + server.port();
   }
 
   @Override
-  public List<Mischief> lots() {
-    return Mischief.lots(
-        EnumSet.complementOf(
-            EnumSet.of(
-                Mischief.LEADER_MOVE,
-                Mischief.COMPACTION,
-                Mischief.REVOCATION,
-                Mischief.SERVER_LOSS,
-                Mischief.ONE_WAY,
-                Mischief.CLOCK_STEP)));
+  public Set<Mischief> faults() {
+    return Mischief.messagesAnd(Mischief.SERVER_PAUSE, Mischief.SERVER_RESTART);
   }
 
   @Override
-  public Optional<Runnable> strike(Mischief mischief, Post post, Random random) {
-    switch (mischief) {
-      case SERVER_PAUSE -> {
-        server.pause();
-        return Optional.of(server::resume);
-      }
-      case SERVER_RESTART -> {
-        // A paused server can't be told to shut down.
-        server.resume();
-        server.restartWithData();
-        return Optional.of(MessageFaults::nothing);
-      }
-      default -> {
-        return MessageFaults.strike(mischief, post.network().ways().get(0), random);
-      }
+  public void plan(Draw draw, Fault fault) {
+    switch (draw.mischief()) {
+      case SERVER_PAUSE -> fault.lasting(draw.time(), server::pause, server::resume);
+      case SERVER_RESTART -> fault.run(server::restartWithData);
+      default -> throw draw.unsupported();
     }
   }
 
   @Override
   public List<String> leftovers() {
-    List<String> left = new ArrayList<>();
-    try (RawRedis raw = server.raw()) {
-      if (raw.command("KEYS", "*}:[lqw]:*") instanceof List<?> keys) {
-        keys.forEach(key -> left.add(String.valueOf(key)));
+    return lockKeys(List.of(server));
+  }
+
+  /** The keys of holders and waiters, in either layout. */
+  static List<String> lockKeys(List<RedisServer> servers) {
+    List<String> found = new ArrayList<>();
+    for (RedisServer server : servers) {
+      try (RawRedis raw = server.raw()) {
+        for (String pattern : List.of("*}:[lqwh]:*", "*}:m[qwh]:*", "chaos-*")) {
+          if (raw.command("KEYS", pattern) instanceof List<?> keys) {
+            keys.forEach(key -> found.add(key + " at " + server.port()));
+          }
+        }
       }
     }
-    return left;
+    return found;
+  }
+
+  /** A field of {@code INFO replication}; empty if it is absent. */
+  static String replication(RedisServer server, String field) {
+    try (RawRedis raw = server.raw()) {
+      return raw.info("replication").getOrDefault(field, "");
+    }
+  }
+
+  /** Kills or freezes a primary until it has been replaced, and then brings it back. */
+  static void failOver(Draw draw, Fault fault, RedisServer primary, BooleanSupplier replaced) {
+    if (draw.mischief() == Mischief.FREEZE_FAILOVER) {
+      fault.run(primary::pause).await("a failover", replaced).run(primary::resume);
+      return;
+    }
+    fault.run(primary::kill).await("a failover", replaced);
+    // Polled, because an outgoing connection may have taken the port of the Cluster bus.
+    fault.await(
+        "the former primary to restart",
+        () -> {
+          primary.restartWithData();
+          return true;
+        });
   }
 
   @Override

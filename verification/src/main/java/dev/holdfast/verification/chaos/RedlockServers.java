@@ -1,8 +1,6 @@
 package dev.holdfast.verification.chaos;
 
 import dev.holdfast.testing.history.Doubt;
-import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.SteppableClock;
 import java.time.Duration;
@@ -10,9 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -45,7 +41,7 @@ final class RedlockServers implements Servers {
 
   @Override
   public Network network() {
-    return new Network(nodes.stream().map(node -> TcpProxy.to(node.host(), node.port())).toList());
+    return Network.ofRedis(nodes);
   }
 
   @Override
@@ -60,48 +56,33 @@ final class RedlockServers implements Servers {
   }
 
   @Override
-  public List<Mischief> lots() {
+  public Set<Mischief> faults() {
     Set<Mischief> possible =
-        EnumSet.complementOf(
-            EnumSet.of(Mischief.LEADER_MOVE, Mischief.COMPACTION, Mischief.REVOCATION));
-    if (!clocks) {
-      possible.remove(Mischief.CLOCK_STEP);
+        Mischief.messagesAnd(
+            Mischief.ONE_WAY, Mischief.SERVER_PAUSE, Mischief.SERVER_RESTART, Mischief.SERVER_LOSS);
+    if (clocks) {
+      possible.add(Mischief.CLOCK_STEP);
     }
-    return Mischief.lots(possible);
+    return possible;
   }
 
   @Override
-  public Optional<Runnable> strike(Mischief mischief, Post post, Random random) {
-    int number = random.nextInt(NODES);
-    RedisServer node = nodes.get(number);
-    TcpProxy way = post.network().ways().get(number);
-    switch (mischief) {
-      case SERVER_PAUSE -> {
-        node.pause();
-        return Optional.of(node::resume);
-      }
-      case SERVER_RESTART -> {
-        node.resume();
-        node.restartWithData();
-      }
-      case SERVER_LOSS -> {
-        if (!mayForget()) {
-          return Optional.empty();
-        }
-        node.restartWithoutData();
-      }
-      case ONE_WAY -> {
-        way.blackHole();
-        return Optional.of(way::heal);
-      }
-      case CLOCK_STEP -> {
-        return Optional.of(step(random));
-      }
-      default -> {
-        return MessageFaults.strike(mischief, way, random);
-      }
+  public boolean faultsMayOverlap() {
+    return true;
+  }
+
+  @Override
+  public void plan(Draw draw, Fault fault) {
+    RedisServer node = draw.oneOf(nodes);
+    switch (draw.mischief()) {
+      case SERVER_PAUSE -> fault.lasting(draw.time(), node::pause, node::resume);
+      // A paused server cannot shut down.
+      case SERVER_RESTART -> fault.run(node::resume).run(node::restartWithData);
+      case SERVER_LOSS ->
+          fault.orMiss(Duration.ZERO, this::mayForget).run(node::restartWithoutData);
+      case CLOCK_STEP -> step(draw, fault);
+      default -> throw draw.unsupported();
     }
-    return Optional.of(MessageFaults::nothing);
   }
 
   /**
@@ -119,14 +100,13 @@ final class RedlockServers implements Servers {
   }
 
   /** Steps the clocks of one to all nodes, and sets them right in the end, which is a step too. */
-  private Runnable step(Random random) {
-    List<Duration> steps = List.of(HOUR, HOUR.negated(), ttl, ttl.negated());
-    Duration by = steps.get(random.nextInt(steps.size()));
+  private void step(Draw draw, Fault fault) {
+    Random random = draw.random();
+    Duration by = draw.oneOf(List.of(HOUR, HOUR.negated(), ttl, ttl.negated()));
     List<RedisServer> some = new ArrayList<>(nodes);
     Collections.shuffle(some, random);
     List<RedisServer> stepped = some.subList(0, 1 + random.nextInt(NODES));
-    step(stepped, by);
-    return () -> step(stepped, by.negated());
+    fault.lasting(draw.time(), () -> step(stepped, by), () -> step(stepped, by.negated()));
   }
 
   /** A step forward ends keys under their holders, who find out with their next renewal. */
@@ -147,22 +127,10 @@ final class RedlockServers implements Servers {
   @Override
   public List<String> leftovers() {
     long startNanos = System.nanoTime();
-    List<String> left = keys();
+    List<String> left = RedisServers.lockKeys(nodes);
     while (!left.isEmpty() && System.nanoTime() - startNanos < 2 * ttl.toNanos()) {
       LockSupport.parkNanos(LOOK_NANOS);
-      left = keys();
-    }
-    return left;
-  }
-
-  private List<String> keys() {
-    List<String> left = new ArrayList<>();
-    for (RedisServer node : nodes) {
-      try (RawRedis raw = node.raw()) {
-        if (raw.command("KEYS", "chaos-*") instanceof List<?> keys) {
-          keys.forEach(key -> left.add(key + " at " + node.port()));
-        }
-      }
+      left = RedisServers.lockKeys(nodes);
     }
     return left;
   }

@@ -3,8 +3,7 @@ package dev.holdfast.verification.chaos;
 import dev.holdfast.testing.history.Doubt;
 import dev.holdfast.testing.history.ForcedEnd;
 import java.util.List;
-import java.util.Optional;
-import java.util.Random;
+import java.util.Set;
 
 /** The servers that keep the locks of a run, and what can be done to them. For one thread. */
 interface Servers extends AutoCloseable {
@@ -15,30 +14,26 @@ interface Servers extends AutoCloseable {
   /** The address for a client that is to see no faults of a network. */
   String uri();
 
-  /** The address of a worker, through its network. */
-  default String uri(Network network) {
-    return uri().substring(0, uri().indexOf("://") + 3) + network.address();
-  }
-
   /** What every address needs beside the usual, beginning with {@code &}. */
   default String options() {
     return "";
   }
 
-  /**
-   * What can be done to them, to workers and to networks: lots of which each is drawn once before
-   * any of them comes again.
-   */
-  List<Mischief> lots();
+  /** The faults that apply in addition to {@link Mischief#common}. */
+  Set<Mischief> faults();
 
-  /**
-   * Does something to the servers, or to single messages.
-   *
-   * @param post the worker that it is about, if it is about one
-   * @param random draws the details
-   * @return what ends it; empty if it can't be done now
-   */
-  Optional<Runnable> strike(Mischief mischief, Post post, Random random);
+  /** Adds the steps of a server fault. It is called only while {@link #isHealthy}. */
+  void plan(Draw draw, Fault fault);
+
+  /** Whether the servers have recovered from the last fault. */
+  default boolean isHealthy() {
+    return true;
+  }
+
+  /** Whether a server fault may begin while another is in progress. */
+  default boolean faultsMayOverlap() {
+    return false;
+  }
 
   /** The sessions that were ended by force. */
   default List<ForcedEnd> forced() {

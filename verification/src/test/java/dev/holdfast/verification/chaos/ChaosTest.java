@@ -2,19 +2,29 @@ package dev.holdfast.verification.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.history.Violation;
-import dev.holdfast.testing.history.Violation.Rule;
 import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.verification.chaos.worker.Plant;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A short run of what {@code dev/chaos} does for longer. To go through a failure again, give the
@@ -24,66 +34,104 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(600)
 class ChaosTest {
 
-  @TempDir Path folder;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path folder;
 
-  private ChaosReport run(ChaosOptions options) {
-    System.out.println("seed " + options.seed() + ", " + options.store());
-    ChaosReport report = new ChaosRun(options, folder, System.out::println).run();
-    report.lines().forEach(System.out::println);
-    return report;
+  /** Paced runs mostly wait for timeouts, so several fit on one core. */
+  private final ExecutorService runs = Executors.newFixedThreadPool(3);
+
+  @AfterEach
+  void stopRuns() {
+    runs.shutdown();
   }
 
-  private static ChaosOptions planted(Plant plant) {
-    return new ChaosOptions(
-        Duration.ofSeconds(5), 1, Duration.ofSeconds(5), ChaosStore.REDIS_6_2, 2, 4, 1, plant);
+  /** Starts a run; the returned test awaits and checks its report. */
+  private DynamicTest start(String name, ChaosOptions options, Consumer<ChaosReport> check) {
+    Future<ChaosReport> run =
+        runs.submit(
+            () ->
+                new ChaosRun(options, Files.createDirectory(folder.resolve(name)), line -> {})
+                    .run());
+    return DynamicTest.dynamicTest(
+        name + ", seed " + options.seed(),
+        () -> {
+          if (EnumSet.of(ChaosStore.REDIS_7_0, ChaosStore.SENTINEL, ChaosStore.CLUSTER)
+              .contains(options.store())) {
+            RedisVersion.DISTRIBUTION.assumeAvailable();
+          }
+          ChaosReport report = run.get(15, TimeUnit.MINUTES);
+          report.lines().forEach(System.out::println);
+          check.accept(report);
+        });
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void killedPausedAndCutOff_excludeEachOther(ChaosStore store) {
-    if (store == ChaosStore.REDIS_7_0) {
-      RedisVersion.DISTRIBUTION.assumeAvailable();
-    }
+  @TestFactory
+  List<DynamicTest> everyStore_keepsItsGuaranteesUnderFaults() {
+    // The longest runs start first.
+    return Stream.of(ChaosStore.values())
+        .sorted(Comparator.comparing(ChaosStore::ttl).reversed())
+        .map(this::underFaults)
+        .toList();
+  }
+
+  private DynamicTest underFaults(ChaosStore store) {
     long seed = ThreadLocalRandom.current().nextInt(1_000_000);
-
-    ChaosReport report =
-        run(
-            new ChaosOptions(
-                store.ttl().multipliedBy(6).plusSeconds(8),
-                seed,
-                store.ttl(),
-                store,
-                4,
-                8,
-                1,
-                Plant.NONE));
-
-    assertThat(report.faults()).as("seed %d, %s", seed, report.lines()).isEmpty();
-    assertThat(report.history().confirmedLeases()).isGreaterThan(20);
+    return start(
+        store.toString(),
+        new ChaosOptions(
+            Duration.ofSeconds(20),
+            seed,
+            store.ttl(),
+            store,
+            3,
+            8,
+            2,
+            Plant.NONE,
+            Duration.ofMillis(50)),
+        report -> {
+          assertThat(report.faults()).as("%s, seed %d", store, seed).isEmpty();
+          assertThat(report.history().workIntervals()).isPositive();
+          assertThat(report.writes().rejected()).isPositive();
+        });
   }
 
-  @Test
-  void lockGivenTwice_isFound() {
-    ChaosReport report = run(planted(Plant.SPLIT));
-
-    assertThat(report.history().violations()).extracting(Violation::rule).contains(Rule.EXCLUSION);
+  @TestFactory
+  List<DynamicTest> plantedBugs_areFound() {
+    return List.of(
+        planted(Plant.CLOSE_ON_TERM, finds("WORK_OVERLAP")),
+        planted(Plant.UNFENCED, finds("LOST_UPDATE").andThen(finds("VACUOUS: no stale write"))),
+        planted(Plant.SPLIT, finds("EXCLUSION")),
+        planted(Plant.UNLOCKED_READ, finds("READ_WRITE")),
+        planted(Plant.EXTRA_PERMIT, finds("PERMITS")),
+        planted(Plant.PARTIAL_MULTI, finds("EXCLUSION")),
+        planted(Plant.FORGED_TOKEN, finds("LOST_UPDATE")),
+        planted(
+            Plant.DEAF,
+            finds("EXCLUSION")
+                .andThen(report -> assertThat(report.writes().rejected()).isPositive())
+                .andThen(report -> assertThat(report.writes().lost()).isZero())));
   }
 
-  @Test
-  void workAfterTheEnd_isFound_andTheGuardRefusesItsWrites() {
-    ChaosReport report = run(planted(Plant.DEAF));
-
-    assertThat(report.history().violations()).extracting(Violation::rule).contains(Rule.EXCLUSION);
-    assertThat(report.counted().stale()).isPositive();
-    assertThat(report.counters().get("chaos-1").lostUpdates()).isZero();
+  private DynamicTest planted(Plant plant, Consumer<ChaosReport> check) {
+    // After SIGTERM the work lasts at least a quarter of the TTL, in which a successor must start.
+    Duration ttl = Duration.ofSeconds(plant == Plant.CLOSE_ON_TERM ? 10 : 3);
+    return start(
+        ChaosReport.label(plant),
+        new ChaosOptions(
+            Duration.ofSeconds(1),
+            1,
+            ttl,
+            ChaosStore.REDIS_6_2,
+            2,
+            8,
+            2,
+            plant,
+            Duration.ofMillis(50)),
+        check);
   }
 
-  @Test
-  void lostUpdates_areFound() {
-    ChaosReport report = run(planted(Plant.FORGED_TOKEN));
-
-    assertThat(report.counters().get("chaos-1").lostUpdates()).isPositive();
-    assertThat(report.faults()).anyMatch(fault -> fault.startsWith("LOST_UPDATE"));
+  private static Consumer<ChaosReport> finds(String fault) {
+    return report -> assertThat(report.faults()).anyMatch(found -> found.startsWith(fault));
   }
 
   @Test
@@ -92,6 +140,8 @@ class ChaosTest {
     assertThat(Chaos.run("--ttl", "10ms")).isEqualTo(64);
     assertThat(Chaos.run("--store", "redis-5.0")).isEqualTo(64);
     assertThat(Chaos.run("--plant", "tree")).isEqualTo(64);
+    assertThat(Chaos.run("--pace", "1m")).isEqualTo(64);
+    assertThat(Chaos.run("--store", "redlock", "--plant", "extra-permit")).isEqualTo(64);
     assertThat(Chaos.run("--threads", "0")).isEqualTo(64);
   }
 }

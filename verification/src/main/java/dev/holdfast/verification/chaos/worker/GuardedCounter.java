@@ -1,29 +1,34 @@
 package dev.holdfast.verification.chaos.worker;
 
+import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.guard.redis.RedisGuard;
 import dev.holdfast.testing.server.RawRedis;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The guarded resource of a run: one counter for each lock, in a Redis of its own, far from all
  * faults.
  *
  * <p>A worker reads it and writes what it has read plus one, which loses an update whenever two of
- * them do so at once. The guard refuses tokens lower than one that it has seen, for reading too:
- * otherwise a late write of the last holder could come between reading and writing of the present
- * one. It counts what it has accepted, in the same step; a lost update shows as a value that is
- * lower than that count, whoever was killed where.
+ * them do so at once. {@link RedisGuard} refuses tokens lower than one that it has seen, for
+ * reading too: otherwise a late write of the last holder could come between reading and writing of
+ * the present one. Accepted writes are counted in the same step; a lost update shows as a value
+ * that is lower than that count, whoever was killed where.
  *
  * <p>For one thread at a time.
  */
 public final class GuardedCounter implements AutoCloseable {
 
   private static final String SCRIPT = script();
-  private static final String STALE = "stale";
 
   private final RawRedis redis;
+  private final RedisGuard guard = RedisGuard.over(this::evalAndCount);
 
   /**
    * Connects.
@@ -47,7 +52,11 @@ public final class GuardedCounter implements AutoCloseable {
    * @return the value, or -1 if the token is stale
    */
   public long read(String lock, long token) {
-    return call(lock, token, "");
+    try {
+      return guard.get(key(lock), token).map(Long::parseLong).orElse(0L);
+    } catch (StaleTokenException e) {
+      return -1;
+    }
   }
 
   /**
@@ -59,24 +68,30 @@ public final class GuardedCounter implements AutoCloseable {
    * @return whether it was accepted
    */
   public boolean write(String lock, long token, long value) {
-    return call(lock, token, Long.toString(value)) >= 0;
+    try {
+      guard.set(key(lock), token, Long.toString(value));
+      return true;
+    } catch (StaleTokenException e) {
+      return false;
+    }
   }
 
-  private long call(String lock, long token, String value) {
-    String answer =
-        String.valueOf(
-            redis.command("EVAL", SCRIPT, "1", key(lock), "%019d".formatted(token), value));
-    return answer.equals(STALE) ? -1 : Long.parseLong(answer);
+  private @Nullable Object evalAndCount(String script, List<String> keys, List<String> arguments) {
+    String counting = "local function guard()\n" + script + "\nend\n" + SCRIPT;
+    List<String> words = new ArrayList<>(List.of("EVAL", counting, Integer.toString(keys.size())));
+    words.addAll(keys);
+    words.addAll(arguments);
+    return redis.command(words.toArray(String[]::new));
   }
 
   /**
-   * The value in the end.
+   * Reads without a token.
    *
    * @param lock name of the lock
    * @return the counter's value
    */
   public long value(String lock) {
-    return field(lock, "value");
+    return number("GET", key(lock));
   }
 
   /**
@@ -86,11 +101,16 @@ public final class GuardedCounter implements AutoCloseable {
    * @return the count
    */
   public long accepted(String lock) {
-    return field(lock, "writes");
+    return number("HGET", key(lock) + ":verdicts", "set done");
   }
 
-  private long field(String lock, String field) {
-    Object answer = redis.command("HGET", key(lock), field);
+  /** Returns how many writes the guard has rejected as stale. Rejected reads are not counted. */
+  public long rejected(String lock) {
+    return number("HGET", key(lock) + ":verdicts", "set stale");
+  }
+
+  private long number(String... command) {
+    Object answer = redis.command(command);
     return answer == null ? 0 : Long.parseLong(answer.toString());
   }
 

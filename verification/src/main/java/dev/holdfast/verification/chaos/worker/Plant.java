@@ -1,5 +1,7 @@
 package dev.holdfast.verification.chaos.worker;
 
+import dev.holdfast.testing.history.Primitive;
+
 /** Faults that can be planted, so that it is seen that the judge finds them. */
 public enum Plant {
 
@@ -13,5 +15,35 @@ public enum Plant {
   SPLIT,
 
   /** The guard is shown a token of the worker's own making, which it never refuses. */
-  FORGED_TOKEN
+  FORGED_TOKEN,
+
+  /** Readers lock another name, so writers do not exclude them. */
+  UNLOCKED_READ,
+
+  /** The semaphore has one permit more than the checker allows. */
+  EXTRA_PERMIT,
+
+  /** A multi-lock acquires only one of its members. */
+  PARTIAL_MULTI,
+
+  /** SIGTERM closes the client at once, which releases leases while their holders work. */
+  CLOSE_ON_TERM,
+
+  /** All writes carry the same token, so the guard accepts the write of a paused holder. */
+  UNFENCED;
+
+  boolean ignoresLoss() {
+    return this == DEAF || this == FORGED_TOKEN;
+  }
+
+  /** Whether a run with this fault uses a primitive. Using few makes the fault show quickly. */
+  public boolean uses(Primitive primitive) {
+    return switch (this) {
+      case NONE -> true;
+      case UNLOCKED_READ -> primitive == Primitive.READ_LOCK || primitive == Primitive.WRITE_LOCK;
+      case EXTRA_PERMIT -> primitive == Primitive.SEMAPHORE;
+      case PARTIAL_MULTI -> primitive == Primitive.MULTI_LOCK;
+      default -> primitive == Primitive.LOCK;
+    };
+  }
 }

@@ -1,7 +1,8 @@
 package dev.holdfast.verification.chaos.worker;
 
 import dev.holdfast.DistributedLock;
-import dev.holdfast.Lease;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Permits;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Random;
@@ -13,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** The ways to ask for a lock. */
+/** The ways to ask for a lock or permits. */
 enum Way {
   LOCK,
   LOCK_INTERRUPTIBLY,
@@ -25,16 +26,11 @@ enum Way {
   ACQUIRE_ASYNC;
 
   private static final int WAIT_MILLIS_MAX = 1_500;
-  private static final int LEASE_MILLIS_MAX = 400;
+  static final int LEASE_MILLIS_MAX = 400;
   private static final int PATIENCE_MILLIS_MAX = 300;
 
   static Way pick(Random random) {
     return values()[random.nextInt(values().length)];
-  }
-
-  /** Whether an interrupt ends it. */
-  boolean interruptible() {
-    return this != LOCK && this != TRY_LOCK;
   }
 
   /**
@@ -64,12 +60,31 @@ enum Way {
     };
   }
 
+  /** Asks for permits by the closest call that a semaphore has. */
+  Optional<Held> ask(DistributedSemaphore semaphore, int permits, Random random)
+      throws InterruptedException {
+    Duration wait = Duration.ofMillis(random.nextInt(WAIT_MILLIS_MAX));
+    Optional<Permits> acquired =
+        switch (this) {
+          case LOCK, LOCK_INTERRUPTIBLY -> Optional.of(semaphore.acquire(permits));
+          case TRY_LOCK -> semaphore.tryAcquire(permits);
+          case TRY_LOCK_WAIT, TRY_ACQUIRE -> semaphore.tryAcquire(permits, wait);
+          case TRY_LOCK_WAIT_LEASE ->
+              semaphore
+                  .leaseTime(Duration.ofMillis(1 + random.nextInt(LEASE_MILLIS_MAX)))
+                  .tryAcquire(permits, wait);
+          case ACQUIRE -> Optional.of(semaphore.acquire(permits, wait));
+          case ACQUIRE_ASYNC -> Optional.of(async(semaphore.acquireAsync(permits, wait), random));
+        };
+    return acquired.map(Held::of);
+  }
+
   private static Optional<Held> owned(boolean got, DistributedLock lock) {
     return got ? Optional.of(Held.byThread(lock)) : Optional.empty();
   }
 
   /** Waits for a while and then cancels; an interrupt cancels at once. */
-  private static Lease async(CompletableFuture<Lease> asked, Random random)
+  private static <T> T async(CompletableFuture<T> asked, Random random)
       throws InterruptedException {
     boolean interrupted = false;
     try {

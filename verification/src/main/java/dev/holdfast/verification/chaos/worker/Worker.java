@@ -13,7 +13,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -24,12 +26,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * ready             it works
- * stats NUMBERS     four times a second, see {@link WorkerStats.Snapshot}
+ * stats COUNTS      four times a second, see {@link WorkerStats.Snapshot}
+ * reached ID        a thread is at the {@link Breakpoint}
+ * terminating       SIGTERM has arrived
  * problem TEXT      something that must not happen; standard error has more
- * ended             all requests have ended, the client is closed; the process ends
  * </pre>
  *
- * <p>It works until its standard input ends.
+ * <p>On standard input, {@code break ...} sets a breakpoint and {@code continue} clears it. The
+ * process works until its input ends or SIGTERM arrives.
  */
 public final class Worker {
 
@@ -44,8 +48,10 @@ public final class Worker {
   private final LockClient client;
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
   private final Interrupter interrupter = new Interrupter(timer);
+  private final CountDownLatch terminating = new CountDownLatch(1);
   // Set by the main thread, read by all.
   private volatile boolean ending;
+  private volatile @Nullable Breakpoint breakpoint;
 
   private Worker(WorkerOptions options, PrintStream out) {
     this.options = options;
@@ -55,6 +61,7 @@ public final class Worker {
         LockClient.builder(options.uri())
             .sessionTtl(options.ttl())
             .clientName(options.client())
+            .shutdownHook(options.plant() != Plant.CLOSE_ON_TERM)
             .listener(
                 new LockListener() {
                   @Override
@@ -64,7 +71,7 @@ public final class Worker {
                       long fencingToken,
                       Duration held,
                       LossReason reason) {
-                    stats.losses.incrementAndGet();
+                    stats.count(WorkerStats.LOST);
                   }
                 })
             // A process may be started while its network is broken.
@@ -93,22 +100,65 @@ public final class Worker {
 
   private void work() throws IOException {
     List<Thread> threads = start();
+    Thread hook = new Thread(() -> drain(threads), "drain");
+    Runtime.getRuntime().addShutdownHook(hook);
     var unused = timer.scheduleAtFixedRate(this::tellStats, 0, STATS_MILLIS, TimeUnit.MILLISECONDS);
     out.println("ready");
     try (BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
       @Nullable String line = in.readLine();
       while (line != null) {
+        setBreakpoint(line.equals("continue") ? null : new Breakpoint(line));
         line = in.readLine();
       }
     }
+    setBreakpoint(null);
     ending = true;
+    Runtime.getRuntime().removeShutdownHook(hook);
     if (awaitEnd(threads)) {
       client.close();
       log.close();
       tellStats();
-      out.println("ended");
     }
+  }
+
+  /**
+   * An application's shutdown hook, which lets running work finish. It does not stop the threads:
+   * the client's own hook has to reject their next requests.
+   */
+  private void drain(List<Thread> threads) {
+    terminating.countDown();
+    if (options.plant() == Plant.CLOSE_ON_TERM) {
+      client.close();
+    }
+    out.println("terminating");
+    if (awaitEnd(threads)) {
+      log.close();
+      tellStats();
+    }
+  }
+
+  /** Whether SIGTERM has arrived. It waits, since the client's hook may start before ours. */
+  boolean awaitTerminating() {
+    while (true) {
+      try {
+        return terminating.await(END_WAIT_MAX.toSeconds(), TimeUnit.SECONDS);
+      } catch (InterruptedException e) {
+        // The interrupt was aimed at the request, which has ended.
+      }
+    }
+  }
+
+  private void setBreakpoint(@Nullable Breakpoint next) {
+    Optional.ofNullable(breakpoint).ifPresent(Breakpoint::clear);
+    breakpoint = next;
+  }
+
+  /** Returns the breakpoint at which the calling thread has to stay, if there is one. */
+  Optional<Breakpoint> reach(Breakpoint.Place place, List<String> held) {
+    Optional<Breakpoint> taken = Optional.ofNullable(breakpoint).filter(at -> at.take(place, held));
+    taken.ifPresent(at -> out.println("reached " + at.id()));
+    return taken;
   }
 
   private List<Thread> start() {

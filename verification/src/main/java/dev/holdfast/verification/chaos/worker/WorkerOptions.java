@@ -1,9 +1,12 @@
 package dev.holdfast.verification.chaos.worker;
 
+import dev.holdfast.testing.history.Primitive;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a worker process is told when it is started.
@@ -17,6 +20,9 @@ import java.util.List;
  * @param names how many locks
  * @param seed of what its threads do
  * @param plant the planted fault
+ * @param pace mean idle time of a thread between two requests
+ * @param primitives what the threads acquire
+ * @param fair whether the store supports fair requests
  */
 public record WorkerOptions(
     Path folder,
@@ -27,9 +33,18 @@ public record WorkerOptions(
     int threads,
     int names,
     long seed,
-    Plant plant) {
+    Plant plant,
+    Duration pace,
+    List<Primitive> primitives,
+    boolean fair) {
 
-  private static final int COUNT = 9;
+  /** The semaphore. It is named like the first lock, so a Cluster keeps both in one slot. */
+  public static final String SEMAPHORE = "chaos-1";
+
+  /** The capacity of the semaphore. */
+  public static final int PERMITS = 3;
+
+  private static final int COUNT = 12;
 
   static WorkerOptions parse(String[] arguments) {
     if (arguments.length != COUNT) {
@@ -44,7 +59,10 @@ public record WorkerOptions(
         Integer.parseInt(arguments[5]),
         Integer.parseInt(arguments[6]),
         Long.parseLong(arguments[7]),
-        Plant.valueOf(arguments[8]));
+        Plant.valueOf(arguments[8]),
+        Duration.parse(arguments[9]),
+        Stream.of(arguments[10].split(",")).map(Primitive::valueOf).toList(),
+        Boolean.parseBoolean(arguments[11]));
   }
 
   /**
@@ -62,7 +80,10 @@ public record WorkerOptions(
       Integer.toString(threads),
       Integer.toString(names),
       Long.toString(seed),
-      plant.name()
+      plant.name(),
+      pace.toString(),
+      primitives.stream().map(Primitive::name).collect(Collectors.joining(",")),
+      Boolean.toString(fair)
     };
   }
 

@@ -1,85 +1,76 @@
 package dev.holdfast.verification.chaos.worker;
 
-import java.util.concurrent.atomic.AtomicLong;
+import dev.holdfast.testing.history.Primitive;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** What a worker counts, and its text form for the run that started it. */
+/** What a worker counts, and its text form for the run that started it. Thread-safe. */
 public final class WorkerStats {
+
+  /** Leases that the client reported lost. */
+  public static final String LOST = "LOST";
+
+  /** Leases that were handed off between threads of one process. */
+  public static final String HANDED_OFF = "HANDED_OFF";
 
   /**
    * The counts at one moment.
    *
-   * @param requests requests that have begun
-   * @param leases leases that were got
-   * @param handedOn how many of those whose token is known came from a thread of the same process
-   * @param losses leases of which the client said that they are lost
-   * @param accepted guarded writes that were accepted
-   * @param stale guarded reads and writes that were refused
+   * @param counts by key: one of the constants; the name of a primitive, for its completed critical
+   *     sections; or the name of a fault, for leases that were held throughout it and then released
    */
-  public record Snapshot(
-      long requests, long leases, long handedOn, long losses, long accepted, long stale) {
+  public record Snapshot(Map<String, Long> counts) {
 
     /** Nothing yet. */
-    public static final Snapshot ZERO = new Snapshot(0, 0, 0, 0, 0, 0);
+    public static final Snapshot ZERO = new Snapshot(Map.of());
 
-    /**
-     * Adds another worker's.
-     *
-     * @param other its counts
-     * @return the sums
-     */
-    public Snapshot plus(Snapshot other) {
-      return new Snapshot(
-          requests + other.requests,
-          leases + other.leases,
-          handedOn + other.handedOn,
-          losses + other.losses,
-          accepted + other.accepted,
-          stale + other.stale);
+    /** Returns one count. */
+    public long get(String key) {
+      return counts.getOrDefault(key, 0L);
     }
 
-    /**
-     * Reads what a worker has written.
-     *
-     * @param words the six numbers
-     * @return the counts
-     */
-    public static Snapshot parse(String words) {
-      String[] numbers = words.split(" ", -1);
-      return new Snapshot(
-          Long.parseLong(numbers[0]),
-          Long.parseLong(numbers[1]),
-          Long.parseLong(numbers[2]),
-          Long.parseLong(numbers[3]),
-          Long.parseLong(numbers[4]),
-          Long.parseLong(numbers[5]));
+    /** Returns the completed critical sections of all primitives. */
+    public long leases() {
+      return Stream.of(Primitive.values()).map(Primitive::name).mapToLong(this::get).sum();
+    }
+
+    /** Adds another worker's counts. */
+    public Snapshot plus(Snapshot other) {
+      Map<String, Long> sums = new HashMap<>(counts);
+      other.counts.forEach((key, count) -> sums.merge(key, count, Long::sum));
+      return new Snapshot(sums);
+    }
+
+    /** Parses {@link #toString}. */
+    public static Snapshot parse(String text) {
+      Map<String, Long> counts = new HashMap<>();
+      String[] words = text.split(" ", -1);
+      for (int i = 0; i + 1 < words.length; i += 2) {
+        counts.put(words[i], Long.parseLong(words[i + 1]));
+      }
+      return new Snapshot(counts);
     }
 
     @Override
     public String toString() {
-      return "%d %d %d %d %d %d".formatted(requests, leases, handedOn, losses, accepted, stale);
+      return counts.entrySet().stream()
+          .map(count -> count.getKey() + " " + count.getValue())
+          .collect(Collectors.joining(" "));
     }
   }
 
-  private static final long HANDOFF_MASK = 1_023;
-
-  final AtomicLong requests = new AtomicLong();
-  final AtomicLong leases = new AtomicLong();
-  final AtomicLong handedOn = new AtomicLong();
-  final AtomicLong losses = new AtomicLong();
-  final AtomicLong accepted = new AtomicLong();
-  final AtomicLong stale = new AtomicLong();
+  private final Map<String, Long> counts = new ConcurrentHashMap<>();
 
   WorkerStats() {}
 
-  void got(Held held) {
-    leases.incrementAndGet();
-    if (held.tokenKnown() && (held.token() & HANDOFF_MASK) != 0) {
-      handedOn.incrementAndGet();
-    }
+  void count(String key) {
+    counts.merge(key, 1L, Long::sum);
   }
 
   Snapshot snapshot() {
-    return new Snapshot(
-        requests.get(), leases.get(), handedOn.get(), losses.get(), accepted.get(), stale.get());
+    return new Snapshot(Map.copyOf(counts));
   }
 }

@@ -1,14 +1,14 @@
 package dev.holdfast.verification.chaos.worker;
 
+import dev.holdfast.ClientClosedException;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
-import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
-import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.testing.history.HistoryEvent.Ending;
+import dev.holdfast.testing.history.Claim;
 import dev.holdfast.testing.history.HistoryEvent.Outcome;
-import dev.holdfast.testing.history.HistoryLog;
+import dev.holdfast.testing.history.Primitive;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,166 +17,130 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Asks for locks in all ways, works under them, and writes down everything. */
+/** Acquires random primitives in random ways until the run ends or the client shuts down. */
 final class WorkerThread implements Runnable {
 
   private static final Duration DEAF_LEASE = Duration.ofMillis(30);
-  private static final int DEAF_WORK_MILLIS = 60;
+  private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int MEMBERS_MAX = 3;
 
   private final Worker worker;
+  private final WorkerOptions options;
   private final LockClient client;
-  private final HistoryLog log;
-  private final WorkerStats stats;
   private final GuardedCounter counter;
-  private final Interrupter interrupter;
   private final Random random;
   private final List<String> names;
-  private final Plant plant;
-
-  /** Redlock has no queue, and refuses who asks for his turn. */
-  private final boolean ordered;
+  private boolean shutDown;
 
   WorkerThread(Worker worker, GuardedCounter counter, long seed) {
     this.worker = worker;
+    this.options = worker.options();
     this.client = worker.client();
-    this.log = worker.log();
-    this.stats = worker.stats();
-    this.interrupter = worker.interrupter();
     this.counter = counter;
     this.random = new Random(seed);
-    this.names = WorkerOptions.lockNames(worker.options().names());
-    this.plant = worker.options().plant();
-    this.ordered = !worker.options().uri().startsWith("redlock");
+    this.names = WorkerOptions.lockNames(options.names());
   }
 
   @Override
   public void run() {
-    while (!worker.ending()) {
-      String name = names.get(random.nextInt(names.size()));
+    while (!worker.ending() && !shutDown) {
       boolean interrupted = random.nextInt(6) == 0;
       @Nullable ScheduledFuture<?> interrupt =
-          interrupted ? interrupter.interruptAfter(random.nextInt(50_000)) : null;
+          interrupted ? worker.interrupter().interruptAfter(random.nextInt(50_000)) : null;
       try {
-        request(name);
+        Request request = draw();
+        acquire(request)
+            .ifPresent(held -> new CriticalSection(worker, counter, random, request, held).run());
       } finally {
         if (interrupt != null) {
           Interrupter.end(interrupt);
         }
       }
-      pause(random.nextInt(3_000));
+      LockSupport.parkNanos(random.nextLong(2 * options.pace().toNanos()));
     }
   }
 
-  private void request(String name) {
-    stats.requests.incrementAndGet();
-    long request = log.request(name);
-    Optional<Held> held;
+  private Request draw() {
+    Primitive primitive = options.primitives().get(random.nextInt(options.primitives().size()));
+    if (primitive == Primitive.SEMAPHORE) {
+      Claim claim = new Claim(primitive, 1 + random.nextInt(2), WorkerOptions.PERMITS);
+      return new Request(worker.log(), claim, List.of(WorkerOptions.SEMAPHORE));
+    }
+    int members =
+        primitive == Primitive.MULTI_LOCK
+            ? random.nextInt(2, Math.min(MEMBERS_MAX, names.size()) + 1)
+            : 1;
+    List<String> drawn =
+        random.ints(0, names.size()).distinct().limit(members).mapToObj(names::get).toList();
+    return new Request(worker.log(), Claim.of(primitive), drawn);
+  }
+
+  private Optional<Held> acquire(Request request) {
+    Outcome outcome = Outcome.NOT_IN_TIME;
     try {
-      held = ask(name);
+      Optional<Held> held = ask(request);
+      if (held.isPresent()) {
+        return held;
+      }
     } catch (InterruptedException e) {
-      log.outcome(name, request, Outcome.INTERRUPTED);
-      return;
-    } catch (CancellationException e) {
-      log.outcome(name, request, Outcome.CANCELLED);
-      return;
-    } catch (LockNotAcquiredException e) {
-      log.outcome(name, request, Outcome.NOT_IN_TIME);
-      return;
-    } catch (StoreUnavailableException e) {
-      log.outcome(name, request, Outcome.UNREACHABLE);
-      pause(20_000);
-      return;
+      outcome = Outcome.INTERRUPTED;
     } catch (RuntimeException | Error e) {
-      log.outcome(name, request, Outcome.FAILED);
-      worker.problem("A request failed", e);
-      return;
+      outcome = outcomeOf(e);
     }
-    if (held.isEmpty()) {
-      log.outcome(name, request, Outcome.NOT_IN_TIME);
-      return;
+    request.failed(outcome);
+    shutDown = outcome == Outcome.SHUT_DOWN;
+    if (outcome == Outcome.UNREACHABLE || outcome == Outcome.TOO_FEW_REPLICAS) {
+      LockSupport.parkNanos(BACKOFF_NANOS);
     }
-    log.granted(name, request, held.get().token());
-    stats.got(held.get());
-    hold(name, request, held.get());
+    return Optional.empty();
   }
 
-  private Optional<Held> ask(String name) throws InterruptedException {
-    DistributedLock lock = client.lock(name);
-    if (plant == Plant.DEAF || plant == Plant.FORGED_TOKEN) {
+  private Outcome outcomeOf(Throwable failure) {
+    if (failure instanceof CancellationException) {
+      return Outcome.CANCELLED;
+    }
+    if (failure instanceof LockNotAcquiredException) {
+      return Outcome.NOT_IN_TIME;
+    }
+    if (failure instanceof StoreUnavailableException) {
+      return Outcome.UNREACHABLE;
+    }
+    if (failure instanceof StoreRefusedException
+        && String.valueOf(failure.getMessage()).contains("of its replicas")) {
+      return Outcome.TOO_FEW_REPLICAS;
+    }
+    if (failure instanceof ClientClosedException && worker.awaitTerminating()) {
+      return Outcome.SHUT_DOWN;
+    }
+    worker.problem("A request failed", failure);
+    return Outcome.FAILED;
+  }
+
+  private Optional<Held> ask(Request request) throws InterruptedException {
+    String name = request.names().get(0);
+    Plant plant = options.plant();
+    return switch (request.claim().primitive()) {
+      case LOCK -> ask(client.lock(name));
+      case WRITE_LOCK -> ask(client.readWriteLock(name).writeLock());
+      case READ_LOCK ->
+          ask(client.readWriteLock(plant == Plant.UNLOCKED_READ ? "other" : name).readLock());
+      case MULTI_LOCK ->
+          ask(
+              plant == Plant.PARTIAL_MULTI
+                  ? client.lock(name)
+                  : client.multiLock(request.names().stream().map(client::lock).toList()));
+      case SEMAPHORE ->
+          Way.pick(random).ask(client.semaphore(name), request.claim().permits(), random);
+    };
+  }
+
+  private Optional<Held> ask(DistributedLock lock) throws InterruptedException {
+    if (options.plant().ignoresLoss()) {
       return lock.leaseTime(DEAF_LEASE).tryAcquire(Duration.ofSeconds(1)).map(Held::byHandle);
     }
-    if (random.nextInt(4) == 0 && ordered) {
-      lock = lock.fair();
-    }
-    return Way.pick(random).ask(lock, random);
-  }
-
-  // ---- the work ----------------------------------------------------------------------------
-
-  private void hold(String name, long request, Held held) {
-    BooleanSupplier isHeld =
-        plant == Plant.DEAF || plant == Plant.FORGED_TOKEN ? () -> true : held.isHeld();
-    boolean valid = true;
-    for (int i = random.nextInt(3); valid && i >= 0; i--) {
-      valid = log.isHeld(name, request, held.token(), isHeld);
-      if (valid && held.tokenKnown()) {
-        count(name, held.token());
-      }
-    }
-    if (valid && random.nextInt(200) == 0) {
-      pause(random.nextInt(300_000));
-      valid = log.isHeld(name, request, held.token(), isHeld);
-    }
-    release(name, request, held);
-  }
-
-  /** Adds one to the guarded counter, in two steps as a careless program does. */
-  private void count(String name, long token) {
-    long value = counter.read(name, shown(token));
-    if (value < 0) {
-      stats.stale.incrementAndGet();
-      return;
-    }
-    int micros =
-        plant == Plant.DEAF || plant == Plant.FORGED_TOKEN
-            ? DEAF_WORK_MILLIS * 1_000
-            : random.nextInt(500);
-    pause(micros);
-    if (counter.write(name, shown(token), value + 1)) {
-      stats.accepted.incrementAndGet();
-    } else {
-      stats.stale.incrementAndGet();
-    }
-  }
-
-  private long shown(long token) {
-    return plant == Plant.FORGED_TOKEN ? System.nanoTime() : token;
-  }
-
-  private void release(String name, long request, Held held) {
-    long releaseNanos = log.now();
-    Ending ending = Ending.RELEASED;
-    try {
-      held.release().run();
-    } catch (LockLostException e) {
-      ending = plant == Plant.DEAF ? Ending.RELEASED : Ending.LOST;
-    } catch (ReleaseUnknownException e) {
-      ending = Ending.UNKNOWN;
-    } catch (RuntimeException | Error e) {
-      ending = Ending.UNKNOWN;
-      worker.problem("A release failed", e);
-    }
-    log.leave(name, request, held.token(), releaseNanos, ending);
-    if (held.lossesTold().get() > 1) {
-      worker.problem("The loss of one lease was told more than once", null);
-    }
-  }
-
-  /** An interrupt ends it early, and stays pending for the call that follows. */
-  private static void pause(long micros) {
-    LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(micros));
+    boolean fair = options.fair() && random.nextInt(4) == 0;
+    return Way.pick(random).ask(fair ? lock.fair() : lock, random);
   }
 }

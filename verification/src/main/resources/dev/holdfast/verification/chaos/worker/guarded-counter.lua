@@ -1,23 +1,9 @@
 --[[
-A counter behind a guard: both reading and writing show a fencing token, and a token lower than one
-that was seen is refused.
+Runs the script of RedisGuard, which is defined above as the function guard, and counts its verdict
+in the same atomic step, so that the counts are exact even if the caller is killed.
 
-KEYS[1] counter   hash: token (the highest seen), value, writes (how many were accepted)
-
-ARGV[1] token     fencing token; of 19 digits, so that texts compare as numbers do
-ARGV[2] value     the value to write, or '' to read
-
-Returns the value after the call, or 'stale'.
+The counts are in the hash KEYS[1]:verdicts, in fields such as 'set done' and 'set stale'.
 ]]
-local counter, token, value = KEYS[1], ARGV[1], ARGV[2]
-
-local seen = redis.call('HGET', counter, 'token')
-if seen and token < seen then
-  return 'stale'
-end
-redis.call('HSET', counter, 'token', token)
-if value ~= '' then
-  redis.call('HSET', counter, 'value', value)
-  redis.call('HINCRBY', counter, 'writes', 1)
-end
-return redis.call('HGET', counter, 'value') or '0'
+local answer = guard()
+redis.call('HINCRBY', KEYS[1] .. ':verdicts', ARGV[2] .. ' ' .. answer[1], 1)
+return answer

@@ -8,24 +8,22 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The rules that the leases of one lock, of all processes together, must keep to. */
-final class LeaseRules {
+/** The rules that the tokens of one lock, of all processes together, must keep to. */
+final class TokenRules {
 
   private final String lock;
-  private final List<ObservedLease> leases;
   private final List<ObservedLease> withToken;
   private final Consumer<Violation> violations;
 
-  LeaseRules(String lock, List<ObservedLease> leases, Consumer<Violation> violations) {
+  TokenRules(String lock, List<ObservedLease> leases, Consumer<Violation> violations) {
     this.lock = lock;
-    this.leases = leases;
     this.withToken = leases.stream().filter(ObservedLease::tokenKnown).toList();
     this.violations = violations;
   }
 
   void check() {
     tokensDiffer();
-    confirmedLeasesExcludeEachOther();
+    tokensRiseInOrderOfEntry();
     tokensRiseFromGrantToLaterRequest();
   }
 
@@ -46,31 +44,12 @@ final class LeaseRules {
    * Two confirmed leases that do not overlap were granted in the order in which they were entered,
    * so their tokens rise in that order.
    */
-  private void confirmedLeasesExcludeEachOther() {
-    List<ObservedLease> inOrder =
-        leases.stream()
-            .filter(ObservedLease::confirmed)
-            .sorted(Comparator.comparingLong(ObservedLease::enterNanos))
-            .toList();
-    @Nullable ObservedLease longest = null;
-    @Nullable ObservedLease highest = null;
-    for (ObservedLease lease : inOrder) {
-      if (longest != null && lease.enterNanos() < longest.lastValidNanos()) {
-        report(Rule.EXCLUSION, "valid at the same time", longest, lease);
-      }
-      longest = longest == null || later(lease, longest) ? lease : longest;
-      if (!lease.tokenKnown()) {
-        continue;
-      }
-      if (highest != null && lease.token() < highest.token()) {
-        report(Rule.TOKEN_RISING, "entered later with a lower token", highest, lease);
-      }
-      highest = highest == null || lease.token() > highest.token() ? lease : highest;
+  private void tokensRiseInOrderOfEntry() {
+    Highest highest = new Highest();
+    for (ObservedLease lease : ObservedLease.confirmedInOrder(withToken)) {
+      highest.requireBelow(lease, "entered later with a lower token");
+      highest.add(lease);
     }
-  }
-
-  private static boolean later(ObservedLease lease, ObservedLease than) {
-    return lease.lastValidNanos() > than.lastValidNanos();
   }
 
   /**
@@ -82,16 +61,35 @@ final class LeaseRules {
         withToken.stream().sorted(Comparator.comparingLong(ObservedLease::enterNanos)).toList();
     List<ObservedLease> byRequest =
         withToken.stream().sorted(Comparator.comparingLong(ObservedLease::requestNanos)).toList();
-    @Nullable ObservedLease highest = null;
+    Highest highest = new Highest();
     int next = 0;
     for (ObservedLease lease : byRequest) {
       while (byEnter.get(next).enterNanos() < lease.requestNanos()) {
-        ObservedLease before = byEnter.get(next);
-        highest = highest == null || before.token() > highest.token() ? before : highest;
+        highest.add(byEnter.get(next));
         next++;
       }
+      highest.requireBelow(lease, "asked for later and has a lower token");
+    }
+  }
+
+  /** The highest tokens so far. Readers are not ordered among themselves. */
+  private final class Highest {
+    private @Nullable ObservedLease ofAll;
+    private @Nullable ObservedLease ofWriters;
+
+    void add(ObservedLease lease) {
+      if (ofAll == null || lease.token() > ofAll.token()) {
+        ofAll = lease;
+      }
+      if (lease.exclusive() && (ofWriters == null || lease.token() > ofWriters.token())) {
+        ofWriters = lease;
+      }
+    }
+
+    void requireBelow(ObservedLease lease, String otherwise) {
+      ObservedLease highest = lease.exclusive() ? ofAll : ofWriters;
       if (highest != null && lease.token() < highest.token()) {
-        report(Rule.TOKEN_RISING, "asked for later and has a lower token", highest, lease);
+        report(Rule.TOKEN_RISING, otherwise, highest, lease);
       }
     }
   }

@@ -1,0 +1,48 @@
+package dev.holdfast.testing.history;
+
+import dev.holdfast.testing.history.Violation.Rule;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An interval that began while others of the same name were open.
+ *
+ * @param open the earlier intervals; not empty
+ * @param entering the interval that began
+ */
+record Overlap(List<ObservedLease> open, ObservedLease entering) {
+
+  /** Finds all overlaps, legal or not, among the confirmed intervals of one name. */
+  static List<Overlap> among(List<ObservedLease> intervals) {
+    List<Overlap> found = new ArrayList<>();
+    List<ObservedLease> open = new ArrayList<>();
+    for (ObservedLease entering : ObservedLease.confirmedInOrder(intervals)) {
+      open.removeIf(other -> other.lastValidNanos() <= entering.enterNanos());
+      if (!open.isEmpty()) {
+        found.add(new Overlap(List.copyOf(open), entering));
+      }
+      open.add(entering);
+    }
+    return found;
+  }
+
+  /** The rule that forbids this overlap; empty for readers, and for permits within capacity. */
+  Optional<Rule> conflict() {
+    Claim claim = entering.claim();
+    if (claim.primitive() == Primitive.SEMAPHORE) {
+      int held = claim.permits() + open.stream().mapToInt(other -> other.claim().permits()).sum();
+      return held > claim.capacity() ? Optional.of(Rule.PERMITS) : Optional.empty();
+    }
+    boolean writer = open.stream().anyMatch(ObservedLease::exclusive);
+    if (writer && entering.exclusive()) {
+      return Optional.of(Rule.EXCLUSION);
+    }
+    return writer || entering.exclusive() ? Optional.of(Rule.READ_WRITE) : Optional.empty();
+  }
+
+  @Override
+  public String toString() {
+    return "%s: %s overlaps %s".formatted(entering.lock(), entering, open);
+  }
+}

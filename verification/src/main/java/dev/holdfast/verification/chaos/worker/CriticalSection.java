@@ -1,0 +1,141 @@
+package dev.holdfast.verification.chaos.worker;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.testing.history.HistoryEvent.Ending;
+import dev.holdfast.verification.chaos.worker.Breakpoint.Place;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Works under one lease in steps, checks the lease before each, and releases it. For one thread.
+ */
+final class CriticalSection {
+
+  private static final long HANDOFF_MASK = 1_023;
+  private static final long DEAF_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
+  private static final long LONG_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+  private static final long SHORT_WORK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** Steps grow with the pace, so that a slower run is still contended. */
+  private static final int STEPS_PER_PACE = 20;
+
+  private final Worker worker;
+  private final GuardedCounter counter;
+  private final Random random;
+  private final Request request;
+  private final Held held;
+  private final Plant plant;
+
+  CriticalSection(
+      Worker worker, GuardedCounter counter, Random random, Request request, Held held) {
+    this.worker = worker;
+    this.counter = counter;
+    this.random = random;
+    this.request = request;
+    this.held = held;
+    this.plant = worker.options().plant();
+  }
+
+  void run() {
+    request.granted(held);
+    if (held.tokens().values().stream().anyMatch(token -> (token & HANDOFF_MASK) != 0)) {
+      worker.stats().count(WorkerStats.HANDED_OFF);
+    }
+    // A short lease time would end before the fault that is aimed at it.
+    boolean renewed = held.remaining().get().toMillis() > Way.LEASE_MILLIS_MAX;
+    Optional<Breakpoint> aimed =
+        renewed ? worker.reach(Place.WORKING, request.names()) : Optional.empty();
+    boolean valid = true;
+    while (valid && aimed.isPresent() && !aimed.get().isCleared()) {
+      // Long steps, so that a lease which is taken away early overlaps its successor's work.
+      valid = step(() -> stay(aimed.get(), worker.options().ttl().toNanos() / 2));
+    }
+    for (int i = random.nextInt(3); valid && i >= 0; i--) {
+      valid = step(this::work);
+    }
+    if (valid) {
+      worker.stats().count(request.claim().primitive().name());
+    }
+    if (release() == Ending.RELEASED) {
+      aimed.ifPresent(breakpoint -> worker.stats().count(breakpoint.fault()));
+    }
+    if (held.lossesTold().get() > 1) {
+      worker.problem("The loss of one lease was reported more than once", null);
+    }
+  }
+
+  /** Returns false, without working, if the lease is lost. */
+  private boolean step(Runnable work) {
+    long deadlineNanos = worker.log().now() + held.remaining().get().toNanos();
+    if (!request.check(held, plant.ignoresLoss() ? () -> true : held.isHeld())) {
+      return false;
+    }
+    work.run();
+    request.worked(held, deadlineNanos);
+    return true;
+  }
+
+  private void work() {
+    if (request.claim().primitive().exclusive()) {
+      held.tokens().forEach(this::increment);
+    } else {
+      compute();
+    }
+  }
+
+  /** A read-modify-write, which loses an update if a stale write is accepted. */
+  private void increment(String name, long token) {
+    long value = counter.read(name, shown(token));
+    if (value >= 0) {
+      compute();
+      worker.reach(Place.BEFORE_WRITE, List.of(name)).ifPresent(at -> stay(at, Long.MAX_VALUE));
+      counter.write(name, shown(token), value + 1);
+    }
+  }
+
+  /** An interrupt ends it early, and stays pending for the release. */
+  private void compute() {
+    long usual = SHORT_WORK_NANOS + worker.options().pace().toNanos() / STEPS_PER_PACE;
+    long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usual;
+    LockSupport.parkNanos(plant.ignoresLoss() ? DEAF_WORK_NANOS : random.nextLong(bound));
+  }
+
+  private static void stay(Breakpoint breakpoint, long nanosMax) {
+    long startNanos = System.nanoTime();
+    while (!breakpoint.isCleared() && System.nanoTime() - startNanos < nanosMax) {
+      // A pending interrupt would make this loop spin.
+      boolean unused = Thread.interrupted();
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
+
+  private long shown(long token) {
+    return switch (plant) {
+      case FORGED_TOKEN -> System.nanoTime();
+      case UNFENCED -> 1;
+      default -> token;
+    };
+  }
+
+  private Ending release() {
+    long releaseNanos = worker.log().now();
+    Ending ending = Ending.RELEASED;
+    try {
+      held.release().run();
+    } catch (LockLostException e) {
+      ending = plant == Plant.DEAF ? Ending.RELEASED : Ending.LOST;
+    } catch (ReleaseUnknownException e) {
+      ending = Ending.UNKNOWN;
+    } catch (RuntimeException | Error e) {
+      ending = Ending.UNKNOWN;
+      worker.problem("A release failed", e);
+    }
+    request.left(held, releaseNanos, ending);
+    return ending;
+  }
+}
