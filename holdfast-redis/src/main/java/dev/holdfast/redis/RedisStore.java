@@ -9,6 +9,9 @@ import dev.holdfast.redis.connection.RedisErrors;
 import dev.holdfast.redis.connection.RedisOptions;
 import dev.holdfast.redis.connection.RedisOptions.Topology;
 import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.redisson.Hashes;
+import dev.holdfast.redis.redisson.RedissonSession;
+import dev.holdfast.redis.redisson.RedissonViews;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -26,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Locks kept in Redis: in a single server, behind sentinels, or in a Cluster. */
 final class RedisStore implements LockStore {
@@ -40,6 +44,9 @@ final class RedisStore implements LockStore {
   private final RedisErrors errors;
   private final Network network;
   private final List<Shard> shards;
+  private final StoreContext context;
+  // Null unless the address has layout=redisson.
+  private final @Nullable Hashes hashes;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   RedisStore(RedisOptions options, StoreContext context) {
@@ -50,6 +57,11 @@ final class RedisStore implements LockStore {
         IntStream.range(0, ShardKeys.count(options.topology() == Topology.CLUSTER))
             .mapToObj(number -> new Shard(number, options, context, errors, network))
             .toList();
+    this.context = context;
+    this.hashes =
+        options.redissonLayout()
+            ? new Hashes(network.router(new ShardKeys(options.prefix(), 0).sign()), options, errors)
+            : null;
   }
 
   @Override
@@ -111,13 +123,18 @@ final class RedisStore implements LockStore {
 
   @Override
   public boolean sharesUnits() {
-    return true;
+    return hashes == null;
+  }
+
+  @Override
+  public String elsewhere() {
+    return "a client without layout=redisson has them, but does not share them with Redisson";
   }
 
   @Override
   public boolean takesTogether() {
     // With replicas each grant is confirmed and, if need be, taken back by itself.
-    return options.minReplicas() == 0;
+    return options.minReplicas() == 0 && hashes == null;
   }
 
   /**
@@ -148,11 +165,20 @@ final class RedisStore implements LockStore {
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return shards.get(shard).openSession(ttl, listener);
+    return hashes == null
+        ? shards.get(shard).openSession(ttl, listener)
+        : RedissonSession.open(
+            hashes, context, listener, events -> shards.get(shard).openSession(ttl, events));
   }
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
+    return hashes == null
+        ? inspectNative(resource)
+        : new RedissonViews(hashes, this::inspectNative).inspect(resource);
+  }
+
+  private CompletionStage<LockView> inspectNative(ResourceId resource) {
     return shards.get(shardOf(resource)).inspect(resource);
   }
 
@@ -163,6 +189,13 @@ final class RedisStore implements LockStore {
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
+    return hashes == null
+        ? listNative(pattern, cursor)
+        : new RedissonViews(hashes, this::inspectNative)
+            .list(pattern, cursor, from -> listNative(pattern, from));
+  }
+
+  private CompletionStage<ListPage> listNative(NamePattern pattern, String cursor) {
     int space = cursor.indexOf(' ');
     int shard = space < 0 ? 0 : Integer.parseInt(cursor.substring(0, space));
     return shards
@@ -182,7 +215,14 @@ final class RedisStore implements LockStore {
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    return shards.get(shardOf(resource)).revoke(resource, sequence, token, force);
+    return shards
+        .get(shardOf(resource))
+        .revoke(resource, sequence, token, force)
+        .thenCompose(
+            answer ->
+                hashes == null
+                    ? CompletableFuture.completedFuture(answer)
+                    : hashes.revoke(resource.name(), sequence, answer));
   }
 
   @Override

@@ -19,9 +19,10 @@ import java.util.Set;
  * <p>Options: {@code timeout} (of a command, 2s), {@code connectTimeout} (of an attempt to connect,
  * 5s), {@code prefix} (of all keys, hf), {@code protocol} (auto or resp2), {@code db} (the
  * database, not in a Cluster), {@code eviction} (warn, refuse or ignore, for a server that may
- * evict held locks); for sentinels {@code sentinelUser} and {@code sentinelPassword}; with TLS
- * {@code ca} (a PEM file with the issuers to trust), {@code cert} and {@code key} (PEM files of the
- * client), {@code verify} (full, ca or none).
+ * evict held locks), {@code layout} (native, or redisson to share locks with Redisson); for
+ * sentinels {@code sentinelUser} and {@code sentinelPassword}; with TLS {@code ca} (a PEM file with
+ * the issuers to trust), {@code cert} and {@code key} (PEM files of the client), {@code verify}
+ * (full, ca or none).
  */
 public final class RedisStoreProvider implements LockStoreProvider {
 

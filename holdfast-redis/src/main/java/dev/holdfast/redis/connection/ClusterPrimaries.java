@@ -87,7 +87,8 @@ final class ClusterPrimaries implements Primaries {
     return true;
   }
 
-  private CompletableFuture<SlotMap> map() {
+  /** Asks a server for the current slot map. */
+  CompletableFuture<SlotMap> map() {
     CompletableFuture<SlotMap> fresh = new CompletableFuture<>();
     CompletableFuture<SlotMap> present =
         inquiry.updateAndGet(before -> before != null && !before.isDone() ? before : fresh);

@@ -4,8 +4,10 @@ import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.spi.Endpoint;
+import io.lettuce.core.KeyScanArgs;
 import io.lettuce.core.RedisCommandExecutionException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +61,9 @@ public final class Link implements ScriptRunner {
   /** What is listened to for this link, over a wire that may outlast it. */
   private final Set<String> channels = ConcurrentHashMap.newKeySet();
 
+  /** The callbacks of {@link #watch}, by channel. */
+  private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
+
   /** Other wires that were used. */
   private final Set<Wire> detours = ConcurrentHashMap.newKeySet();
 
@@ -102,6 +107,11 @@ public final class Link implements ScriptRunner {
   /** Whether the server reports the ids that reveal a restart or failover. */
   public boolean isIdentified() {
     return wire.facts().identified();
+  }
+
+  /** Whether the server keeps messages within the shard. */
+  public boolean isSharded() {
+    return wire.isSharded();
   }
 
   Wire wire() {
@@ -267,6 +277,9 @@ public final class Link implements ScriptRunner {
 
   /** Sees whether the server still keeps the shard. */
   private void look() {
+    if (ownKey.isEmpty()) {
+      return;
+    }
     CompletableFuture<@Nullable String> unused =
         wire.get(ownKey)
             .whenComplete(
@@ -285,8 +298,31 @@ public final class Link implements ScriptRunner {
    * @param pattern which keys, in the server's own syntax
    */
   public CompletionStage<FoundKeys> scan(String cursor, String pattern) {
-    CompletionStage<FoundKeys> found = wire.scan(cursor, pattern);
+    CompletionStage<FoundKeys> found = wire.scan(cursor, KeyScanArgs.Builder.matches(pattern));
     return begin(ownKey).thenCombine(found, (text, keys) -> keys);
+  }
+
+  /** As {@link #scan}, for hashes of any slot that the server has. */
+  public CompletionStage<FoundKeys> scanHashes(String cursor, String pattern) {
+    return wire.scan(cursor, KeyScanArgs.Builder.matches(pattern).type("hash"));
+  }
+
+  /**
+   * Runs a callback, on a network or timer thread, for each message of a channel and when the link
+   * goes down. It replaces an earlier one. Unlike {@link #subscribe}, this is best effort: the link
+   * stays up if the server ends the subscription.
+   */
+  public CompletionStage<Void> watch(String channel, Runnable watcher) {
+    watchers.put(channel, watcher);
+    return CompletableFuture.allOf(wire.subscribe(channel), wire.broadcasts(channel, true));
+  }
+
+  /** Ends a {@link #watch}, unless another callback has replaced it. */
+  public void unwatch(String channel, Runnable watcher) {
+    if (watchers.remove(channel, watcher)) {
+      wire.unsubscribe(channel);
+      var unused = wire.broadcasts(channel, false);
+    }
   }
 
   /** Listens to a channel from the completion on. */
@@ -312,6 +348,10 @@ public final class Link implements ScriptRunner {
     if (channels.contains(channel)) {
       listener.onMessage(channel, message);
     }
+    Runnable watcher = watchers.get(channel);
+    if (watcher != null) {
+      watcher.run();
+    }
   }
 
   /** The server has ended a subscription, unless we have. */
@@ -336,6 +376,7 @@ public final class Link implements ScriptRunner {
       }
       detours.forEach(other -> other.leave(this, why));
       listener.onDown(this);
+      watchers.values().forEach(Runnable::run);
     }
   }
 

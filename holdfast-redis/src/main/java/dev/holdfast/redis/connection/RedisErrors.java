@@ -157,6 +157,13 @@ public final class RedisErrors {
     return code(error).equals("TRYAGAIN") || error.contains(NOT_THERE);
   }
 
+  /** Whether the user may run the command, but not on that key. */
+  public static boolean isForbiddenKey(Throwable failure) {
+    return serverError(failure)
+        .filter(error -> error.startsWith("NOPERM") && error.contains("to access"))
+        .isPresent();
+  }
+
   /** Whether the server refuses because it only follows another one. */
   static boolean isReplica(Throwable failure) {
     String error = serverError(failure).orElse("");

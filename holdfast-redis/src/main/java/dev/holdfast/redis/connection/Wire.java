@@ -278,8 +278,8 @@ final class Wire {
   }
 
   /** Looks for keys among some hundreds of the server's. */
-  CompletableFuture<FoundKeys> scan(String cursor, String pattern) {
-    ScanArgs some = ScanArgs.Builder.matches(pattern).limit(SCANNED);
+  CompletableFuture<FoundKeys> scan(String cursor, ScanArgs filter) {
+    ScanArgs some = filter.limit(SCANNED);
     return commandLane
         .call(() -> commands.scan(ScanCursor.of(cursor), some))
         .thenApply(
@@ -306,6 +306,14 @@ final class Wire {
     }
     return messageLane.call(
         () -> sharded ? subscriptions.ssubscribe(channel) : subscriptions.subscribe(channel));
+  }
+
+  /** Where messages are sharded, switches an additional unsharded subscription on or off. */
+  CompletableFuture<Void> broadcasts(String channel, boolean on) {
+    return sharded
+        ? messageLane.call(
+            () -> on ? subscriptions.subscribe(channel) : subscriptions.unsubscribe(channel))
+        : CompletableFuture.completedFuture(null);
   }
 
   /** Listens to a channel no more. A failure ends the wire and needs no other answer. */

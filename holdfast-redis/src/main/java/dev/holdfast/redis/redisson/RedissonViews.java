@@ -1,0 +1,115 @@
+package dev.holdfast.redis.redisson;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.redis.connection.Link;
+import dev.holdfast.redis.connection.RedisErrors;
+import dev.holdfast.redis.layout.GlobText;
+import dev.holdfast.redis.script.InspectHash;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Adds Redisson's holders to what the native layout shows. Has no state. */
+public final class RedissonViews {
+
+  private static final String HASHES = "hashes ";
+  private static final String NATIVE = "native ";
+
+  private final Hashes hashes;
+  private final Function<ResourceId, CompletionStage<LockView>> nativeView;
+
+  /** Sends nothing yet. */
+  public RedissonViews(Hashes hashes, Function<ResourceId, CompletionStage<LockView>> nativeView) {
+    this.hashes = hashes;
+    this.nativeView = nativeView;
+  }
+
+  /** The holder and the Holdfast waiters of a lock. */
+  public CompletionStage<LockView> inspect(ResourceId lock) {
+    return nativeView
+        .apply(lock)
+        .thenCombine(
+            hashes.inspect(lock.name()),
+            (view, owner) -> owner.map(it -> heldBy(it, view)).orElse(view));
+  }
+
+  /** While Redisson has the hash, the native holder is only the first waiter. */
+  private static LockView heldBy(InspectHash.Owner owner, LockView view) {
+    var party = new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
+    Stream<LockView.Waiter> first =
+        view.holders().stream()
+            .map(
+                next ->
+                    new LockView.Waiter(next.party(), Optional.of(next.since()), "", next.units()));
+    return new LockView(
+        view.name(),
+        List.of(new LockView.Holder(party, Instant.EPOCH, owner.remaining(), 0)),
+        Stream.concat(first, view.queue().stream()).toList());
+  }
+
+  /** Lists Redisson's locks before the native ones, since the engine keeps a name's first entry. */
+  public CompletionStage<ListPage> list(
+      NamePattern pattern, String cursor, Function<String, CompletionStage<ListPage>> nativePage) {
+    if (cursor.startsWith(NATIVE)) {
+      return nativePage
+          .apply(cursor.substring(NATIVE.length()))
+          .thenApply(page -> new ListPage(page.found(), page.next().map(NATIVE::concat)));
+    }
+    return hashes.onPrimaries(cursor.isEmpty(), primaries -> scan(primaries, pattern, cursor));
+  }
+
+  /**
+   * A SCAN cursor is valid for one server process only, so a changed topology restarts the scan.
+   */
+  private CompletionStage<ListPage> scan(List<Link> primaries, NamePattern pattern, String cursor) {
+    String topology = HASHES + primaries.stream().map(Link::process).toList().hashCode() + " ";
+    String[] position =
+        (cursor.startsWith(topology) ? cursor.substring(topology.length()) : "0 0").split(" ", 2);
+    int server = Integer.parseInt(position[0]);
+    return primaries
+        .get(server)
+        .scanHashes(position[1], GlobText.of(pattern))
+        .thenCompose(
+            found -> {
+              String afterServer =
+                  server + 1 < primaries.size() ? topology + (server + 1) + " 0" : NATIVE;
+              String next = found.last() ? afterServer : topology + server + " " + found.cursor();
+              List<CompletableFuture<Optional<LockSummary>>> each =
+                  found.keys().stream().filter(pattern::matches).map(this::summary).toList();
+              return CompletableFuture.allOf(each.toArray(CompletableFuture<?>[]::new))
+                  .thenApply(done -> each.stream().flatMap(it -> it.join().stream()).toList())
+                  .thenApply(locks -> new ListPage(locks, Optional.of(next)));
+            });
+  }
+
+  private CompletableFuture<Optional<LockSummary>> summary(String name) {
+    return hashes
+        .inspect(name)
+        .toCompletableFuture()
+        // SCAN also returns the keys that the user's ACL excludes.
+        .exceptionallyCompose(
+            failure ->
+                RedisErrors.isForbiddenKey(failure)
+                    ? completedFuture(Optional.empty())
+                    : failedFuture(failure))
+        .thenCompose(
+            owner ->
+                owner.isEmpty()
+                    ? completedFuture(Optional.empty())
+                    : nativeView
+                        .apply(new ResourceId(ResourceKind.LOCK, name))
+                        .thenApply(view -> Optional.of(LockSummary.of(heldBy(owner.get(), view)))));
+  }
+}

@@ -1,0 +1,45 @@
+package dev.holdfast.redis.redisson;
+
+import dev.holdfast.redis.connection.Link;
+import dev.holdfast.spi.Scheduler;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Wakes a claim when Redisson may have released its hash. Confined to the session's serial. */
+final class ReleaseWatch {
+
+  /** Messages can be lost or forbidden, and a deleted key sends none. */
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  private final SessionParts parts;
+  private final String channel;
+  private final Runnable wake;
+  private @Nullable Link link;
+  private Scheduler.Timer timer = () -> {};
+
+  ReleaseWatch(SessionParts parts, String name, Runnable wake) {
+    this.parts = parts;
+    this.channel = Hashes.channel(name);
+    this.wake = () -> parts.serial.run(wake);
+  }
+
+  /** Listens on the link that found the hash busy. */
+  void start(Link current, Duration busyFor) {
+    if (link != current) {
+      stop();
+      link = current;
+      // The release may have come before the subscription.
+      current.watch(channel, wake).thenRun(wake);
+    }
+    timer.cancel();
+    timer = parts.schedule(wake, busyFor.compareTo(POLL) < 0 ? busyFor.plusMillis(1) : POLL);
+  }
+
+  void stop() {
+    timer.cancel();
+    if (link != null) {
+      link.unwatch(channel, wake);
+      link = null;
+    }
+  }
+}

@@ -1,0 +1,173 @@
+package dev.holdfast.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockSummary;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.RevokeOutcome;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.testing.proxy.HeldRequest;
+import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Faults and operations on {@code layout=redisson}. Redisson's hash is written by hand here. */
+class RedissonLayoutTest {
+
+  private static final Duration WAIT = Clients.PATIENCE;
+  private static final String OWNER = "0f8fad5b-d9cb-469f-a165-70867728950e:7";
+  private static final String OPTIONS = "?layout=redisson&timeout=20s&connectTimeout=30s";
+
+  @AutoClose private final RedisServer server = RedisServer.start();
+  @AutoClose private final RawRedis raw = server.raw();
+  @AutoClose private final TcpProxy proxy = TcpProxy.to(server.host(), server.port());
+  private final String uri = "redis://127.0.0.1:" + proxy.port() + OPTIONS;
+
+  private void redissonLocks() {
+    raw.command("HSET", "n", OWNER, "1");
+    raw.command("PEXPIRE", "n", "600000");
+  }
+
+  private void redissonUnlocks() {
+    raw.command("DEL", "n");
+    raw.command("PUBLISH", "redisson_lock__channel:{n}", "0");
+  }
+
+  private long expiry() {
+    return (Long) raw.command("PTTL", "n");
+  }
+
+  @Test
+  void otherPrimitives_andKeysWithData_areRefused() {
+    raw.command("SET", "n", "data");
+    try (LockClient client = LockClient.connect(uri)) {
+      assertThatThrownBy(() -> client.semaphore("s")).hasMessageContaining("layout=redisson");
+      assertThatThrownBy(() -> client.readWriteLock("s")).hasMessageContaining("layout=redisson");
+      assertThatThrownBy(() -> client.countDownLatch("s")).hasMessageContaining("layout=redisson");
+      assertThatThrownBy(() -> client.lock("n").lock())
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("not an RLock");
+      await().atMost(WAIT).until(() -> client.inspect("n").isEmpty());
+    }
+    assertThat(raw.command("GET", "n")).isEqualTo("data");
+    assertThat(expiry()).isEqualTo(-1);
+  }
+
+  @Test
+  void leaseTime_capsTheHash_andStartsAfterRedissonsRelease() throws Exception {
+    try (LockClient client = LockClient.connect(uri + "&ttl=10m")) {
+      DistributedLock lock = client.lock("n").leaseTime(Duration.ofMinutes(1));
+      try (Lease lease = lock.acquire(WAIT)) {
+        await().atMost(WAIT).until(() -> expiry() <= 60_000);
+      }
+      redissonLocks();
+      CompletableFuture<Lease> waiting = lock.acquireAsync(WAIT);
+      await().atMost(WAIT).until(() -> lock.inspect().queue().size() == 1);
+      assertThat((String) raw.command("GET", "{hf:0}:l:n")).startsWith("- 0000000000000");
+      redissonUnlocks();
+      try (Lease lease = waiting.get()) {
+        await().atMost(WAIT).until(() -> expiry() <= 60_000);
+        assertThat(expiry()).isGreaterThan(lease.remaining().toMillis());
+      }
+    }
+  }
+
+  @Test
+  void minimumHold_outlivesTheClient_untilItIsRevoked() throws Exception {
+    long token;
+    try (LockClient client = LockClient.connect(uri);
+        Lease lease = client.lock("n").atLeast(Duration.ofHours(1)).acquire(WAIT)) {
+      token = lease.fencingToken();
+    }
+    try (LockClient operator = LockClient.connect(uri)) {
+      assertThat(operator.revoke("n", 1, RevokeMode.HOLDER, WAIT))
+          .isEqualTo(RevokeOutcome.NOT_HELD);
+      assertThat(expiry()).isGreaterThan(3_000_000);
+      assertThat(operator.revoke("n", token, RevokeMode.HOLDER, WAIT))
+          .isEqualTo(RevokeOutcome.RELEASED);
+    }
+    assertThat(expiry()).isEqualTo(-2);
+  }
+
+  @Test
+  void nativeGrantLostDuringTheWait_isNotGranted() throws Exception {
+    try (Peer peer = Peer.connect(uri, "a");
+        Peer other = Peer.connect(server.uri() + Peer.PATIENT, "b")) {
+      redissonLocks();
+      assertThat(peer.request(Peer.waiting("r1", "n"))).isInstanceOf(RequestAnswer.Queued.class);
+      other.request(Peer.waiting("r2", "n"));
+      other.release("r1", "n");
+      redissonUnlocks();
+      assertThat(peer.request(Peer.waiting("r1", "n"))).isInstanceOf(RequestAnswer.Queued.class);
+      await().atMost(WAIT).until(() -> expiry() == -2);
+    }
+  }
+
+  @Test
+  void delayedAcquire_leavesTheNextHoldersHash() throws Exception {
+    try (Peer peer = Peer.connect(uri, "a")) {
+      // Loads the script.
+      peer.request(Peer.once("r0", "other"));
+      HeldRequest delayed = proxy.hold(Match.containing("holdfast hf r1"));
+      peer.session().request(Peer.waiting("r1", "n"));
+      delayed.awaitCaught(WAIT);
+      proxy.cut();
+      peer.requestUntilAnswered(Peer.waiting("r1", "n"));
+      peer.release("r1", "n");
+      peer.request(Peer.once("r2", "n"));
+      long reads = raw.commandStats().get("pttl");
+      delayed.release();
+      await().atMost(WAIT).until(() -> raw.commandStats().get("pttl") > reads);
+      assertThat(raw.command("HKEYS", "n")).isEqualTo(List.of("holdfast hf r2"));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void hashThatCannotBeRenewed_outlivesTheLease_despiteReconnects() throws Exception {
+    try (LockClient client = LockClient.connect(uri + "&ttl=4s")) {
+      Lease lease = client.lock("n").acquire(WAIT);
+      raw.command("ACL", "SETUSER", "default", "-pexpire");
+      await()
+          .atMost(WAIT)
+          .pollInterval(Duration.ofMillis(500))
+          .until(
+              () -> {
+                proxy.cut();
+                return expiry() == -2;
+              });
+      assertThat(lease.isHeld()).isFalse();
+    }
+  }
+
+  @Test
+  void documentedRights_suffice_andForbiddenKeysAreNotListed() throws Exception {
+    for (String page : List.of("redis.md", "redisson.md")) {
+      String text = Files.readString(Path.of("../docs/protocol", page));
+      int start = text.indexOf("ACL SETUSER holdfast ");
+      raw.command(text.substring(start, text.indexOf("```", start)).trim().split("\\s+"));
+    }
+    redissonLocks();
+    try (LockClient client = LockClient.connect(uri.replace("//", "//holdfast:SECRET@"));
+        Lease lease = client.lock("lock:7").acquire(WAIT)) {
+      assertThat(client.list("*")).extracting(LockSummary::name).containsExactly("lock:7");
+      assertThatThrownBy(() -> client.lock("n").lock()).hasMessageContaining("NOPERM");
+      await().atMost(WAIT).until(() -> raw.command("EXISTS", "{hf:0}:l:n").equals(0L));
+    }
+  }
+}

@@ -1,0 +1,16 @@
+package dev.holdfast.redis.redisson;
+
+import dev.holdfast.tck.ConcurrentContracts;
+import dev.holdfast.tck.StoreContracts;
+import dev.holdfast.tck.StoreUnderTest;
+import org.junit.platform.suite.api.ConfigurationParameter;
+import org.junit.platform.suite.api.ExcludeClassNamePatterns;
+
+@StoreContracts
+@ConcurrentContracts
+@ConfigurationParameter(
+    key = StoreUnderTest.PARAMETER,
+    value = "dev.holdfast.redis.redisson.RedissonLayoutUnderTest")
+// These expect a grant to know that nobody waits, but Redisson's waiters are invisible.
+@ExcludeClassNamePatterns(".*\\.(Queue|Request)Contract")
+class RedissonLayoutContractTest {}

@@ -1,0 +1,52 @@
+package dev.holdfast.redis.redisson;
+
+import dev.holdfast.redis.RedisUnderTest;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.StoreUnderTest;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/** A single server with {@code layout=redisson}, for the contract suite. */
+public final class RedissonLayoutUnderTest implements StoreUnderTest {
+
+  private final StoreUnderTest redis = new RedisUnderTest.Distribution();
+
+  @Override
+  public String uri() {
+    return redis.uri() + "&layout=redisson";
+  }
+
+  @Override
+  public Set<Capability> capabilities() {
+    Set<Capability> capabilities = EnumSet.copyOf(redis.capabilities());
+    capabilities.removeAll(Set.of(Capability.TOGETHER, Capability.UNITS, Capability.LATCHES));
+    return capabilities;
+  }
+
+  @Override
+  public List<String> leftovers() {
+    return redis.leftovers();
+  }
+
+  @Override
+  public List<String> sessions() {
+    return redis.sessions();
+  }
+
+  @Override
+  public void endSession(String sessionId) {
+    redis.endSession(sessionId);
+  }
+
+  @Override
+  public void forget(ResourceId resource) {
+    redis.forget(resource);
+  }
+
+  @Override
+  public void close() {
+    redis.close();
+  }
+}

@@ -1,0 +1,52 @@
+package dev.holdfast.verification.redisson;
+
+import dev.holdfast.testing.process.LineProcess;
+import java.io.File;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** A running {@link InstanceMain}. */
+record Instance(LineProcess process) implements AutoCloseable {
+
+  static final Duration WAIT = Duration.ofMinutes(1);
+  static final String PATIENT = "?timeout=30s&connectTimeout=1m&ttl=10m";
+  static final String LAYOUT = PATIENT + "&layout=redisson";
+
+  /** Starts a JVM with a major version of Redisson, which the build has copied. */
+  static Instance withRedisson(int major) {
+    return start(
+        String.join(
+            File.pathSeparator, "target/redisson/" + major + "/*", "target/redisson/lib/*", ""));
+  }
+
+  static Instance withHoldfast() {
+    return start("");
+  }
+
+  private static Instance start(String libraries) {
+    return new Instance(
+        LineProcess.start(
+            "instance",
+            new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                libraries + System.getProperty("java.class.path"),
+                InstanceMain.class.getName())));
+  }
+
+  String ask(String command) {
+    process.send(command);
+    return answer();
+  }
+
+  String answer() {
+    return process.await(line -> line.startsWith("= "), WAIT).substring(2);
+  }
+
+  @Override
+  public void close() {
+    process.close();
+  }
+}

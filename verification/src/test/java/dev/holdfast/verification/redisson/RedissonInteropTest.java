@@ -1,0 +1,202 @@
+package dev.holdfast.verification.redisson;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.LossReason;
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.redis.RedisStoreProvider;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisSentinel;
+import dev.holdfast.testing.server.RedisServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Holdfast beside each Redisson version, on each topology. Locks last ten minutes and Holdfast's
+ * polling is switched off, so only a message can wake a waiter in time.
+ */
+@Tag("slow")
+class RedissonInteropTest {
+
+  private static final Duration WAIT = Instance.WAIT;
+
+  /** Lock names and their channels. */
+  private static final Map<String, String> NAMES =
+      Map.of("orders", "{orders}", "a:{7}:b", "a:{7}:b", "größe 1", "{größe 1}");
+
+  @AutoClose private static final RedisServer SINGLE = RedisServer.start();
+
+  @AutoClose
+  private static final RedisSentinel SENTINEL = RedisSentinel.builder().downAfter(WAIT).start();
+
+  @AutoClose
+  private static final RedisCluster CLUSTER = RedisCluster.builder().nodeTimeout(WAIT).start();
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4})
+  void librariesExcludeAndWakeEachOther(int major) throws Exception {
+    try (Instance redisson = Instance.withRedisson(major)) {
+      share(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
+      if (major == 4) {
+        // Version 3.27 has no such setting, and uses either kind of message by chance.
+        redisson.ask("shutdown client");
+        redisson.ask("sharding OFF");
+        share(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
+      }
+      redisson.ask("shutdown client");
+      share(redisson, SENTINEL.uri(), name -> SENTINEL.primary());
+      redisson.ask("shutdown client");
+      share(redisson, SINGLE.uri(), name -> SINGLE);
+      forceUnlock(redisson);
+      crash(redisson);
+    }
+  }
+
+  private static void share(Instance redisson, String uri, Function<String, RedisServer> primaryOf)
+      throws Exception {
+    redisson.ask("redisson " + uri);
+    try (TimerThread timer = new TimerThread("timer");
+        LockClient client = connect(uri + Instance.LAYOUT)) {
+      Scheduler noPolling =
+          (task, nanos) -> isPoll(task, nanos) ? () -> {} : timer.schedule(task, nanos);
+      LockStore store =
+          new RedisStoreProvider()
+              .create(
+                  StoreAddress.parse(uri + Instance.LAYOUT),
+                  new StoreContext("new", "host", 1, new SystemTime(), noPolling));
+      try {
+        for (String name : NAMES.keySet()) {
+          try (RawRedis raw = primaryOf.apply(name).raw()) {
+            String channel = "redisson_lock__channel:" + NAMES.get(name);
+            takeTurns(
+                redisson,
+                store,
+                client,
+                name,
+                () ->
+                    Math.max(
+                        count(raw, "NUMSUB", channel),
+                        uri.equals(CLUSTER.uri()) ? count(raw, "SHARDNUMSUB", channel) : 0));
+          }
+        }
+      } finally {
+        get(store.close());
+      }
+    }
+  }
+
+  private static long count(RawRedis raw, String kind, String channel) {
+    return (Long) ((List<?>) raw.command("PUBSUB", kind, channel)).get(1);
+  }
+
+  private static boolean isPoll(Runnable task, long nanos) {
+    return task.getClass().getPackageName().endsWith(".redisson")
+        && nanos > TimeUnit.MILLISECONDS.toNanos(10);
+  }
+
+  private static void takeTurns(
+      Instance redisson, LockStore store, LockClient client, String name, LongSupplier subscribers)
+      throws Exception {
+    ResourceId lock = new ResourceId(ResourceKind.LOCK, name);
+    SessionLog log = new SessionLog();
+    StoreSession session = get(store.openSession(store.shardOf(lock), Duration.ofMinutes(10), log));
+    Request request = new Request(new RequestId("r1"), lock, true, false, Optional.empty(), "", "");
+
+    redisson.ask("lock " + name);
+    assertThat(client.lock(name).tryLock()).isFalse();
+    assertThat(client.list("*")).extracting(LockSummary::name).containsExactly(name);
+    assertThat(get(session.request(request))).isInstanceOf(RequestAnswer.Queued.class);
+    until(() -> subscribers.getAsLong() == 1);
+    LockView view = client.lock(name).inspect();
+    assertThat(view.holders().get(0).party().client()).startsWith("Redisson ");
+    assertThat(view.queue()).extracting(waiter -> waiter.party().client()).containsExactly("new");
+    assertThat(client.list("*")).extracting(LockSummary::waiting).containsExactly(1);
+    assertThat(log.grants()).isEmpty();
+    redisson.ask("unlock " + name);
+    until(() -> log.grants().size() == 1 && subscribers.getAsLong() == 0);
+
+    assertThat(redisson.ask("tryLock " + name)).isEqualTo("false");
+    redisson.process().send("lock " + name);
+    until(() -> subscribers.getAsLong() == 1);
+    assertThat(get(session.release(lock, request.id())).outcome())
+        .isEqualTo(ReleaseAnswer.Outcome.RELEASED);
+    redisson.answer();
+    redisson.ask("unlock " + name);
+    get(session.close());
+  }
+
+  private static void forceUnlock(Instance redisson) throws Exception {
+    try (LockClient client = connect(SINGLE.uri() + Instance.LAYOUT.replace("10m", "6s"))) {
+      Lease lease = client.lock("renewed").acquire(WAIT);
+      DistributedLock lock = client.lock("released");
+      lock.lock();
+      assertThat(redisson.ask("forceUnlock renewed")).isEqualTo("true");
+      redisson.ask("forceUnlock released");
+      redisson.ask("lock released");
+      assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
+      redisson.ask("unlock released");
+      until(() -> !lease.isHeld());
+      assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
+    }
+  }
+
+  private static void crash(Instance redisson) throws Exception {
+    try (LockClient client = connect(SINGLE.uri() + Instance.LAYOUT);
+        RawRedis raw = SINGLE.raw()) {
+      redisson.ask("lock crashed");
+      redisson.process().kill();
+      CompletableFuture<Lease> waiting = client.lock("crashed").acquireAsync(WAIT);
+      until(() -> client.lock("crashed").inspect().queue().size() == 1);
+      assertThat(waiting).isNotDone();
+      // Skips most of the watchdog timeout.
+      raw.command("PEXPIRE", "crashed", "200");
+      waiting.get().close();
+    }
+  }
+
+  private static LockClient connect(String uri) {
+    return LockClient.builder(uri).connectWait(WAIT).connect();
+  }
+
+  private static void until(Supplier<Boolean> condition) {
+    await().atMost(WAIT).pollInterval(Duration.ofMillis(10)).until(condition::get);
+  }
+
+  private static <T> T get(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(WAIT.toSeconds(), TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,93 @@
+package dev.holdfast.verification.redisson;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.testing.server.RedisServer;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two rolling deploys of three processes that increment an unguarded counter throughout. */
+@Tag("slow")
+class RollingMigrationTest {
+
+  private static final int UPDATES_PER_STEP = 10;
+
+  private record Update(long value, long token) {}
+
+  @TempDir Path folder;
+  private final List<Instance> started = new ArrayList<>();
+
+  @Test
+  @Timeout(300)
+  void redissonToNative_losesNoUpdate_andTokensRise() throws Exception {
+    Files.write(folder.resolve("counter"), new byte[Long.BYTES]);
+    try (RedisServer redis = RedisServer.start()) {
+      List<Instance> running = new ArrayList<>();
+      for (int major : List.of(4, 3, 4)) {
+        running.add(counting(Instance.withRedisson(major), "redisson " + redis.uri()));
+      }
+      awaitProgress(running);
+      for (String options : List.of(Instance.LAYOUT, Instance.PATIENT)) {
+        for (int i = 0; i < running.size(); i++) {
+          stop(running.get(i));
+          running.set(i, counting(Instance.withHoldfast(), "holdfast " + redis.uri() + options));
+          awaitProgress(running);
+        }
+      }
+      running.forEach(RollingMigrationTest::stop);
+    } finally {
+      started.forEach(Instance::close);
+    }
+
+    List<Update> all =
+        started.stream()
+            .flatMap(RollingMigrationTest::updates)
+            .sorted(Comparator.comparingLong(Update::value))
+            .toList();
+    try (RandomAccessFile counter = new RandomAccessFile(folder.resolve("counter").toFile(), "r")) {
+      assertThat(counter.readLong()).isEqualTo(all.size());
+    }
+    assertThat(all.stream().map(Update::token).filter(token -> token != 0).toList())
+        .isNotEmpty()
+        .isSorted()
+        .doesNotHaveDuplicates();
+  }
+
+  private Instance counting(Instance instance, String connect) {
+    started.add(instance);
+    instance.ask(connect);
+    instance.process().send("count " + folder);
+    return instance;
+  }
+
+  private static void stop(Instance instance) {
+    instance.ask("stop");
+    instance.process().closeInput();
+    assertThat(instance.process().awaitExit(Instance.WAIT)).isZero();
+  }
+
+  /** Neither library starves the other. */
+  private static void awaitProgress(List<Instance> running) {
+    for (Instance instance : running) {
+      long wanted = updates(instance).count() + UPDATES_PER_STEP;
+      await().atMost(Instance.WAIT).until(() -> updates(instance).count() >= wanted);
+    }
+  }
+
+  private static Stream<Update> updates(Instance instance) {
+    return instance.process().lines().stream()
+        .filter(line -> line.startsWith("wrote "))
+        .map(line -> line.split(" ", 3))
+        .map(words -> new Update(Long.parseLong(words[1]), Long.parseLong(words[2])));
+  }
+}
