@@ -73,7 +73,7 @@ final class Confirmations {
       return CompletableFuture.completedFuture(answer);
     }
     return at.link()
-        .confirm(parts.keys.sign())
+        .confirmKey(parts.keys.sign())
         .thenApply(
             confirmed -> {
               renewedNanos.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);

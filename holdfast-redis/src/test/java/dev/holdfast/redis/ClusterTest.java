@@ -196,6 +196,32 @@ class ClusterTest {
     b.release("then", name);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void migratingSlot_withMinReplicas_confirmsRenewalsWhereTheyWereWritten(boolean tableMoved)
+      throws Exception {
+    try (Peer peer = Peer.connect(cluster.uri() + "?minReplicas=1", "confirmed")) {
+      assertThat(renewUntilAnswered(peer)).isEqualTo(RenewAnswer.RENEWED);
+      RedisServer from = primary();
+      RedisServer to = another(from);
+      SlotMove move = cluster.move(TABLE, from, to).begin();
+      RedisServer replica = cluster.replicasOf(tableMoved ? to : from).get(0);
+      try {
+        if (tableMoved) {
+          move.keys(TABLE);
+        }
+        assertThat(get(peer.session().renew())).isEqualTo(RenewAnswer.RENEWED);
+        assertThat(get(peer.session().renew())).isEqualTo(RenewAnswer.RENEWED);
+
+        replica.pause();
+        assertThatThrownBy(() -> get(peer.session().renew())).hasMessageContaining("minReplicas=1");
+      } finally {
+        replica.resume();
+        move.end();
+      }
+    }
+  }
+
   private void assertNotGranted(Request request) throws Exception {
     RequestAnswer answer;
     try {

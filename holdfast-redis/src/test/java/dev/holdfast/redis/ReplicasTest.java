@@ -308,9 +308,9 @@ class ReplicasTest {
     LockClient client = confirming("5s");
     client.lock("k").acquire().close();
     try (RawRedis raw = primary.raw()) {
-      assertThat(raw.command("EXISTS", "{hf:0}:r")).isEqualTo(1L);
       Map<String, Long> stats = raw.commandStats();
       assertThat(stats.get("wait")).isPositive();
+      assertThat(stats.get("hdel")).isGreaterThanOrEqualTo(2 * stats.get("wait"));
     }
   }
 

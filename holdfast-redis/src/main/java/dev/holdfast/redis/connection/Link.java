@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -178,6 +179,14 @@ public final class Link implements ScriptRunner {
   }
 
   private <T> void askThere(Endpoint server, ScriptCall<T> call, CompletableFuture<T> answer) {
+    detour(
+        server,
+        answer,
+        other -> other.evaluateAsking(call, (value, asked) -> settle(call, answer, value, asked)));
+  }
+
+  /** Sends something over a wire to another server, or fails its answer. */
+  private void detour(Endpoint server, CompletableFuture<?> answer, Consumer<Wire> send) {
     redirects
         .join(server, this)
         .whenComplete(
@@ -193,7 +202,7 @@ public final class Link implements ScriptRunner {
                 answer.completeExceptionally(ended);
                 return;
               }
-              other.evaluateAsking(call, (value, asked) -> settle(call, answer, value, asked));
+              send.accept(other);
             });
   }
 
@@ -236,11 +245,15 @@ public final class Link implements ScriptRunner {
    *     few have it in time, and otherwise if it can't be found out
    */
   public CompletionStage<Void> confirm(String sign) {
+    return confirm(wire, new WaitLine.Sign(sign, false));
+  }
+
+  private CompletionStage<Void> confirm(Wire at, WaitLine.Sign sign) {
     Throwable before = down.get();
     if (before != null) {
       return CompletableFuture.failedFuture(before);
     }
-    return wire.confirm(sign)
+    return at.confirm(sign)
         .thenAccept(
             confirmed -> {
               // The shard may be kept by another server by now, which was not asked.
@@ -248,6 +261,24 @@ public final class Link implements ScriptRunner {
               if (after != null) {
                 throw new CompletionException(after);
               }
+            });
+  }
+
+  /**
+   * Like {@link #confirm(String)}, for writes to this one hash only. If it has migrated ahead of
+   * its slot, the replicas of its new server confirm.
+   */
+  public CompletionStage<Void> confirmKey(String key) {
+    return confirm(key)
+        .exceptionallyCompose(
+            failure -> {
+              Optional<Redirect> redirect = Redirect.of(failure, wire.server());
+              if (redirect.isEmpty() || redirect.get().moved()) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              CompletableFuture<Wire> target = new CompletableFuture<>();
+              detour(redirect.get().server(), target, target::complete);
+              return target.thenCompose(other -> confirm(other, new WaitLine.Sign(key, true)));
             });
   }
 

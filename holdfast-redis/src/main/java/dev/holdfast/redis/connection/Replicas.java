@@ -46,7 +46,7 @@ final class Replicas {
   /** So little time left is none. */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  private record Question(String sign, long sinceNanos, CompletableFuture<Void> end) {
+  private record Question(WaitLine.Sign sign, long sinceNanos, CompletableFuture<Void> end) {
 
     Question since(long nanos) {
       return new Question(sign, nanos, end);
@@ -120,7 +120,7 @@ final class Replicas {
   }
 
   /** Completes when enough replicas have all that was answered before. */
-  CompletableFuture<Void> confirm(String sign) {
+  CompletableFuture<Void> confirm(WaitLine.Sign sign) {
     Question question = new Question(sign, time.nanos(), new CompletableFuture<>());
     Throwable ended = state.updateAndGet(now -> now.with(question)).ended();
     if (ended != null) {
@@ -167,7 +167,7 @@ final class Replicas {
   }
 
   private void ask(WaitLine present, List<Question> questions) {
-    Map<String, CompletableFuture<MarkWrite.Answer>> writes = new HashMap<>();
+    Map<WaitLine.Sign, CompletableFuture<MarkWrite.Answer>> writes = new HashMap<>();
     questions.forEach(question -> writes.computeIfAbsent(question.sign(), present::mark));
     CompletableFuture<ServerFacts> facts = present.replication();
     CompletableFuture<Count> count = new CompletableFuture<>();
@@ -225,7 +225,7 @@ final class Replicas {
   /** The round is over: ends what it was for, or lets it go on with the next. */
   private void settle(
       List<Question> questions,
-      Map<String, CompletableFuture<MarkWrite.Answer>> writes,
+      Map<WaitLine.Sign, CompletableFuture<MarkWrite.Answer>> writes,
       @Nullable Count count,
       @Nullable Throwable failure) {
     List<Question> again = new ArrayList<>();

@@ -37,7 +37,7 @@ final class ScratchCleanup {
 
   /** The returned action does nothing if the shard is already in use now. */
   CompletionStage<Supplier<CompletionStage<Void>>> ofUnusedShard(ShardKeys shard) {
-    String[] keys = {shard.sessions(), shard.layout(), shard.sign()};
+    String[] keys = {shard.sessions(), shard.layout()};
     return call(commands -> commands.exists(keys))
         .thenApply(
             existing ->

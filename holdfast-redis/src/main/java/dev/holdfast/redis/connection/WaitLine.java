@@ -18,6 +18,14 @@ import java.util.function.Consumer;
 /** A connection on which nothing but the replicas is waited for. It never connects again. */
 final class WaitLine {
 
+  /**
+   * The key to write before {@code WAIT}.
+   *
+   * @param asking whether it has migrated to this server ahead of its slot
+   */
+  record Sign(String key, boolean asking) {}
+
+  private final StatefulRedisConnection<String, String> connection;
   private final RedisAsyncCommands<String, String> commands;
   private final Lane lane;
   private final boolean sharded;
@@ -39,6 +47,7 @@ final class WaitLine {
       Duration silenceMax,
       boolean sharded,
       Consumer<Throwable> onReplaced) {
+    this.connection = connection;
     this.commands = connection.async();
     this.lane = new Lane(connection, context, silenceMax, this::fail);
     this.sharded = sharded;
@@ -77,8 +86,8 @@ final class WaitLine {
   }
 
   /** Writes something; whoever has it has everything that was written before. */
-  CompletableFuture<MarkWrite.Answer> mark(String sign) {
-    return MarkWrite.call(new Marks(), sign).toCompletableFuture();
+  CompletableFuture<MarkWrite.Answer> mark(Sign sign) {
+    return MarkWrite.call(new Marks(sign.asking()), sign.key()).toCompletableFuture();
   }
 
   /**
@@ -114,6 +123,12 @@ final class WaitLine {
 
   private final class Marks implements ScriptRunner {
 
+    private final boolean asking;
+
+    private Marks(boolean asking) {
+      this.asking = asking;
+    }
+
     @Override
     public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
       ScriptCall<String> call = ScriptCall.line(script, keys, arguments);
@@ -127,7 +142,10 @@ final class WaitLine {
             }
           };
       lane.call(
-          taken, () -> call.byDigest(commands, sharded), () -> call.byText(commands, sharded));
+          taken,
+          () ->
+              asking ? call.askingByDigest(connection, sharded) : call.byDigest(commands, sharded),
+          () -> asking ? call.askingByText(connection, sharded) : call.byText(commands, sharded));
       return answer;
     }
 

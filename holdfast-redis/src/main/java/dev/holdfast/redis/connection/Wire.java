@@ -293,7 +293,7 @@ final class Wire {
    *
    * @param sign a key of a shard that the server keeps, to write to
    */
-  CompletableFuture<Void> confirm(String sign) {
+  CompletableFuture<Void> confirm(WaitLine.Sign sign) {
     Replicas those = replicas;
     return those == null ? CompletableFuture.completedFuture(null) : those.confirm(sign);
   }

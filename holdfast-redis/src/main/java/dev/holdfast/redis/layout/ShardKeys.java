@@ -105,9 +105,12 @@ public final class ShardKeys {
     return tag + "v";
   }
 
-  /** The sign that is written before replicas are asked for what they have. */
+  /**
+   * The key that is written before replicas are asked for what they have. It is the session table,
+   * so that during a slot migration the write reaches the server that executes renewals.
+   */
   public String sign() {
-    return tag + "r";
+    return sessions;
   }
 
   /** The channel of a session. The scripts build it from the key of the table. */

@@ -1,18 +1,20 @@
 --[[
-Writes a sign and nothing else, so that a WAIT behind it on the same connection waits for this write
-and for all that were made before it, by whomever.
+Sets and deletes a field, so that a WAIT behind it on the same connection waits for this write and
+for all that were made before it, by whomever. An existing key is never deleted: while its slot
+migrates, Redis would refuse to create it again.
 
-KEYS[1] sign   written anew each time, kept for a day
+KEYS[1] sign   a hash, or absent; unchanged afterwards
 
 Returns 'marked'
 
 Complexity  O(1)
 Called by   MarkWrite
 Keeps       Without memory: the first command that writes is one that Redis then still allows.
-Twice       The sign is written again; nothing else changes.
+Twice       Writes again; nothing changes.
 ]]
 local sign = KEYS[1]
 
-redis.call('DEL', sign)
-redis.call('SET', sign, '', 'PX', '86400000')
+redis.call('HDEL', sign, '~')
+redis.call('HSET', sign, '~', '')
+redis.call('HDEL', sign, '~')
 return 'marked'

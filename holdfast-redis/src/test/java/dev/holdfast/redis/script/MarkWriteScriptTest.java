@@ -45,19 +45,22 @@ class MarkWriteScriptTest {
   }
 
   @Test
-  void sign_endsByItself() {
+  void sign_leavesNoTrace() {
     mark();
-    assertThat(stage.everything()).containsOnlyKeys(ScriptStage.KEYS.sign());
-    assertThat((Long) stage.redis().command("PTTL", ScriptStage.KEYS.sign()))
-        .isBetween(86_000_000L, 86_400_000L);
+    assertThat(stage.everything()).isEmpty();
+
+    stage.redis().command("HSET", ScriptStage.KEYS.sign(), "#", "7");
+    var before = stage.everything();
+    mark();
+    assertThat(stage.everything()).isEqualTo(before);
   }
 
   @Test
   void noMemory_isWrittenAllTheSame() {
     stage.outOfMemory();
+    long before = changes();
     mark();
-    mark();
-    assertThat(stage.redis().command("EXISTS", ScriptStage.KEYS.sign())).isEqualTo(1L);
+    assertThat(changes()).isGreaterThan(before);
   }
 
   private long changes() {
