@@ -52,6 +52,21 @@ class ApplicationRedisTest {
   }
 
   @Test
+  void layoutProperty_appliesToTheApplicationsRedis() {
+    try (RedisServer redis = RedisServer.start();
+        var raw = redis.raw()) {
+      runner(redis)
+          .withPropertyValues("holdfast.redis.layout=redisson")
+          .run(
+              context -> {
+                try (var lease = context.getBean(LockClient.class).lock("n").acquire()) {
+                  assertThat(raw.command("TYPE", "n")).isEqualTo("hash");
+                }
+              });
+    }
+  }
+
+  @Test
   void credentialsSupplierBean_overridesThePassword() {
     try (RedisServer redis = RedisServer.builder().password("current").start()) {
       runner(redis)

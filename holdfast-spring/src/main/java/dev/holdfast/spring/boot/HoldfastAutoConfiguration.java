@@ -97,7 +97,8 @@ public class HoldfastAutoConfiguration {
         ObjectProvider<LockClientCustomizer> customizers,
         Environment environment) {
       Store store = choice.get();
-      LockClientBuilder builder = LockClient.builder(store.urlWith(properties.redis().eviction()));
+      String url = store.with(properties.redis().layout()).urlWith(properties.redis().eviction());
+      LockClientBuilder builder = LockClient.builder(url);
       try {
         builder
             .clientName(name(properties, environment))

@@ -73,11 +73,13 @@ public record HoldfastProperties(
    * @param minReplicas Number of replicas that must have a grant before it counts.
    * @param minReplicasTimeout Time that they may take.
    * @param eviction What to do if Redis may evict locks. Overrides the option in the address.
+   * @param layout Whether locks are shared with Redisson. Overrides the option in the address.
    */
   public record Redis(
       @DefaultValue("0") int minReplicas,
       @DefaultValue("1s") Duration minReplicasTimeout,
-      @Nullable Eviction eviction) {
+      @Nullable Eviction eviction,
+      @Nullable Layout layout) {
 
     /**
      * Binds the properties.
@@ -85,19 +87,28 @@ public record HoldfastProperties(
      * @param minReplicas how many replicas must have a grant
      * @param minReplicasTimeout how long they may take
      * @param eviction null for the option in the address
+     * @param layout null for the option in the address
      */
     @ConstructorBinding
     public Redis {}
 
     /**
-     * Leaves eviction to the option in the address.
+     * Leaves eviction and layout to the options in the address.
      *
      * @param minReplicas how many replicas must have a grant
      * @param minReplicasTimeout how long they may take
      */
     public Redis(int minReplicas, Duration minReplicasTimeout) {
-      this(minReplicas, minReplicasTimeout, null);
+      this(minReplicas, minReplicasTimeout, null, null);
     }
+  }
+
+  /** How locks are stored in Redis. */
+  public enum Layout {
+    /** Holdfast's own keys. */
+    NATIVE,
+    /** Also the keys of Redisson's locks, during a migration. */
+    REDISSON
   }
 
   /** What to do if the eviction policy of Redis may delete locks. */

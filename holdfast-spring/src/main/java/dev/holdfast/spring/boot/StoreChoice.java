@@ -31,6 +31,16 @@ final class StoreChoice {
       return new Store(redis.url(), redis.ssl());
     }
 
+    /** Sets the layout. Other stores then refuse it, except the one that stands in for tests. */
+    Store with(HoldfastProperties.@Nullable Layout layout) {
+      StoreAddress address = parse(url);
+      if (layout == null || address.scheme().equals("memory")) {
+        return this;
+      }
+      String name = layout.name().toLowerCase(Locale.ROOT);
+      return new Store(address.with(Map.of("layout", name)).withSecrets(), ssl);
+    }
+
     /** The address with the property's {@code eviction} option in place of its own, if Redis. */
     String urlWith(HoldfastProperties.@Nullable Eviction eviction) {
       StoreAddress address = parse(url);
