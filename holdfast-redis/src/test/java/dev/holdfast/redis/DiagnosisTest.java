@@ -11,6 +11,7 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.testing.server.SteppableClock;
 import java.io.IOException;
 import java.time.Duration;
@@ -191,6 +192,22 @@ class DiagnosisTest {
   }
 
   @Test
+  void serverThatDropsAHeldLock_isUnsafe() throws IOException {
+    try (RedisServer server = RedisServer.start();
+        RewritingProxy proxy =
+            new RewritingProxy(
+                server,
+                reply -> {
+                  if (reply.contains("granted ")) {
+                    Clients.command(server, "FLUSHALL");
+                  }
+                  return reply;
+                })) {
+      assertCheck(diagnose("redis-plain://" + proxy.address()), "handoff", Status.UNSAFE);
+    }
+  }
+
+  @Test
   void redlock_checksEveryNode() {
     try (RedisServer a = durable();
         RedisServer b = RedisServer.builder().config("appendonly no").start();
@@ -209,13 +226,18 @@ class DiagnosisTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @CsvSource({"EMBEDDED_6_2,native", "DISTRIBUTION,redisson"})
   @Tag("slow")
-  void cluster_checksEveryPrimary() {
-    try (RedisCluster cluster = RedisCluster.builder().replicas(0).start()) {
+  void cluster_checksEveryPrimary(RedisVersion version, String layout) {
+    try (RedisCluster cluster =
+        RedisCluster.builder()
+            .servers(each -> each.version(version.assumeAvailable()))
+            .replicas(0)
+            .start()) {
       evict(cluster.primaries().get(2), "allkeys-lru");
 
-      List<StoreFinding> findings = diagnose(cluster.uri());
+      List<StoreFinding> findings = diagnose(cluster.uri() + "?layout=" + layout);
 
       assertCheck(findings, "eviction", Status.OK, Status.OK, Status.UNSAFE);
       assertCheck(findings, "notifications", Status.OK, Status.OK, Status.OK);

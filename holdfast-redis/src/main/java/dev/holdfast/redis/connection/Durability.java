@@ -90,7 +90,7 @@ final class Durability {
           Status.WARNING,
           detail + "; grants do not wait for them",
           FAILOVER,
-          (options.topology() == Topology.INDEPENDENT || options.redissonLayout()
+          (options.topology() == Topology.INDEPENDENT
                   ? "Avoid failovers"
                   : "Add minReplicas=1 to the address")
               + ", and check fencing tokens at the resource.");

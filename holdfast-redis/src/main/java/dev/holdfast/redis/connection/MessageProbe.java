@@ -69,7 +69,7 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
 
   private CompletionStage<StoreFinding> countSubscribers() {
     StoreFinding delivered = check.ok("a message published by a script arrived");
-    if (options.topology() == RedisOptions.Topology.INDEPENDENT || options.redissonLayout()) {
+    if (options.topology() == RedisOptions.Topology.INDEPENDENT) {
       return CompletableFuture.completedFuture(delivered);
     }
     String subcommand = wire.isSharded() ? "SHARDNUMSUB" : "NUMSUB";
