@@ -139,19 +139,6 @@ public interface Lease extends AutoCloseable {
   boolean closeAfter(Duration time);
 
   /**
-   * Like {@link #closeAfter}, and declares that the work under this lease has finished, so {@link
-   * LockClient#shutdown} releases it without waiting. For a minimum hold time.
-   *
-   * @param time how long from now, not negative
-   * @return false if the lease had already ended
-   * @throws IllegalArgumentException if the time is negative
-   * @throws UnsupportedOperationException if this is a member of a multi-lock's lease
-   */
-  default boolean linger(Duration time) {
-    return closeAfter(time);
-  }
-
-  /**
    * Gives the lease back. Returns when the store has confirmed it, or at once when the lease passed
    * to another thread of this JVM.
    *

@@ -165,7 +165,6 @@ final class ClientLifecycle {
   }
 
   private void settle(Drain drain, long limitNanos) {
-    drain.releaseLingering();
     queues.forEach(LocalQueue::settleMinimums);
     poll(drain::settled, limitNanos);
   }

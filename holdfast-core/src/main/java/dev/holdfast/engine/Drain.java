@@ -39,7 +39,7 @@ final class Drain {
 
   /** The leases that must not be released on their holders' behalf. */
   List<EngineLease> inUse() {
-    return leases().filter(lease -> lease.use() != Use.LINGERING).toList();
+    return leases().toList();
   }
 
   /**
@@ -93,11 +93,6 @@ final class Drain {
   /** Releases the locks that the calling thread owns. */
   void releaseOwn() {
     leases().filter(lease -> lease.ask().owner() == Thread.currentThread()).forEach(Drain::release);
-  }
-
-  /** Releases the leases whose work has finished. */
-  void releaseLingering() {
-    leases().filter(lease -> lease.use() == Use.LINGERING).forEach(Drain::release);
   }
 
   /** Whether the store has confirmed every release and withdrawal. */

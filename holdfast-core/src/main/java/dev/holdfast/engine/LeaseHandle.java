@@ -64,25 +64,12 @@ final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public boolean closeAfter(Duration time) {
-    return closeLater(time, EngineLease.Use.WORKING);
-  }
-
-  @Override
-  public boolean linger(Duration time) {
-    return closeLater(time, EngineLease.Use.LINGERING);
-  }
-
-  private boolean closeLater(Duration time, EngineLease.Use use) {
     if (time.isNegative()) {
       throw new IllegalArgumentException(
           "A lease can't be closed in the past: " + DurationText.of(time));
     }
     long nanos = Waits.checkedNanos(time);
-    if (over() || !end.set(nanos, client.context(), this::closeByTimer)) {
-      return false;
-    }
-    lease.setUse(use);
-    return true;
+    return !over() && end.set(nanos, client.context(), this::closeByTimer);
   }
 
   /** On the timer's thread, which waits for nothing; of a loss the listeners are told. */

@@ -101,11 +101,6 @@ final class MultiLease implements Lease {
   }
 
   @Override
-  public boolean linger(Duration time) {
-    return leases.stream().filter(lease -> lease.linger(time)).count() == leases.size();
-  }
-
-  @Override
   public void close() {
     List<Runnable> outcomes = new ArrayList<>();
     for (int i = leases.size() - 1; i >= 0; i--) {

@@ -43,9 +43,7 @@ public final class EngineLease {
     /** Its holder may be working. */
     WORKING,
     /** It belongs to a multi-lock that is still waiting for other members. */
-    PARTIAL,
-    /** The work has finished; it is only kept for a minimum time. */
-    LINGERING
+    PARTIAL
   }
 
   private final LocalQueue queue;
@@ -65,7 +63,7 @@ public final class EngineLease {
 
   // Guarded by the queue.
   private boolean keepsRequest;
-  // Written by the acquisition and then by the holder; read by a shutdown.
+  // Written by the acquisition; read by a shutdown.
   private volatile Use use = Use.WORKING;
   // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
   private boolean lossObserved;
