@@ -10,6 +10,7 @@ import japicmp.filter.JavadocLikePackageFilter;
 import japicmp.model.AccessModifier;
 import japicmp.model.JApiChangeStatus;
 import japicmp.model.JApiClass;
+import japicmp.model.JApiMethod;
 import japicmp.output.stdout.StdoutOutputGenerator;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,6 +84,13 @@ class PublicApiTest {
     assertThat(breaksOfSample(SAMPLE.replace("a();", "a(); default void b() {}"))).isEmpty();
   }
 
+  @Test
+  void newAnnotationElement_needsADefault() throws IOException {
+    Path changed = compile("public @interface Api { int optional() default 0; int required(); }");
+    assertThat(breaks(compare(compile("public @interface Api {}"), List.of(changed), List.of())))
+        .contains("required()");
+  }
+
   private String breaksOfSample(String changed) throws IOException {
     return breaks(compare(compile(SAMPLE), List.of(compile(changed)), List.of()));
   }
@@ -129,11 +137,21 @@ class PublicApiTest {
 
   /** japicmp's report on the incompatible classes; empty if there are none. */
   private static String breaks(List<JApiClass> api) {
+    // japicmp takes a new annotation element for an abstract method, even if it has a default.
+    api.stream()
+        .flatMap(type -> type.getMethods().stream())
+        .filter(PublicApiTest::isNewElementWithDefault)
+        .forEach(element -> element.getCompatibilityChanges().clear());
     List<JApiClass> broken = new ArrayList<>(api);
     broken.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
     Options report = Options.newDefault();
     report.setOutputOnlyModifications(true);
     return broken.isEmpty() ? "" : new StdoutOutputGenerator(report, broken).generate();
+  }
+
+  private static boolean isNewElementWithDefault(JApiMethod method) {
+    return method.getChangeStatus() == JApiChangeStatus.NEW
+        && method.getNewMethod().get().getAttribute("AnnotationDefault") != null;
   }
 
   private static String packageOf(JApiClass type) {
