@@ -139,6 +139,21 @@ public interface Lease extends AutoCloseable {
   boolean closeAfter(Duration time);
 
   /**
+   * Sets or replaces the lease's {@linkplain DistributedLock#atLeast minimum hold time}, and waits
+   * for the store. Zero lets another process retry a failed job at once.
+   *
+   * @param minimum counted from now; zero removes it
+   * @return false if the lease has ended
+   * @throws IllegalArgumentException if it is negative or longer than the lease time
+   * @throws HoldfastException if the store failed; either minimum may then apply
+   * @throws UnsupportedOperationException unless the lease is the handle of a single lock
+   */
+  default boolean holdAtLeast(Duration minimum) {
+    throw new UnsupportedOperationException(
+        "The minimum hold time of this lease cannot be changed");
+  }
+
+  /**
    * Gives the lease back. Returns when the store has confirmed it, or at once when the lease passed
    * to another thread of this JVM.
    *

@@ -1,11 +1,11 @@
 package dev.holdfast.spi;
 
-import java.time.Duration;
 import java.util.Optional;
 
 /**
  * The store's side of a lease, for what a store offers beyond the common API. Every {@link
- * dev.holdfast.Lease} of one lock that a client gives out implements it. Thread-safe.
+ * dev.holdfast.Lease} of one lock that a client gives out implements it. Thread-safe; nothing
+ * blocks.
  */
 public interface StoreLease {
 
@@ -17,20 +17,6 @@ public interface StoreLease {
    * @return the request; empty when the lease was given back or lost
    */
   Optional<OwnRequest> ownRequest();
-
-  /**
-   * Replaces the lease's {@linkplain dev.holdfast.DistributedLock#atLeast minimum hold time}, and
-   * waits for the store. For adapters whose locks can be extended.
-   *
-   * @param minimum counted from now; zero removes it
-   * @return false if the lease has ended
-   * @throws dev.holdfast.HoldfastException if the store failed; either minimum may then apply
-   * @throws UnsupportedOperationException unless the lease is the handle of a single lock
-   */
-  default boolean holdAtLeast(Duration minimum) {
-    throw new UnsupportedOperationException(
-        "The minimum hold time of this lease cannot be changed");
-  }
 
   /**
    * A request that holds what the lease is for.

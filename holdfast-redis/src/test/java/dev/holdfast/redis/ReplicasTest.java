@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.spi.StoreLease;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -316,7 +315,7 @@ class ReplicasTest {
 
   @Test
   void minimumHold_countsOnlyWhenReplicasHaveIt() throws Exception {
-    StoreLease lease = (StoreLease) confirming("2s").lock("job").atLeast(LONG).acquire(LONG);
+    Lease lease = confirming("2s").lock("job").atLeast(LONG).acquire(LONG);
     replica.kill();
     assertThatThrownBy(() -> lease.holdAtLeast(LONG)).isInstanceOf(StoreRefusedException.class);
     assertThat(lease.holdAtLeast(Duration.ZERO)).isTrue();

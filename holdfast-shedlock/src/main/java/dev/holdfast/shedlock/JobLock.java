@@ -5,7 +5,6 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.spi.DurationText;
-import dev.holdfast.spi.StoreLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -43,9 +42,6 @@ final class JobLock extends AbstractSimpleLock {
 
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration newConfiguration) {
-    if (!(lease instanceof StoreLease own)) {
-      return begin(newConfiguration, lease, false);
-    }
     Duration minimum = newConfiguration.getLockAtLeastFor();
     // First, so that the old lockAtMostFor cannot pass during the round trip.
     Optional<SimpleLock> extended = begin(newConfiguration, lease, true);
@@ -54,7 +50,9 @@ final class JobLock extends AbstractSimpleLock {
       return extended;
     }
     try {
-      return own.holdAtLeast(minimum) ? extended : Optional.empty();
+      return lease.holdAtLeast(minimum) ? extended : Optional.empty();
+    } catch (UnsupportedOperationException thirdPartyLease) {
+      return begin(newConfiguration, lease, false);
     } catch (HoldfastException failure) {
       // The lease is still valid, and an exception would stop KeepAliveLockProvider's extensions.
       LOGGER.log(Level.WARNING, "The new lockAtLeastFor is not stored: {0}", failure.getMessage());

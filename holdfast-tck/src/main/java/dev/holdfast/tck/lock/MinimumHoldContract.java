@@ -13,7 +13,6 @@ import dev.holdfast.LockView.Holder;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.spi.HoldAnswer;
-import dev.holdfast.spi.StoreLease;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.arena.Arena;
@@ -175,9 +174,9 @@ final class MinimumHoldContract {
   void canBeReplaced_byAShorterOne() throws Exception {
     Lease lease = lock.atLeast(HOUR).acquire(WAIT);
     long start = System.nanoTime();
-    assertThat(((StoreLease) lease).holdAtLeast(SHORT)).isTrue();
+    assertThat(lease.holdAtLeast(SHORT)).isTrue();
     lease.close();
-    assertThat(((StoreLease) lease).holdAtLeast(HOUR)).isFalse();
+    assertThat(lease.holdAtLeast(HOUR)).isFalse();
     other.acquire(WAIT).close();
     assertPassed(SHORT, start);
   }
