@@ -43,7 +43,7 @@ class ExitCodeTest {
     assertThat(run("rum", "x").expect(64).err())
         .isEqualTo(
             """
-            holdfast: there is no command 'rum'; there are: run, ls, show, release, demo, completion
+            holdfast: there is no command 'rum'; there are: run, ls, show, release, doctor, demo, completion
             See 'holdfast --help'.
             """);
   }

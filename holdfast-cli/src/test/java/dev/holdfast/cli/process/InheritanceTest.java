@@ -48,6 +48,11 @@ class InheritanceTest {
   }
 
   @Test
+  void argumentsThatAreNotText() throws IOException {
+    assertSameAsEnv("\"$@\" printf '[%s]' $'caf\\xe9' '' $'\\xff\\xfe' $'\\xe2\\x82' ''");
+  }
+
+  @Test
   void closedDescriptors_andLimits() throws IOException {
     assertSameAsEnv("ulimit -Sn 100; \"$@\" sh -c 'ls /proc/$$/fd; ulimit -n' <&-");
   }

@@ -1,0 +1,60 @@
+package dev.holdfast.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.testing.process.Waiting;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a job under cron relies on, with the embedded Redis. */
+@Tag("slow")
+class CronTest {
+
+  @TempDir Path folder;
+
+  @AfterEach
+  void endAll() {
+    Holdfast.endAllIn(folder);
+  }
+
+  private Holdfast.Builder job(String script) {
+    return Holdfast.command(
+        folder, "run", "job", "-qn", "-E", "0", "--at-least", "1h", "--", "sh", "-c", script);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"exit 137", "kill -s KILL $PPID"})
+  void minimumHold_outlivesTheRunAndTheServer_untilReleased(String end) throws IOException {
+    job(end).run().expect(137);
+    Waiting.until(
+        Holdfast.SOON, () -> !Files.exists(folder.resolve("state/run")), () -> "the server to end");
+    assertThat(job("echo again").run()).isEqualTo(new Holdfast.Ended(0, "", ""));
+
+    assertThat(Holdfast.command(folder, "ls").run().expect(0).out()).contains("MIN-HOLD");
+
+    // A crashed holder cannot confirm the release.
+    String mode = end.startsWith("kill") ? "--force" : "--wait=20s";
+    Holdfast.command(folder, "release", "job", "--any-holder", mode).run().expect(0);
+    assertThat(job("echo again").run().out()).isEqualTo("again\n");
+  }
+
+  @Test
+  void emptyAddress_warnsEvenWhenQuiet() throws IOException {
+    assertThat(job("true").environment("HOLDFAST_URL", "").run().expect(0).err())
+        .contains("HOLDFAST_URL is empty", "this machine only");
+  }
+
+  @Test
+  void oddName_isReported_onOneLine() throws IOException {
+    Holdfast.Ended ended =
+        Holdfast.command(folder, "run", "e\u0301\nx", "-v", "--url", "memory:", "--", "true").run();
+    assertThat(ended.expect(0).err()).contains("NFC", "\\u{a}x").doesNotContain("\nx");
+  }
+}
