@@ -71,7 +71,10 @@ final class Fence {
   }
 
   void resumed() {
-    gap |= uncovered;
+    if (uncovered) {
+      gap = true;
+      chain.forEach(Fence::committing);
+    }
   }
 
   /** Spring offers no hook to install a barrier for NOT_SUPPORTED, so it is refused afterwards. */

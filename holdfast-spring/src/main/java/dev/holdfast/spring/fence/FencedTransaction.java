@@ -18,11 +18,13 @@ record FencedTransaction(
     fence.requireNoGap();
     if (status.isReadOnly()) {
       database.table().endReadOnly(fence);
-    } else if (database.usesJpa()
-        && !status.isRollbackOnly()
-        && Jpa.flushesAutomatically(database.manager())) {
-      // JPA would flush inside the commit, after the lease check, and a flush can block for long.
-      status.flush();
+    } else if (!status.isRollbackOnly()) {
+      if (database.usesJpa() && Jpa.flushesAutomatically(database.manager())) {
+        // JPA would flush inside the commit, after the lease check, and a flush can block for long.
+        status.flush();
+      }
+      // The row lock is gone if the method has caught a deadlock or run DDL on MariaDB.
+      fence.chain.forEach(database.table()::check);
     }
     fence.chain.forEach(Fence::requireLease);
     if (!status.isReadOnly()) {

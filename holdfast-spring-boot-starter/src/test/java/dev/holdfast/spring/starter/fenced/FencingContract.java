@@ -211,6 +211,19 @@ abstract class FencingContract {
   }
 
   @Test
+  void rowLockReleasedMidway_isCaughtBeforeTheCommit() {
+    assertRolledBack(
+        () ->
+            calls.transactional(
+                id,
+                () -> {
+                  bank.jdbc.execute("ROLLBACK");
+                  overtake();
+                  deposit();
+                }));
+  }
+
+  @Test
   void swallowedRejection_stillReachesTheCaller() {
     assertRolledBack(
         () ->

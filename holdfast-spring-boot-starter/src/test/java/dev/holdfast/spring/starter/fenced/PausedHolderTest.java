@@ -47,6 +47,7 @@ class PausedHolderTest {
       List<String> stores =
           List.of(
               a.uri(),
+              b.uri() + "?layout=redisson",
               etcd.uri(),
               sentinel.uri(),
               cluster.uri(),
