@@ -237,7 +237,7 @@ class MixedClientsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"REDIS", "ETCD"})
+  @EnumSource
   void minimumHold_delaysAReleasedWaiter_afterItsClientClosed(Store store) throws Exception {
     connect(store, Version.CURRENT);
     Duration minimum = Duration.ofSeconds(2);
