@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
     },
     footer = {
       "",
-      "Durations: 500ms, 10s, 2m, 1h, or ISO 8601 such as PT1M30S.",
+      "Durations: 500ms, 1.5s, 1m30s, 1h, or ISO 8601 such as PT1M30S.",
       "",
       "COMMAND runs without a shell and inherits all file descriptors and the",
       "environment, plus HOLDFAST_LOCK, HOLDFAST_TOKEN (the fencing token),",

@@ -61,15 +61,16 @@ final class Waits {
   /** A minimum hold time that fits into the lease time. */
   static Duration checkedMinimum(Duration minimum, Optional<Duration> leaseTime) {
     if (Objects.requireNonNull(minimum, "minimum").isNegative()) {
-      throw new IllegalArgumentException("A minimum hold time must not be negative: " + minimum);
+      throw new IllegalArgumentException(
+          "A minimum hold time must not be negative: " + DurationText.of(minimum));
     }
     Duration capped = minimum.compareTo(MAX) > 0 ? MAX : minimum;
     if (capped.compareTo(leaseTime.orElse(MAX)) > 0) {
       throw new IllegalArgumentException(
           "The minimum hold time "
-              + minimum
+              + DurationText.of(minimum)
               + " is longer than the lease time "
-              + leaseTime.orElse(MAX));
+              + DurationText.of(leaseTime.orElse(MAX)));
     }
     return capped;
   }
