@@ -83,7 +83,8 @@ final class ClusterServers implements Servers {
         SlotMove move = cluster.move(shard.sessions(), primary, target);
         String record = shard.lock(new ResourceId(ResourceKind.LOCK, draw.lock())).record();
         String first = draw.oneOf(List.of(shard.sessions(), record));
-        fault.lasting(draw.time(), () -> move.begin().keys(first), move::end);
+        // Sometimes longer than a TTL, so that leases depend on renewals during the move.
+        fault.lasting(draw.time().multipliedBy(3), () -> move.begin().keys(first), move::end);
       }
       default -> throw draw.unsupported();
     }

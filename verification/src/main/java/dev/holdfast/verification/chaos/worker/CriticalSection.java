@@ -47,7 +47,8 @@ final class CriticalSection {
       worker.stats().count(WorkerStats.HANDED_OFF);
     }
     // A short lease time would end before the fault that is aimed at it.
-    boolean renewed = held.remaining().get().toMillis() > Way.LEASE_MILLIS_MAX;
+    long shortMillis = Math.min(Way.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
+    boolean renewed = held.remaining().get().toMillis() > shortMillis;
     Optional<Breakpoint> aimed =
         renewed ? worker.reach(Place.WORKING, request.names()) : Optional.empty();
     boolean valid = true;
