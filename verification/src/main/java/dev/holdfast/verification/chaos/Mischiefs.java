@@ -131,10 +131,10 @@ final class Mischiefs {
     Post post = choice.get(random.nextInt(choice.size()));
     String lock = locks.get(random.nextInt(locks.size()));
     Duration time = Duration.ofNanos(random.nextLong(ttl.toNanos() / 2));
-    // Topology changes alternate at random between a held lease and ongoing handoffs.
-    boolean underLease = random.nextBoolean() && mayAimAt(post);
     for (Mischief mischief : candidates.stream().distinct().toList()) {
       if (isPossibleNow(mischief, post)) {
+        // Topology changes alternate between a held lease and ongoing handoffs.
+        boolean underLease = done.getOrDefault(mischief, 0L) % 2 == 0 && mayAimAt(post);
         begin(new Draw(mischief, post, lock, time, random), underLease);
         return Optional.of(mischief);
       }
