@@ -73,7 +73,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
 
   @Override
   public DistributedLock lock(String name) {
-    LockNames.check(name);
+    checkName(name);
     return lock(name, LockMode.WRITE);
   }
 
@@ -83,14 +83,14 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
 
   @Override
   public DistributedReadWriteLock readWriteLock(String name) {
-    LockNames.check(name);
+    checkName(name);
     checkSharing("shared locks");
     return new EngineReadWriteLock(lock(name, LockMode.READ), lock(name, LockMode.WRITE));
   }
 
   @Override
   public DistributedSemaphore semaphore(String name) {
-    LockNames.check(name);
+    checkName(name);
     checkSharing("semaphores");
     return new EngineSemaphore(
         this, new ResourceId(ResourceKind.SEMAPHORE, name), LockOptions.NONE);
@@ -127,21 +127,26 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     return candidate(name, new LockOptions(true, Optional.empty(), candidate, Duration.ZERO));
   }
 
-  private LeaderElection candidate(String name, LockOptions options) {
+  private void checkName(String name) {
     LockNames.check(name);
+    context.store().checkName(name);
+  }
+
+  private LeaderElection candidate(String name, LockOptions options) {
+    checkName(name);
     return new Candidate(this, new ResourceId(ResourceKind.LOCK, name), options.note());
   }
 
   @Override
   public DistributedCountDownLatch countDownLatch(String name) {
-    LockNames.check(name);
+    checkName(name);
     checkSharing("latches");
     return new EngineLatch(this, latches, new ResourceId(ResourceKind.LATCH, name));
   }
 
   @Override
   public List<LockView> inspect(String name) {
-    LockNames.check(name);
+    checkName(name);
     return new Operator(this).inspect(name);
   }
 
@@ -154,7 +159,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   @Override
   public RevokeOutcome revoke(String name, long fencingToken, RevokeMode mode, Duration wait)
       throws InterruptedException {
-    LockNames.check(name);
+    checkName(name);
     Objects.requireNonNull(mode, "mode");
     return new Operator(this).revoke(name, fencingToken, mode, Waits.checkedNanos(wait));
   }

@@ -63,6 +63,15 @@ public interface LockStore {
   }
 
   /**
+   * Rejects a name that this store cannot lock safely. Called on the application's thread before
+   * the name is used; never blocks.
+   *
+   * @param name a valid name
+   * @throws IllegalArgumentException with the reason and the remedy
+   */
+  default void checkName(String name) {}
+
+  /**
    * How long a call may stay without an answer before it fails.
    *
    * @return the command time-out

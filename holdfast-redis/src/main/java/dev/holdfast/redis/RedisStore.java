@@ -8,6 +8,7 @@ import dev.holdfast.redis.connection.Network;
 import dev.holdfast.redis.connection.RedisErrors;
 import dev.holdfast.redis.connection.RedisOptions;
 import dev.holdfast.redis.connection.RedisOptions.Topology;
+import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.redisson.Hashes;
 import dev.holdfast.redis.redisson.RedissonSession;
@@ -40,6 +41,7 @@ final class RedisStore implements LockStore {
   /** Shards far apart, which in a Cluster of three primaries or more others keep. */
   private static final int CONNECT_TRIES = 3;
 
+  private final ShardCharset charset = ShardCharset.ofThisJvm();
   private final RedisOptions options;
   private final RedisErrors errors;
   private final Network network;
@@ -85,8 +87,13 @@ final class RedisStore implements LockStore {
   }
 
   @Override
+  public void checkName(String name) {
+    var unused = charset.shardOf(name, shards.size());
+  }
+
+  @Override
   public int shardOf(ResourceId resource) {
-    return ShardKeys.of(resource.name(), shards.size());
+    return charset.shardOf(resource.name(), shards.size());
   }
 
   @Override

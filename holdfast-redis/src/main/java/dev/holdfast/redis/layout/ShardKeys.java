@@ -4,6 +4,8 @@ import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import io.lettuce.core.cluster.SlotHash;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
@@ -82,7 +84,11 @@ public final class ShardKeys {
    * shards.
    */
   public static int of(String name, int shards) {
-    return shards == 1 ? 0 : SlotHash.getSlot(name) % shards;
+    return of(name, shards, StandardCharsets.UTF_8);
+  }
+
+  static int of(String name, int shards, Charset charset) {
+    return shards == 1 ? 0 : SlotHash.getSlot(name.getBytes(charset)) % shards;
   }
 
   /** The slot of all keys and channels, in a Cluster. */

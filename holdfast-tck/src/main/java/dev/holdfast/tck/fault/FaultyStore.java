@@ -73,6 +73,11 @@ public final class FaultyStore implements LockStore {
   }
 
   @Override
+  public void checkName(String name) {
+    delegate.checkName(name);
+  }
+
+  @Override
   public int shardOf(ResourceId resource) {
     return delegate.shardOf(resource);
   }

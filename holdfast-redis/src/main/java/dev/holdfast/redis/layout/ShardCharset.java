@@ -1,0 +1,46 @@
+package dev.holdfast.redis.layout;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.charset.Charset;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The charset in which a name is hashed to its Cluster shard. Clients that disagree on it do not
+ * exclude each other. It is UTF-8, but released clients use their JVM's default: where the two
+ * differ, only the operator knows what the other clients do. Immutable.
+ */
+public final class ShardCharset {
+
+  private static final String PROPERTY = "holdfast.shardCharset";
+
+  private final Charset charset;
+  private final boolean ambiguous;
+
+  ShardCharset(Charset platform, @Nullable String chosen) {
+    try {
+      this.charset = chosen == null ? platform : Charset.forName(chosen.strip());
+    } catch (IllegalArgumentException unknown) {
+      throw new IllegalArgumentException(
+          "-D" + PROPERTY + "=" + chosen + " is not a charset, such as UTF-8", unknown);
+    }
+    this.ambiguous = chosen == null && !platform.equals(UTF_8);
+  }
+
+  public static ShardCharset ofThisJvm() {
+    return new ShardCharset(Charset.defaultCharset(), System.getProperty(PROPERTY));
+  }
+
+  /** Throws {@link IllegalArgumentException} if other clients may choose a different shard. */
+  public int shardOf(String name, int shards) {
+    if (shards > 1 && ambiguous && !Arrays.equals(name.getBytes(charset), name.getBytes(UTF_8))) {
+      throw new IllegalArgumentException(
+          ("A name that is not ASCII has no unique Redis Cluster shard in a JVM whose default"
+                  + " charset is %1$s. Start Java with -D%2$s=UTF-8, or with -D%2$s=%1$s to share"
+                  + " such names with older Holdfast clients that run in that charset.")
+              .formatted(charset, PROPERTY));
+    }
+    return ShardKeys.of(name, shards, charset);
+  }
+}
