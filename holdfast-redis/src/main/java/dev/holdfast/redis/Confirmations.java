@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -43,14 +44,37 @@ final class Confirmations {
   private final Map<RequestId, Mark> marks = new ConcurrentHashMap<>();
   private final AtomicLong renewedNanos;
 
+  /**
+   * Whether a request's grant counts. Several confirmations of it can be in flight, one for a push
+   * and one for the client's own call, and the first to finish decides for all: a grant is never
+   * both handed out and released here.
+   *
+   * @param sequence of the confirmed grant; 0 if there is none
+   * @param rejection why the request is being released; null unless it is
+   */
+  private record Verdict(long sequence, @Nullable Throwable rejection) {
+    static final Verdict OPEN = new Verdict(0, null);
+
+    Verdict after(long granted, @Nullable Throwable failure) {
+      if (rejection != null) {
+        return this;
+      }
+      if (failure == null) {
+        return new Verdict(granted, null);
+      }
+      boolean rejected = sequence == 0 && tooFew(failure);
+      return rejected ? new Verdict(0, failure) : this;
+    }
+  }
+
   /** What is known of a request that was made and not released. */
   private static final class Mark {
 
     private final Runnable again;
+    private final AtomicReference<Verdict> verdict = new AtomicReference<>(Verdict.OPEN);
 
     // Each written by one thread at a time, in the order of the answers and messages.
     private volatile boolean othersWait;
-    private volatile long confirmedSequence;
     private volatile @Nullable Throwable refusal;
 
     /** Asks the store again, for what it says now. */
@@ -167,6 +191,12 @@ final class Confirmations {
    */
   CompletionStage<RequestAnswer> answered(
       SessionState at, RequestId id, RequestAnswer answer, Supplier<CompletionStage<?>> release) {
+    Mark mark = marks.get(id);
+    Throwable rejection = mark == null ? null : mark.verdict.get().rejection();
+    if (rejection != null) {
+      // This call may have entered the request again.
+      return refused(rejection, release);
+    }
     if (!parts.confirmed || answer instanceof RequestAnswer.Queued) {
       return CompletableFuture.completedFuture(answer);
     }
@@ -174,29 +204,38 @@ final class Confirmations {
       forget(id);
       return CompletableFuture.completedFuture(answer);
     }
-    Mark mark = marks.get(id);
-    if (mark != null && mark.confirmedSequence == granted.grant().sequence()) {
+    if (mark != null && mark.verdict.get().sequence() == granted.grant().sequence()) {
       return CompletableFuture.completedFuture(answer);
     }
     return at.link()
         .confirm(parts.keys.sign())
-        .<CompletionStage<RequestAnswer>>handle(
-            (confirmed, failure) ->
-                failure == null
-                    ? CompletableFuture.completedFuture(confirmed(mark, granted))
-                    : refused(failure, release))
+        .handle((confirmed, failure) -> decide(mark, granted, failure, release))
         .thenCompose(Function.identity());
   }
 
-  private static RequestAnswer confirmed(@Nullable Mark mark, RequestAnswer.Granted granted) {
-    Grant grant = granted.grant();
+  private static CompletionStage<RequestAnswer> decide(
+      @Nullable Mark mark,
+      RequestAnswer.Granted granted,
+      @Nullable Throwable failure,
+      Supplier<CompletionStage<?>> release) {
     if (mark == null) {
-      return granted;
+      return failure == null
+          ? CompletableFuture.completedFuture(granted)
+          : refused(failure, release);
     }
-    mark.confirmedSequence = grant.sequence();
+    Grant grant = granted.grant();
+    Verdict verdict = mark.verdict.updateAndGet(before -> before.after(grant.sequence(), failure));
+    Throwable rejection = verdict.rejection();
+    if (rejection != null) {
+      return refused(rejection, release);
+    }
+    if (failure != null && !(verdict.sequence() == grant.sequence() && tooFew(failure))) {
+      return CompletableFuture.failedFuture(failure);
+    }
     // Somebody may have begun to wait meanwhile, and it is told only once.
-    return new RequestAnswer.Granted(
-        new Grant(grant.sequence(), grant.othersWait() || mark.othersWait), granted.units());
+    return CompletableFuture.completedFuture(
+        new RequestAnswer.Granted(
+            new Grant(grant.sequence(), grant.othersWait() || mark.othersWait), granted.units()));
   }
 
   /** What too few replicas have is given back. When nobody can tell, the client asks again. */
@@ -213,6 +252,10 @@ final class Confirmations {
               // If it is not released, the client releases it again when it hears of the refusal.
               throw new CompletionException(cause);
             });
+  }
+
+  private static boolean tooFew(Throwable failure) {
+    return cause(failure) instanceof TooFewReplicasException;
   }
 
   private static Throwable cause(Throwable failure) {
@@ -236,7 +279,7 @@ final class Confirmations {
     @Override
     public void onGrant(RequestId id, ResourceId resource, Grant grant) {
       Mark mark = marks.get(id);
-      if (mark == null || mark.confirmedSequence != 0) {
+      if (mark == null || mark.verdict.get().sequence() != 0) {
         // To whoever does not wait for it, it is a grant to give back, or nothing new.
         super.onGrant(id, resource, grant);
         return;

@@ -168,6 +168,27 @@ class ReplicasTest {
     assertThat(client.lock("other").tryLock()).isTrue();
   }
 
+  /** A pushed grant and the waiter's periodic check make two such calls. */
+  @Test
+  void grantReleasedForLackOfReplicas_isNotConfirmedByAConcurrentCall() throws Exception {
+    Peer peer = opened(Peer.connect(primary.uri() + "?minReplicas=1&minReplicasTimeout=3s", "a"));
+    Peer.get(peer.session().renew());
+    replica.pause();
+    var first = peer.session().request(Peer.waiting("r1", "k")).toCompletableFuture();
+    // The second call starts later, so that it has time left when the first has timed out.
+    var second =
+        CompletableFuture.supplyAsync(
+                () -> Peer.waiting("r1", "k"),
+                CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, threads))
+            .thenCompose(peer.session()::request);
+    assertRefused(first, "minReplicas=1");
+
+    replica.resume();
+
+    assertRefused(second, "minReplicas=1");
+    assertFreeForOthers("k");
+  }
+
   @Test
   void manyAtOnce_shareTheWaits() throws Exception {
     LockClient client = confirming("10s");
