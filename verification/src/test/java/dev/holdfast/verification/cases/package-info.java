@@ -1,6 +1,6 @@
 /**
  * Failures that users of lock libraries have reported, those that need processes or a broken
- * network: one class for each, named after the id in {@code docs/cases.md}.
+ * network: one class for each, named after the id in {@code verification/cases.md}.
  */
 @NullMarked
 package dev.holdfast.verification.cases;
