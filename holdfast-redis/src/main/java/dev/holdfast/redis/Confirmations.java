@@ -12,6 +12,7 @@ import dev.holdfast.spi.SessionListener;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -80,6 +81,10 @@ final class Confirmations {
     /** Asks the store again, for what it says now. */
     private Mark(Runnable again) {
       this.again = again;
+    }
+
+    private Verdict verdict() {
+      return Objects.requireNonNull(verdict.get());
     }
   }
 
@@ -192,7 +197,7 @@ final class Confirmations {
   CompletionStage<RequestAnswer> answered(
       SessionState at, RequestId id, RequestAnswer answer, Supplier<CompletionStage<?>> release) {
     Mark mark = marks.get(id);
-    Throwable rejection = mark == null ? null : mark.verdict.get().rejection();
+    Throwable rejection = mark == null ? null : mark.verdict().rejection();
     if (rejection != null) {
       // This call may have entered the request again.
       return refused(rejection, release);
@@ -204,7 +209,7 @@ final class Confirmations {
       forget(id);
       return CompletableFuture.completedFuture(answer);
     }
-    if (mark != null && mark.verdict.get().sequence() == granted.grant().sequence()) {
+    if (mark != null && mark.verdict().sequence() == granted.grant().sequence()) {
       return CompletableFuture.completedFuture(answer);
     }
     return at.link()
@@ -279,7 +284,7 @@ final class Confirmations {
     @Override
     public void onGrant(RequestId id, ResourceId resource, Grant grant) {
       Mark mark = marks.get(id);
-      if (mark == null || mark.verdict.get().sequence() != 0) {
+      if (mark == null || mark.verdict().sequence() != 0) {
         // To whoever does not wait for it, it is a grant to give back, or nothing new.
         super.onGrant(id, resource, grant);
         return;
