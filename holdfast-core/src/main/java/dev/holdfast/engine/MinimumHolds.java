@@ -59,6 +59,13 @@ final class MinimumHolds {
             client, call.handle((answer, failure) -> true), Acquisition.graceNanos(client))
         .thenApply(
             over -> {
+              if (!call.isDone() && lease.lossReason() == null) {
+                throw new StoreUnavailableException(
+                    "The store did not confirm the minimum hold time. Try again.",
+                    lease.queue().resource().name(),
+                    client.store(),
+                    null);
+              }
               HoldAnswer answer = call.getNow(HoldAnswer.NOT_HOLDING);
               if (answer == HoldAnswer.UNSUPPORTED && warned.compareAndSet(false, true)) {
                 LOGGER.log(

@@ -573,8 +573,7 @@ final class StoreRequest implements StoreCalls.Answers {
    * that asks again may be on its way and would be granted anew.
    */
   void missing(Effects effects) {
-    boolean given = state == RequestState.GRANTED || state == RequestState.SHRINKING;
-    if (given && !withdrawn) {
+    if (state.holds() && !withdrawn) {
       withdraw(effects);
       core.onLost(this, LossReason.STORE_SAID, effects);
     }

@@ -9,13 +9,18 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.memory.MemorySpaceView;
+import dev.holdfast.spi.SessionListener;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -104,5 +109,45 @@ class UnconfirmedTest {
     CompletableFuture<Lease> next = client.lock("k").acquireAsync(LONG);
     assertThat(time.runUntil(next::isDone, LONG)).isTrue();
     assertThat(next).isCompleted();
+  }
+
+  @Test
+  void grantFoundMissingBeforeTheSessionIsConfirmed_isRequestedAgain() {
+    assertThat(time.runUntil(client.lock("other").acquireAsync()::isDone, LONG)).isTrue();
+    time.advance(Duration.ofSeconds(1));
+    network.faults().next(Call.RENEW, Fate.late(Duration.ofMillis(200)));
+    CompletableFuture<Lease> lease = client.lock("k").acquireAsync(LONG);
+    time.stepWall(Duration.ofSeconds(2));
+    assertThat(time.runUntil(lease::isDone, Duration.ofMillis(50))).isFalse();
+
+    SessionListener events = ((FaultySession) network.store().sessions().get(0)).inner();
+    events.known().stream()
+        .filter(known -> known.resource().name().equals("k"))
+        .forEach(known -> events.onMissing(Set.of(known.id())));
+
+    assertThat(time.runUntil(lease::isDone, LONG)).isTrue();
+    assertThat(network.faults().count(Call.RELEASE)).isOne();
+    assertThat(lease.join().isHeld()).isTrue();
+  }
+
+  @Test
+  void minimumHoldThatTimesOut_failsInsteadOfReportingTheLeaseAsEnded() {
+    CompletableFuture<Lease> acquired = client.lock("k").acquireAsync();
+    assertThat(time.runUntil(acquired::isDone, LONG)).isTrue();
+    Lease lease = acquired.join();
+    // Each answer is in time, but the last call also waits for those before it.
+    Fate slow = Fate.answeredLate(network.store().commandTimeout().minusMillis(1));
+    List<FutureTask<Boolean>> calls = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      network.faults().next(Call.SETTLE, slow);
+      calls.add(new FutureTask<>(() -> lease.holdAtLeast(LONG)));
+      Thread caller = new Thread(calls.get(i));
+      caller.start();
+      await().until(() -> caller.getState() == Thread.State.WAITING);
+    }
+    time.advance(LONG);
+
+    assertThat(lease.isHeld()).isTrue();
+    assertThatThrownBy(calls.get(3)::get).hasCauseInstanceOf(StoreUnavailableException.class);
   }
 }
