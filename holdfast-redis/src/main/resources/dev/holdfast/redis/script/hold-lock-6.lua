@@ -34,7 +34,7 @@ local entry = redis.call('HGET', sessions, session)
 -- include caller.lua
 local held = redis.call('GET', record)
 -- include holder.lua
-local own = holder == '' and redis.call('HGET', waiters, request)
+local own = held and holder == '' and redis.call('HGET', waiters, request)
 -- include sharer.lua
 if holder == request and remaining > 0 then
   share = {sequence = string.sub(held, 17, 32), units = 'all',

@@ -52,4 +52,15 @@ class HoldLockScriptTest {
       assertThat(stage.expired(HOLD).run(Script.SWEEP_LOCK, keys)).isEqualTo("removed");
     }
   }
+
+  @ParameterizedTest
+  @EnumSource
+  void readerWhoseRecordWasDeleted_leavesNoMalformedRecord(RedisVersion version) {
+    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
+      stage.session("s").shares("r", "s", 1).redis().command("DEL", stage.record());
+      Object answer = hold(stage, "s", "3", "r");
+      assertThat(stage.redis().command("GET", stage.record())).isNull();
+      assertThat(answer).isEqualTo("not-holding");
+    }
+  }
 }
