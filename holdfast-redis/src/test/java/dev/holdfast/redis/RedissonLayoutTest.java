@@ -10,6 +10,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockSummary;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.testing.proxy.HeldRequest;
@@ -166,8 +167,32 @@ class RedissonLayoutTest {
     try (LockClient client = LockClient.connect(uri.replace("//", "//holdfast:SECRET@"));
         Lease lease = client.lock("lock:7").acquire(WAIT)) {
       assertThat(client.list("*")).extracting(LockSummary::name).containsExactly("lock:7");
+      assertThat(client.diagnose())
+          .noneMatch(found -> found.status() == StoreFinding.Status.FAILED);
       assertThatThrownBy(() -> client.lock("n").lock()).hasMessageContaining("NOPERM");
       await().atMost(WAIT).until(() -> raw.command("EXISTS", "{hf:0}:l:n").equals(0L));
     }
+  }
+
+  @Test
+  void forceUnlock_isNoticedWithoutARenewal() throws Exception {
+    try (LockClient client = LockClient.connect(uri + "&ttl=1h")) {
+      Lease early = client.lock("n").acquire(WAIT);
+      redissonUnlocks();
+      await().atMost(WAIT).until(() -> !early.isHeld() && subscribers() == 0);
+
+      raw.command("CONFIG", "RESETSTAT");
+      Lease late = client.lock("n").acquire(WAIT);
+      await()
+          .atMost(WAIT)
+          .until(() -> subscribers() == 1 && raw.commandStats().containsKey("hgetall"));
+      assertThat(late.isHeld()).isTrue();
+      redissonUnlocks();
+      await().atMost(WAIT).until(() -> !late.isHeld() && subscribers() == 0);
+    }
+  }
+
+  private long subscribers() {
+    return (Long) ((List<?>) raw.command("PUBSUB", "NUMSUB", "redisson_lock__channel:{n}")).get(1);
   }
 }

@@ -30,6 +30,9 @@ final class Claim {
   /** The head start of a notified Redisson waiter, which has no place in the native queue. */
   private static final Duration YIELD = Duration.ofMillis(10);
 
+  /** Shorter leases do not pay for a subscription. */
+  private static final Duration WATCH_DELAY = Duration.ofMillis(100);
+
   private final SessionParts parts;
   private final StoreSession inner;
   private final Request request;
@@ -73,8 +76,12 @@ final class Claim {
                     }));
   }
 
-  /** The native lock or the hash may have become available. */
+  /** The native lock or the hash may have become available, or a held hash was deleted. */
   void wake() {
+    if (granted) {
+      verify();
+      return;
+    }
     if (waking) {
       return;
     }
@@ -159,6 +166,7 @@ final class Claim {
     if (current.held()) {
       granted = true;
       watch.stop();
+      watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
       // Redisson's waiters are invisible, so local handoffs must always assume some.
       return completedFuture(new RequestAnswer.Granted(new Grant(current.sequence(), true)));
     }
@@ -187,7 +195,50 @@ final class Claim {
         .renew()
         .thenAccept(
             held -> {
-              if (!held && granted && !withdrawn && hash == current) {
+              if (!holds(current)) {
+                return;
+              }
+              if (held) {
+                // The link may have been replaced.
+                watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
+              } else {
+                reportLoss();
+              }
+            });
+  }
+
+  private boolean holds(HashLease current) {
+    return granted && !withdrawn && hash == current;
+  }
+
+  /** Best effort, like {@link #verify}: after a failure, the next renewal detects the loss. */
+  private void watchForcedUnlock() {
+    parts
+        .resume(parts.hashes.link(request.resource().name()))
+        .thenAccept(
+            link -> {
+              if (granted && !withdrawn) {
+                watch.listen(link);
+              }
+            });
+  }
+
+  private void verify() {
+    HashLease current = hash;
+    if (current == null || withdrawn) {
+      return;
+    }
+    current
+        .verify()
+        // The native renewal delivers a revocation first, so that it is reported as such.
+        .thenCompose(
+            held ->
+                held
+                    ? completedFuture(true)
+                    : parts.resume(inner.renew()).thenApply(answer -> false))
+        .thenAccept(
+            held -> {
+              if (!held && holds(current)) {
                 reportLoss();
               }
             });

@@ -61,6 +61,11 @@ final class HashLease {
     return !held || millis == 0 ? completedFuture(held) : expire(Expiry.of(millis));
   }
 
+  /** Answers whether the hash is still held. Publishes nothing, which a renewal may. */
+  CompletionStage<Boolean> verify() {
+    return expire(Expiry.UNCHANGED);
+  }
+
   /** Replaces the minimum hold; answers whether the hash is still held. */
   CompletionStage<Boolean> holdAtLeast(Duration minimum) {
     return expire(new Expiry(expiryMillis(), millis(minimum)));

@@ -113,6 +113,10 @@ public final class Hashes {
     return explained(router.all(refresh).thenCompose(call), errors, "");
   }
 
+  CompletionStage<Link> link(String name) {
+    return router.link(name);
+  }
+
   RedisErrors errors() {
     return errors;
   }
@@ -128,7 +132,7 @@ public final class Hashes {
   }
 
   private <T> CompletionStage<T> call(String name, Function<Link, CompletionStage<T>> call) {
-    return explained(router.link(name), errors, name)
+    return explained(link(name), errors, name)
         .thenCompose(link -> explained(call.apply(link), errors.at(link), name));
   }
 

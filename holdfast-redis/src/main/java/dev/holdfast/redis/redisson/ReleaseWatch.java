@@ -5,7 +5,7 @@ import dev.holdfast.spi.Scheduler;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes a claim when Redisson may have released its hash. Confined to the session's serial. */
+/** Wakes a claim when Redisson may have deleted the hash. Confined to the session's serial. */
 final class ReleaseWatch {
 
   /** Messages can be lost or forbidden, and a deleted key sends none. */
@@ -23,16 +23,25 @@ final class ReleaseWatch {
     this.wake = () -> parts.serial.run(wake);
   }
 
-  /** Listens on the link that found the hash busy. */
-  void start(Link current, Duration busyFor) {
+  void listen(Link current) {
     if (link != current) {
       stop();
       link = current;
       // The release may have come before the subscription.
       current.watch(channel, wake).thenRun(wake);
     }
+  }
+
+  /** Listens on the link that found the hash busy, and polls. */
+  void start(Link current, Duration busyFor) {
+    listen(current);
+    schedule(wake, busyFor.compareTo(POLL) < 0 ? busyFor.plusMillis(1) : POLL);
+  }
+
+  /** Replaces the pending task, which {@link #stop} cancels. */
+  void schedule(Runnable task, Duration delay) {
     timer.cancel();
-    timer = parts.schedule(wake, busyFor.compareTo(POLL) < 0 ? busyFor.plusMillis(1) : POLL);
+    timer = parts.schedule(task, delay);
   }
 
   void stop() {

@@ -39,6 +39,9 @@ public final class ExpireHash {
     /** Ends the minimum hold and keeps the lease. */
     public static final Expiry NO_MINIMUM = new Expiry(-1, 0);
 
+    /** Changes nothing, and only checks the holder. */
+    public static final Expiry UNCHANGED = of(-1);
+
     /** Ends both. */
     public static final Expiry DELETE = new Expiry(0, 0);
 

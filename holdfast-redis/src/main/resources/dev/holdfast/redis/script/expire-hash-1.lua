@@ -31,7 +31,7 @@ end
 
 local ends, longest = string.match(hold, '^ (%d+) (%d+)$')
 if expiry < 0 then
-  if not longest or left == 0 then
+  if atLeast < 0 or not longest or left == 0 then
     return 'done'
   end
   expiry = math.min(left, tonumber(longest))
