@@ -16,7 +16,6 @@ import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.asm.Type;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -99,7 +98,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
             .find(method, type)
             .ifPresent(
                 locked -> {
-                  String signature = method.getName() + Type.getMethodDescriptor(method);
+                  String signature = SelfCalls.signature(method);
                   FencedMethod fence = locked.fenced();
                   if (fence == null) {
                     unfenced.add(signature);
@@ -119,7 +118,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
         && !(unfenced.isEmpty() && fenced.isEmpty())
         && !isMock(instance)) {
       checkAdvice(bean, instance, type, !fenced.isEmpty());
-      fenced.values().forEach(FencedMethod::prepare);
+      // A method reference would link FencedMethod, which needs the optional spring-tx.
+      for (FencedMethod method : fenced.values()) {
+        method.prepare();
+      }
     }
   }
 

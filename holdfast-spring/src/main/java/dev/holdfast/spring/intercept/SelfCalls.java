@@ -2,18 +2,23 @@ package dev.holdfast.spring.intercept;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.FieldVisitor;
 import org.springframework.asm.Handle;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
-import org.springframework.util.ClassUtils;
+import org.springframework.core.BridgeMethodResolver;
+import org.springframework.util.ReflectionUtils;
 
 /** Looks in a class for calls of its own guarded methods, which pass the proxy by. */
 final class SelfCalls {
@@ -21,46 +26,94 @@ final class SelfCalls {
   private SelfCalls() {}
 
   /**
-   * Looks through the files of the class and of those that it extends.
+   * Looks through the files of the class, its supertypes and their inner classes.
    *
    * @param guarded the guarded methods, as name and descriptor
    * @return who calls what, in words; empty if there is nothing, or the files can't be read
    */
   static List<String> in(Class<?> type, Set<String> guarded) {
-    List<String> found = new ArrayList<>();
-    Class<?> next = type;
-    while (next != null && next != Object.class) {
-      found.addAll(inFile(next, guarded));
-      next = next.getSuperclass();
-    }
-    return found;
-  }
-
-  private static List<String> inFile(Class<?> type, Set<String> guarded) {
-    List<String> found = new ArrayList<>();
-    try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
-      if (file != null) {
-        new ClassReader(file)
-            .accept(new Calls(Type.getInternalName(type), guarded, found), ClassReader.SKIP_FRAMES);
+    Set<String> targets = new HashSet<>(guarded);
+    // A generic supertype calls the erased signature.
+    for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
+      if (guarded.contains(signature(BridgeMethodResolver.findBridgedMethod(method)))) {
+        targets.add(signature(method));
       }
-    } catch (IOException | RuntimeException unreadable) {
-      // A class of a newer Java than this Spring knows: there is no warning then.
-      return List.of();
     }
+    Set<Class<?>> types = new LinkedHashSet<>();
+    addHierarchy(type, types);
+    List<String> found = new ArrayList<>();
+    types.forEach(next -> new Calls(next, Type.getInternalName(next), targets, found).read());
     return found;
   }
 
+  static String signature(Method method) {
+    return method.getName() + Type.getMethodDescriptor(method);
+  }
+
+  private static void addHierarchy(@Nullable Class<?> type, Set<Class<?>> types) {
+    if (type != null && type != Object.class && types.add(type)) {
+      addHierarchy(type.getSuperclass(), types);
+      for (Class<?> implemented : type.getInterfaces()) {
+        // Consumer.andThen and similar library defaults would flag every implementation.
+        if (!implemented.getName().matches("(java|jakarta|org\\.springframework)\\..*")) {
+          addHierarchy(implemented, types);
+        }
+      }
+    }
+  }
+
+  /** Reads one class file: that of a type, or of a class nested in it. */
   private static final class Calls extends ClassVisitor {
 
+    private final Class<?> type;
     private final String owner;
+    private final String file;
     private final Set<String> guarded;
     private final List<String> found;
+    private final List<String> nested = new ArrayList<>();
+    private boolean hasInstance;
 
-    Calls(String owner, Set<String> guarded, List<String> found) {
+    Calls(Class<?> type, String file, Set<String> guarded, List<String> found) {
       super(SpringAsmInfo.ASM_VERSION);
-      this.owner = owner;
+      this.type = type;
+      this.owner = Type.getInternalName(type);
+      this.file = file;
       this.guarded = guarded;
       this.found = found;
+      this.hasInstance = file.equals(owner);
+    }
+
+    void read() {
+      try (InputStream bytes = type.getResourceAsStream("/" + file + ".class")) {
+        if (bytes != null) {
+          new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
+        }
+      } catch (IOException | RuntimeException unreadable) {
+        // A class of a newer Java than this Spring knows: there is no warning then.
+        return;
+      }
+      if (hasInstance) {
+        nested.forEach(name -> new Calls(type, name, guarded, found).read());
+      }
+    }
+
+    @Override
+    public void visitInnerClass(
+        String name, @Nullable String outer, @Nullable String simple, int access) {
+      if (name.startsWith(file) && name.lastIndexOf('$') == file.length()) {
+        nested.add(name);
+      }
+    }
+
+    @Override
+    public @Nullable FieldVisitor visitField(
+        int access,
+        String name,
+        String descriptor,
+        @Nullable String signature,
+        @Nullable Object value) {
+      hasInstance |= name.startsWith("this$");
+      return null;
     }
 
     @Override
@@ -70,7 +123,7 @@ final class SelfCalls {
         String descriptor,
         @Nullable String signature,
         String @Nullable [] exceptions) {
-      if ((access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
+      if (!hasInstance || (access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
         // A bridge only forwards to the overriding method, and a static method has no this.
         return null;
       }
@@ -78,8 +131,14 @@ final class SelfCalls {
         @Override
         public void visitMethodInsn(
             int opcode, String in, String name, String itsDescriptor, boolean ofInterface) {
-          boolean virtual = opcode == Opcodes.INVOKEVIRTUAL;
-          if (virtual && in.equals(owner) && guarded.contains(name + itsDescriptor)) {
+          // An override that calls super has already passed the proxy.
+          boolean onSelf =
+              opcode == Opcodes.INVOKESPECIAL
+                  ? file.equals(owner)
+                      && !caller.startsWith("lambda$" + name + "$")
+                      && !(caller.equals(name) && guarded.contains(caller + descriptor))
+                  : opcode != Opcodes.INVOKESTATIC && in.equals(owner);
+          if (onSelf && guarded.contains(name + itsDescriptor)) {
             found.add(caller + " calls " + name);
           }
         }
@@ -90,7 +149,8 @@ final class SelfCalls {
           for (Object argument : arguments) {
             // A reference such as this::name.
             if (argument instanceof Handle handle
-                && handle.getTag() == Opcodes.H_INVOKEVIRTUAL
+                && (handle.getTag() == Opcodes.H_INVOKEVIRTUAL
+                    || handle.getTag() == Opcodes.H_INVOKEINTERFACE)
                 && handle.getOwner().equals(owner)
                 && guarded.contains(handle.getName() + handle.getDesc())) {
               found.add(caller + " calls " + handle.getName());

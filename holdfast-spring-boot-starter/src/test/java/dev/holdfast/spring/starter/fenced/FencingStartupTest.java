@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -69,6 +70,39 @@ class FencingStartupTest {
 
     public void other() {
       run();
+    }
+  }
+
+  interface Handler<T> {
+    void run(T item);
+
+    default void other(T item) {
+      run(item);
+    }
+  }
+
+  static class GenericCall implements Handler<String> {
+    @Override
+    @Locked(name = "k", fenced = true)
+    public void run(String item) {}
+  }
+
+  static class Base {
+    @Locked(name = "k", fenced = true)
+    public void run() {}
+  }
+
+  static class SuperCall extends Base {
+    public void other() {
+      super.run();
+    }
+  }
+
+  static class InnerCall extends Base {
+    class Task {
+      void other() {
+        run();
+      }
     }
   }
 
@@ -168,7 +202,6 @@ class FencingStartupTest {
     assertFails(runner(jdbc, Stage.class), "other threads");
     assertFails(runner(jdbc, Reactive.class), "other threads");
     assertFails(runner(jdbc, Final.class), "final");
-    assertFails(runner(jdbc, SelfCall.class), "other calls run");
     assertFails(runner(jdbc, TransactionFirst.class), "begin before their locks");
     assertFails(runner(Calls.class, OtherManager.class), "no JDBC or JPA transaction manager");
     assertFails(runner(Calls.class).withPropertyValues("holdfast.enabled=false"), "disabled");
@@ -177,6 +210,12 @@ class FencingStartupTest {
             .withBean(Calls.class, Calls::new, bean -> bean.setLazyInit(true))
             .withClassLoader(new FilteredClassLoader(JdbcTemplate.class)),
         "spring-jdbc");
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {SelfCall.class, GenericCall.class, SuperCall.class, InnerCall.class})
+  void selfInvocation_failsStartup(Class<?> bean) {
+    assertFails(runner(jdbc, bean), "other calls run");
   }
 
   @Test

@@ -1,0 +1,61 @@
+package dev.holdfast.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.LockClient;
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.util.ClassUtils;
+
+/** Loads our classes anew, because a FilteredClassLoader hides nothing from the linker. */
+class OptionalLibrariesTest {
+
+  @EnableLocked
+  public static class Application implements Callable<String> {
+    @Override
+    public String call() {
+      assertThat(ClassUtils.isPresent("org.springframework.dao.DataAccessException", null))
+          .isFalse();
+      try (var context = new AnnotationConfigApplicationContext()) {
+        context.registerBean(LockClient.class, () -> LockClient.connect("memory:"));
+        context.register(Application.class, Job.class);
+        context.refresh();
+        return context.getBean(Job.class).run();
+      }
+    }
+  }
+
+  static class Job {
+    @Locked("job")
+    public String run() {
+      return Locks.currentLease().orElseThrow().name();
+    }
+  }
+
+  @Test
+  void lockedMethod_needsNoTransactionLibrary() throws Exception {
+    List<URL> required = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      File file = new File(entry);
+      if (!file.getName().matches("(spring-(tx|jdbc|orm)|jakarta.persistence|reactor)-.*")) {
+        required.add(file.toURI().toURL());
+      }
+    }
+    ClassLoader original = Thread.currentThread().getContextClassLoader();
+    try (var loader =
+        new URLClassLoader(required.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      Thread.currentThread().setContextClassLoader(loader);
+      Object application =
+          loader.loadClass(Application.class.getName()).getConstructor().newInstance();
+      assertThat(((Callable<?>) application).call()).isEqualTo("job");
+    } finally {
+      Thread.currentThread().setContextClassLoader(original);
+    }
+  }
+}
