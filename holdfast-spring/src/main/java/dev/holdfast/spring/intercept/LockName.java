@@ -6,7 +6,9 @@ import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -196,11 +198,12 @@ final class LockName {
     values.check(value);
     String text = String.valueOf(value);
     values.checkText(text, method.getDeclaringClass().getClassLoader());
-    new NameOperands(
-            new ExpressionState(context),
-            text.contains("null"),
-            (source, operand) -> values(part, "uses " + source + ", which ").checkOperand(operand))
+    Map<String, @Nullable Object> operands = new LinkedHashMap<>();
+    new NameOperands(new ExpressionState(context), text.contains("null"), operands::put)
         .visit(((SpelExpression) part).getAST(), false);
+    operands.forEach(
+        (source, operand) ->
+            values(part, "uses " + source + ", which ").checkOperand(operand, operands.values()));
     return text;
   }
 

@@ -64,6 +64,9 @@ final class NameOperands {
           });
     } else {
       if (operand && !(node instanceof OpPlus)) {
+        if (!callBeans && usesBean(node)) {
+          check.accept(node.toStringAST(), node.toStringAST()); // Counts as having a value.
+        }
         evaluate(node, value -> check.accept(node.toStringAST(), value));
       }
       // What a bean makes of its arguments is its own business.

@@ -70,14 +70,27 @@ final class NameValues {
     }
   }
 
-  /** Checks an operand of a concatenation, where SpEL joins the elements of an array. */
-  void checkOperand(@Nullable Object value) {
-    check(ObjectUtils.isArray(value) ? Arrays.asList(ObjectUtils.toObjectArray(value)) : value);
+  /** Checks one of the operands of a concatenation, where SpEL joins the elements of an array. */
+  void checkOperand(@Nullable Object value, Collection<?> all) {
+    checkPart(
+        ObjectUtils.isArray(value) ? Arrays.asList(ObjectUtils.toObjectArray(value)) : value,
+        all,
+        "is ");
+  }
+
+  /** A name with a missing part can still identify a lock if another part has a value. */
+  private void checkPart(@Nullable Object part, Collection<?> all, String verb) {
+    if (isEmpty(part) && !all.stream().allMatch(NameValues::isEmpty)) {
+      ambiguous.accept(
+          verb + "null or empty, so unrelated calls may share one lock; give it a default");
+    } else {
+      check(part, verb);
+    }
   }
 
   private void checkContainer(Object value, String verb) {
     if (value instanceof Collection<?> elements) {
-      elements.forEach(element -> check(element, "has an element that is "));
+      elements.forEach(element -> checkPart(element, elements, "has an element that is "));
       if (value instanceof Set<?> && elements.size() > 1) {
         checkOrder(value, verb);
       }
@@ -107,8 +120,9 @@ final class NameValues {
     }
   }
 
-  private static boolean isEmpty(Object value) {
-    return ObjectUtils.isEmpty(value)
+  private static boolean isEmpty(@Nullable Object value) {
+    return value == null
+        || ObjectUtils.isEmpty(value)
         || List.of(OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty())
             .contains(value)
         || Objects.toString(value.toString(), "").isBlank();

@@ -94,6 +94,11 @@ class C133_lockNamesTest {
       return name();
     }
 
+    @Locked("#{#tenant + ':' + #id}")
+    public String qualified(@Nullable String tenant, int id) {
+      return name();
+    }
+
     private static String name() {
       return Locks.currentLease().map(Lease::name).orElse("none");
     }
@@ -133,8 +138,8 @@ class C133_lockNamesTest {
               new Object[] {new Object()},
               Optional.of(new Object()),
               List.of(List.of(new Object())),
-              Arrays.asList(1, null),
-              Map.of("k", ""),
+              Arrays.asList("", null),
+              Map.of("k", new Object()),
               Set.of(1, 2),
               new Key(new Object()),
               new Key(new byte[1]),
@@ -176,13 +181,26 @@ class C133_lockNamesTest {
 
   @Test
   void ambiguousValue_keepsItsName_andIsLoggedOnce() {
-    for (Object part : List.of(Optional.of(7), new Key(null), new HashSet<>(Set.of(1, 2)))) {
+    for (Object part :
+        List.of(
+            Optional.of(7), new Key(null), Arrays.asList(1, null), new HashSet<>(Set.of(1, 2)))) {
       try (var context = TestApplication.start(STORE, Named.class);
           Warnings warnings = new Warnings("intercept.LockName")) {
         Named named = context.getBean(Named.class);
         assertThat(List.of(named.object(part), named.object(part))).containsOnly("order:" + part);
         assertThat(warnings.texts()).singleElement().asString().contains("#{#id}");
       }
+    }
+  }
+
+  @Test
+  void missingOperand_besideAValue_keepsItsName_andIsLogged() {
+    try (var context = TestApplication.start(STORE, Named.class);
+        Warnings warnings = new Warnings("intercept.LockName")) {
+      Named named = context.getBean(Named.class);
+      assertThat(named.qualified("", 7)).isEqualTo(":7");
+      assertThat(named.qualified(null, 7)).isEqualTo("null:7");
+      assertThat(warnings.texts()).singleElement().asString().contains("uses #tenant");
     }
   }
 
