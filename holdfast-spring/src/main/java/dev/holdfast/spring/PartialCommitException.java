@@ -1,11 +1,12 @@
 package dev.holdfast.spring;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.LockNotAcquiredException;
 
 /**
- * A {@linkplain Locked#fenced fenced} call with several transactions lost its lock partway: one was
- * rolled back after an earlier one had reached its commit. Retrying the call would repeat the
- * earlier writes.
+ * A {@linkplain Locked#fenced fenced} call lost its lock, or could not acquire a further one, after
+ * one of its transactions had reached its commit. Retrying the call would repeat the earlier
+ * writes.
  */
 public final class PartialCommitException extends HoldfastException {
 
@@ -15,15 +16,18 @@ public final class PartialCommitException extends HoldfastException {
    * Creates the exception.
    *
    * @param method the fenced method
-   * @param lockName the lock that was lost
+   * @param lockName the lock that was lost or not acquired
    * @param store the store's address without secrets
-   * @param cause the stale token or lost lease that ended the transaction
+   * @param cause the stale token, lost lease or failed acquisition that ended the call
    */
   public PartialCommitException(String method, String lockName, String store, Throwable cause) {
     super(
-        ("%s lost lock '%s'. A transaction was rolled back after an earlier one had reached its"
+        ("%s %s lock '%s' after one of its transactions had reached its"
                 + " commit; retry only if the earlier writes are idempotent")
-            .formatted(method, lockName),
+            .formatted(
+                method,
+                cause instanceof LockNotAcquiredException ? "could not acquire" : "lost",
+                lockName),
         lockName,
         store,
         cause);

@@ -8,6 +8,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The transaction state around a fenced call: the caller's transactions are suspended, and every
@@ -31,6 +32,7 @@ final class CallScope implements AutoCloseable {
   }
 
   void open() {
+    boolean suspends = TransactionSynchronizationManager.isActualTransactionActive();
     for (FencedDatabase database : databases.all()) {
       PlatformTransactionManager manager = database.manager();
       TransactionStatus empty = manager.getTransaction(NO_TRANSACTION);
@@ -43,7 +45,7 @@ final class CallScope implements AutoCloseable {
             }
           });
     }
-    fence.covered();
+    fence.covered(() -> suspends);
     AutoCommitBarrier.restoreAfterTransactions(fence);
     for (DataSource source : databases.sources()) {
       if (AutoCommitBarrier.install(source, fence)) {

@@ -3,6 +3,7 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
@@ -14,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
@@ -65,9 +67,18 @@ final class Fence {
     uncovered = true;
   }
 
-  /** A new transaction or fenced call takes over from whatever was suspended. */
-  void covered() {
-    chain.forEach(it -> it.uncovered = false);
+  /**
+   * A new transaction or fenced call takes over from whatever was suspended.
+   *
+   * @param directly whether it did the suspending itself, so that nothing ran in between
+   */
+  void covered(BooleanSupplier directly) {
+    for (Fence fence : chain) {
+      if (fence.uncovered && !directly.getAsBoolean()) {
+        fence.resumed();
+      }
+      fence.uncovered = false;
+    }
   }
 
   void resumed() {
@@ -131,6 +142,10 @@ final class Fence {
   Throwable failed(Throwable failure) {
     if (failure instanceof FencedRollbackException inner && mayHaveCommitted) {
       return lost(inner.lockName(), Objects.requireNonNull(inner.getCause()));
+    }
+    // To the caller this exception would mean that the method has not run.
+    if (failure instanceof LockNotAcquiredException busy && mayHaveCommitted) {
+      return lost(busy.lockName(), busy);
     }
     if (failure instanceof DataAccessException || failure instanceof TransactionException) {
       if (failure.getCause() instanceof LockedDeclarationException refusal) {

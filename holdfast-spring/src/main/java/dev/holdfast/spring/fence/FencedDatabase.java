@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -33,7 +34,7 @@ record FencedDatabase(
     if (fence == null || !transaction.isNewTransaction()) {
       return;
     }
-    fence.covered();
+    fence.covered(() -> hasSuspendedAnother(transaction));
     fence.chain.forEach(Fence::requireLease);
     AutoCommitBarrier.remove(source);
     if (TransactionSynchronizationManager.hasResource(source)) {
@@ -46,6 +47,13 @@ record FencedDatabase(
     } else {
       table.initialize();
     }
+  }
+
+  /** False inside a NOT_SUPPORTED scope. Spring records the difference only in a private field. */
+  private static boolean hasSuspendedAnother(TransactionExecution transaction) {
+    Object suspended = ((DefaultTransactionStatus) transaction).getSuspendedResources();
+    return suspended != null
+        && Boolean.TRUE.equals(new DirectFieldAccessor(suspended).getPropertyValue("wasActive"));
   }
 
   /**

@@ -49,6 +49,9 @@ class Calls {
     work.run();
   }
 
+  @Locked(name = "#{#id}", waitFor = "0")
+  public void withoutWaiting(String id) {}
+
   @Locked("#{#id}")
   public void unfenced(String id, Runnable work) {
     work.run();

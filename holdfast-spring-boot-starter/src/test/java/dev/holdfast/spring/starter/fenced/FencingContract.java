@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
@@ -432,6 +433,37 @@ abstract class FencingContract {
                   deposit();
                   bank.transaction(Propagation.NOT_SUPPORTED, false, () -> {});
                 }));
+  }
+
+  @Test
+  void notSupported_isNotHiddenByALaterTransaction() {
+    Runnable read = () -> bank.transaction(Propagation.REQUIRED, true, () -> {});
+    for (Runnable later : List.of(read, () -> calls.readOnly("other", () -> {}))) {
+      assertRefused(
+          "NOT_SUPPORTED",
+          () ->
+              calls.readOnly(id, () -> bank.transaction(Propagation.NOT_SUPPORTED, false, later)));
+    }
+  }
+
+  @Test
+  void secondLockBusy_afterACommit_isAPartialCommit() throws InterruptedException {
+    try (Lease busy = bank.context.getBean(LockClient.class).lock("busy").acquire(LONG)) {
+      Runnable inner = () -> calls.withoutWaiting(busy.name());
+      assertThatThrownBy(() -> calls.transactional(id, inner))
+          .isInstanceOf(LockNotAcquiredException.class);
+      assertThatThrownBy(
+              () ->
+                  calls.programmatic(
+                      id,
+                      () -> {
+                        commitDeposit();
+                        inner.run();
+                      }))
+          .isInstanceOf(PartialCommitException.class)
+          .hasCauseInstanceOf(LockNotAcquiredException.class);
+    }
+    assertThat(bank.balance(id)).isOne();
   }
 
   @Test
