@@ -1,7 +1,9 @@
 package dev.holdfast.cli;
 
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,10 +23,13 @@ final class NetworkProperties {
   private NetworkProperties() {}
 
   static void apply(Map<String, String> environment, Properties properties) {
+    // HOLDFAST_JAVA_OPTS takes precedence, but the JVM always sets user.home.
+    Set<String> own = new HashSet<>(properties.stringPropertyNames());
+    own.remove("user.home");
     Matcher word = WORD.matcher(environment.getOrDefault("HOLDFAST_CALLER_JAVA_OPTIONS", ""));
     while (word.find()) {
       Matcher property = PROPERTY.matcher(word.group().replaceAll("(['\"])(.*?)\\1", "$2"));
-      if (property.matches()) {
+      if (property.matches() && !own.contains(property.group(1))) {
         properties.setProperty(property.group(1), property.group(2));
       }
     }

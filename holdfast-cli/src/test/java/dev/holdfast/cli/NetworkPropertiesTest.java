@@ -15,4 +15,14 @@ class NetworkPropertiesTest {
     NetworkProperties.apply(Map.of("HOLDFAST_CALLER_JAVA_OPTIONS", options), properties);
     assertThat(properties).containsOnly(Map.entry("javax.net.ssl.trustStore", "/a b"));
   }
+
+  @Test
+  void ourOwnOption_wins_butTheDefaultHomeDoesNot() {
+    String options = "-Djavax.net.ssl.trustStore=/theirs -Duser.home=/first -Duser.home=/last";
+    Properties properties = new Properties();
+    properties.setProperty("javax.net.ssl.trustStore", "/ours");
+    properties.setProperty("user.home", "?");
+    NetworkProperties.apply(Map.of("HOLDFAST_CALLER_JAVA_OPTIONS", options), properties);
+    assertThat(properties.values()).containsOnly("/ours", "/last");
+  }
 }

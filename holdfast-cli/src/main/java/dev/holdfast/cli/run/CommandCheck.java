@@ -2,6 +2,7 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Printable;
+import dev.holdfast.spi.StoreAddress;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,7 @@ final class CommandCheck {
   private static final String DEFAULT_PATH = "/usr/bin:/bin";
   private static final int SHEBANG_MAX = 256;
   private static final Pattern SHELL_SYNTAX = Pattern.compile("[\\s|&;<>$`*]|^~");
-  private static final Pattern ASSIGNMENT = Pattern.compile("\\w+=\\S*");
+  private static final Pattern ASSIGNMENT = Pattern.compile("\\w+=");
   private static final Set<String> BUILTINS =
       Set.of("cd", "eval", "exec", "exit", "export", "set", "source", "ulimit", "umask");
 
@@ -59,19 +60,20 @@ final class CommandCheck {
   }
 
   private static Problem notFound(String what, String command) {
+    String shown = StoreAddress.redact(command);
     String hint = "";
-    if (ASSIGNMENT.matcher(command).matches()) {
+    if (ASSIGNMENT.matcher(command).lookingAt()) {
       // The value may be a secret.
       String name = command.substring(0, command.indexOf('='));
       return new Problem(
           ExitCode.NOT_FOUND,
           "%s%s=... To set a variable, try: -- env %s=... COMMAND".formatted(what, name, name));
     } else if (SHELL_SYNTAX.matcher(command).find()) {
-      hint = ". No shell is involved; to use one, try: -- sh -c " + Printable.word(command);
+      hint = ". No shell is involved; to use one, try: -- sh -c " + Printable.word(shown);
     } else if (BUILTINS.contains(command)) {
       hint = ". It is a shell builtin; try: -- sh -c '" + command + " ...'";
     }
-    return new Problem(ExitCode.NOT_FOUND, what + command + hint);
+    return new Problem(ExitCode.NOT_FOUND, what + shown + hint);
   }
 
   /** An empty entry of the search path is the working folder. */

@@ -99,6 +99,8 @@ class CommandCheckTest {
     Map.of(
             "echo a | wc", "-- sh -c 'echo a | wc'",
             "/bin/echo hello", "-- sh -c '/bin/echo hello'",
+            "psql postgres://app:secret@db", "***@db'",
+            "KEY=secret backup", "-- env KEY=... COMMAND",
             "source", "-- sh -c 'source ...'",
             "KEY=secret", "-- env KEY=... COMMAND")
         .forEach(
