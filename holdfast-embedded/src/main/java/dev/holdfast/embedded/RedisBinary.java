@@ -32,10 +32,11 @@ public final class RedisBinary {
   }
 
   /** As {@link #locate()}, but unpacks into the state folder if this user has no usable cache. */
-  static Path locate(Path stateFolder) {
+  static Path locate(Path stateFolder) throws IOException {
     try {
       return locate();
     } catch (EmbeddedRedisException noCache) {
+      StateFolder.prepare(stateFolder); // An executable found there will be run.
       return locate(resource(), stateFolder.toAbsolutePath());
     }
   }
