@@ -11,6 +11,9 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
+import dev.holdfast.cli.look.ListTask;
+import dev.holdfast.cli.look.Look;
+import dev.holdfast.cli.look.ShowTask;
 import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.engine.time.TimerThread;
 import dev.holdfast.redis.RedisStoreProvider;
@@ -30,6 +33,9 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +87,7 @@ class RedissonInteropTest {
       share(redisson, SENTINEL.uri(), name -> SENTINEL.primary());
       redisson.ask("shutdown client");
       share(redisson, SINGLE.uri(), name -> SINGLE);
+      display(redisson);
       forceUnlock(redisson);
       crash(redisson);
     }
@@ -157,6 +164,21 @@ class RedissonInteropTest {
     redisson.answer();
     redisson.ask("unlock " + name);
     get(session.close());
+  }
+
+  private static void display(Instance redisson) throws InterruptedException {
+    redisson.ask("lock shown");
+    assertThat(output(new ListTask("*", 10))).containsPattern("shown +lock +Redisson ");
+    assertThat(output(new ShowTask("shown"))).contains("lock 'shown': held", "Redisson ");
+    redisson.ask("unlock shown");
+  }
+
+  private static String output(Look.Task command) throws InterruptedException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    Look look = new Look(false, new PrintStream(bytes, true, StandardCharsets.UTF_8), System.err);
+    assertThat(look.run(Optional.of(SINGLE.uri() + Instance.LAYOUT), Optional.empty(), command))
+        .isZero();
+    return bytes.toString(StandardCharsets.UTF_8);
   }
 
   private static void forceUnlock(Instance redisson) throws Exception {
