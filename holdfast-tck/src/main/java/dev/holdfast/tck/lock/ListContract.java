@@ -119,6 +119,10 @@ final class ListContract {
     for (int i = 0; i < 1_000; i++) {
       expected.add(arena.name() + "/" + i);
       leases.add(patient.lock(arena.name() + "/" + i).acquireAsync(LONG));
+      if (i >= 50) {
+        // A burst of all of them can queue in a busy server for longer than the command timeout.
+        leases.get(i - 50).get(20, TimeUnit.SECONDS);
+      }
     }
     for (CompletableFuture<Lease> lease : leases) {
       lease.get(20, TimeUnit.SECONDS);
