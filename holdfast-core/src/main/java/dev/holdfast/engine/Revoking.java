@@ -84,10 +84,10 @@ final class Revoking {
   private void onAnswer(@Nullable RevokeAnswer answer, @Nullable Throwable failure) {
     if (answer == null) {
       onFailure(failure);
+    } else if (answer.equals(RevokeAnswer.HOLD_ENDED)) {
+      result.complete(RevokeOutcome.RELEASED);
     } else if (answer instanceof RevokeAnswer.Noted noted) {
       onNoted(noted);
-    } else if (answer instanceof RevokeAnswer.HoldEnded) {
-      result.complete(RevokeOutcome.RELEASED);
     } else {
       result.complete(notes == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
     }

@@ -17,6 +17,9 @@ public sealed interface RevokeAnswer {
   /** No live holder has the sequence. */
   record NotHeld() implements RevokeAnswer {}
 
-  /** Only the grant's minimum hold was left. It is removed, and waiters are served. */
-  record HoldEnded() implements RevokeAnswer {}
+  /**
+   * Only the grant's minimum hold was left. It is removed, and waiters are served. A constant,
+   * because a new subtype would break exhaustive switches.
+   */
+  RevokeAnswer HOLD_ENDED = new Noted(new RequestId("minimum-hold"), false);
 }

@@ -47,9 +47,7 @@ final class Revoking {
                     .thenCompose(changed -> run(sequence, token, force))
                     .thenApply(
                         rest ->
-                            rest instanceof RevokeAnswer.NotHeld
-                                ? new RevokeAnswer.HoldEnded()
-                                : rest);
+                            rest instanceof RevokeAnswer.NotHeld ? RevokeAnswer.HOLD_ENDED : rest);
               }
               Optional<Entry> holder =
                   line.holders().stream()

@@ -60,10 +60,7 @@ final class RedisStore implements LockStore {
             .mapToObj(number -> new Shard(number, options, context, errors, network))
             .toList();
     this.context = context;
-    this.hashes =
-        options.redissonLayout()
-            ? new Hashes(network.router(new ShardKeys(options.prefix(), 0).sign()), options, errors)
-            : null;
+    this.hashes = options.redissonLayout() ? new Hashes(network.router(), options, errors) : null;
   }
 
   @Override

@@ -46,7 +46,7 @@ final class Revoking {
                     .thenApply(
                         answer ->
                             holdEnded && answer instanceof RevokeAnswer.NotHeld
-                                ? new RevokeAnswer.HoldEnded()
+                                ? RevokeAnswer.HOLD_ENDED
                                 : answer))
         .handle(
             (answer, failure) -> {

@@ -62,7 +62,9 @@ class RedissonLayoutTopologyTest {
       assertThat(peer.request(Peer.once("r1", NAME))).isInstanceOf(RequestAnswer.Granted.class);
       RedisServer source = cluster.primaryOf(NAME).orElseThrow();
       RedisServer target = cluster.primaryOf("{hf:15.2}").orElseThrow();
-      cluster.move(NAME, source, target).begin().end();
+      var move = cluster.move(NAME, source, target).begin();
+      assertRenewsOn(source, peer);
+      move.end();
       assertRenewsOn(target, peer);
 
       RedisServer promoted = cluster.replicasOf(target).get(0);

@@ -395,7 +395,7 @@ public final class LockSpace {
     if (holder.remaining(now).isZero()) {
       handOn.serve(now, 0, lock, null);
       dropUnused(lock);
-      return new RevokeAnswer.HoldEnded();
+      return RevokeAnswer.HOLD_ENDED;
     }
     RequestId id = holder.request.id();
     Revocation note = new Revocation(id, resource, token, force, by);

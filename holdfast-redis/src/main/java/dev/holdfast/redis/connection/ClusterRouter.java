@@ -24,39 +24,17 @@ final class ClusterRouter implements KeyRouter {
 
   private final ClusterPrimaries primaries;
   private final Wires wires;
-  private final String prefix;
-  private final int[] signNumbers;
   private final Map<Endpoint, Link> links = new ConcurrentHashMap<>();
   private final Events events = new Events();
   private volatile @Nullable SlotMap cached;
 
-  ClusterRouter(ClusterPrimaries primaries, Wires wires, RedisOptions options) {
+  ClusterRouter(ClusterPrimaries primaries, Wires wires) {
     this.primaries = primaries;
     this.wires = wires;
-    this.prefix = options.prefix();
-    // Computed here, because the search is too slow for a network thread.
-    this.signNumbers = new int[options.minReplicas() == 0 ? 0 : SlotHash.SLOT_COUNT];
-    for (int number = 1, missing = signNumbers.length; missing > 0; number++) {
-      int slot = slot(numberedSign(number));
-      if (signNumbers[slot] == 0) {
-        signNumbers[slot] = number;
-        missing--;
-      }
-    }
   }
 
   private static int slot(String key) {
     return SlotHash.getSlot(key.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** In the key's own slot, so that a server which has handed the key over confirms nothing. */
-  @Override
-  public String sign(String key) {
-    return numberedSign(signNumbers[slot(key)]);
-  }
-
-  private String numberedSign(int number) {
-    return "{" + prefix + ":." + number + "}:r";
   }
 
   @Override

@@ -12,11 +12,8 @@ public interface KeyRouter {
   /** One link to each primary, in the order of their slots; optionally by a fresh slot map. */
   CompletionStage<List<Link>> all(boolean refresh);
 
-  /** The key for {@link Link#confirm} after a write to the given key. */
-  String sign(String key);
-
   /** Outside of a Cluster, the only shard's link serves every key. */
-  static KeyRouter single(LinkKeeper keeper, String sign) {
+  static KeyRouter single(LinkKeeper keeper) {
     return new KeyRouter() {
       @Override
       public CompletionStage<Link> link(String key) {
@@ -26,11 +23,6 @@ public interface KeyRouter {
       @Override
       public CompletionStage<List<Link>> all(boolean refresh) {
         return keeper.firstLink().thenApply(List::of);
-      }
-
-      @Override
-      public String sign(String key) {
-        return sign;
       }
     };
   }

@@ -110,15 +110,11 @@ public final class Network {
             });
   }
 
-  /**
-   * A router for keys outside of the shards; to be called after those were added.
-   *
-   * @param sign the only shard's key for {@link Link#confirm}; not used in a Cluster
-   */
-  public KeyRouter router(String sign) {
+  /** A router for keys outside of the shards; to be called after those were added. */
+  public KeyRouter router() {
     return primaries instanceof ClusterPrimaries cluster
-        ? new ClusterRouter(cluster, wires, options)
-        : KeyRouter.single(keepers.get(0), sign);
+        ? new ClusterRouter(cluster, wires)
+        : KeyRouter.single(keepers.get(0));
   }
 
   /** Unsafe settings of the servers in use, as of the last connection to each. */

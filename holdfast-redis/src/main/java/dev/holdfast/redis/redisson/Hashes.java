@@ -93,7 +93,8 @@ public final class Hashes {
       // No grant has this sequence, but the script would take it for any.
       return completedFuture(answer);
     }
-    Expiry expiry = answer instanceof RevokeAnswer.Noted ? Expiry.NO_MINIMUM : Expiry.DELETE;
+    boolean held = answer instanceof RevokeAnswer.Noted && !answer.equals(RevokeAnswer.HOLD_ENDED);
+    Expiry expiry = held ? Expiry.NO_MINIMUM : Expiry.DELETE;
     return call(name, link -> expire(link, name, field(""), sequence, expiry))
         .thenApply(done -> answer);
   }
@@ -128,7 +129,7 @@ public final class Hashes {
   private <T> CompletionStage<T> replicated(Link link, String name, T answer) {
     return options.minReplicas() == 0
         ? completedFuture(answer)
-        : link.confirm(router.sign(name)).thenApply(confirmed -> answer);
+        : link.confirmKey(name).thenApply(confirmed -> answer);
   }
 
   private <T> CompletionStage<T> call(String name, Function<Link, CompletionStage<T>> call) {

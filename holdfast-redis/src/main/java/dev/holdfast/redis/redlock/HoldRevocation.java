@@ -47,6 +47,6 @@ final class HoldRevocation {
                 new Freeing(parts, serial, lockName, node -> false)
                     .begin(nodes, node -> node.free(release, target.value())),
             serial::run)
-        .thenApply(answer -> new RevokeAnswer.HoldEnded());
+        .thenApply(answer -> RevokeAnswer.HOLD_ENDED);
   }
 }
