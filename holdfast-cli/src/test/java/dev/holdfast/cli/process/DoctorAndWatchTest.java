@@ -107,15 +107,18 @@ class DoctorAndWatchTest {
   }
 
   @Test
-  void lineBreakInAName_doesNotSplitAnError() throws IOException {
+  void lineBreakInAName_doesNotSplitAnError() throws Exception {
     String plain = server.uri().replace("redis:", "redis-plain:") + Holdfast.PATIENT;
 
-    assertThat(
-            command("release", "a\nb", "--token", "1024", "--force", "--url", plain)
-                .run()
-                .expect(69)
-                .err())
-        .hasLineCount(1)
-        .contains("a\\u{a}b");
+    try (LockClient client = LockClient.connect(plain)) {
+      String token = Long.toString(client.lock("a\nb").acquire().fencingToken());
+      assertThat(
+              command("release", "a\nb", "--token", token, "--force", "--url", plain)
+                  .run()
+                  .expect(69)
+                  .err())
+          .hasLineCount(1)
+          .contains("a\\u{a}b");
+    }
   }
 }
