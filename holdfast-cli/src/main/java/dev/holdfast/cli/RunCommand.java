@@ -4,6 +4,7 @@ import dev.holdfast.cli.report.DriverLog;
 import dev.holdfast.cli.report.JsonNotices;
 import dev.holdfast.cli.report.NoticeLoggerFinder;
 import dev.holdfast.cli.report.Notices;
+import dev.holdfast.cli.report.Printable;
 import dev.holdfast.cli.report.TextNotices;
 import dev.holdfast.cli.report.Verbosity;
 import dev.holdfast.cli.run.Run;
@@ -197,6 +198,11 @@ final class RunCommand implements Callable<Integer> {
     check(!(quiet && verbose), "--quiet and --verbose exclude each other");
     checkLimits();
     Optional<String> store = StoreOptions.address(url, environment, notices);
+    if (!Printable.masked(name).equals(name)) {
+      notices.exclusionWarning(
+          "NAME contains a password, which every client of the store can read. To select a store,"
+              + " use --url");
+    }
     if (!Normalizer.isNormalized(name, Normalizer.Form.NFC)) {
       notices.log(
           System.Logger.Level.WARNING,

@@ -28,7 +28,9 @@ public final class JsonNotices implements Notices {
     Map<String, Object> line = new LinkedHashMap<>();
     line.put("event", event);
     line.put("time", Instant.now().toString());
-    line.putAll(fields);
+    fields.forEach(
+        (name, value) ->
+            line.put(name, value instanceof String text ? Printable.masked(text) : value));
     out.print(JsonLine.of(line) + "\n");
     out.flush();
   }

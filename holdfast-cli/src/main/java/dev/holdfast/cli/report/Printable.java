@@ -8,6 +8,7 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** How texts and times of others are shown on a terminal. */
@@ -18,12 +19,30 @@ public final class Printable {
   private static final DateTimeFormatter DAY_AND_TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
+  /** A colon that a port and a path follow does not start a password. */
+  private static final Pattern LOGIN_PASSWORD =
+      Pattern.compile("(://[^\\s:/\\[]*:)(?!\\d{1,5}/)\\S+(?=@)");
+
+  /** The quote that closes a name in a message is not part of the value. */
+  private static final Pattern OPTION_PASSWORD =
+      Pattern.compile("(?i)([?&]\\w*password=)\\S+?(?=('[,.:;]?)?(\\s|$))");
+
   private Printable() {}
 
-  /** A text on one line, whose control characters do nothing to the terminal. */
+  /**
+   * Masks the passwords of URLs in a name or message. {@code StoreAddress.redact} would also mask
+   * ordinary names, such as {@code user:bob@example.com}.
+   */
+  public static String masked(String text) {
+    String withoutLogin = LOGIN_PASSWORD.matcher(text).replaceAll("$1***");
+    return OPTION_PASSWORD.matcher(withoutLogin).replaceAll("$1***");
+  }
+
+  /** A masked text on one line, whose control characters do nothing to the terminal. */
   public static String text(String text) {
     StringBuilder line = new StringBuilder();
-    text.codePoints()
+    masked(text)
+        .codePoints()
         .forEach(
             c -> {
               int type = Character.getType(c);
@@ -74,8 +93,9 @@ public final class Printable {
         : seconds + "s";
   }
 
-  /** A word on one line, as the shell reads it back. */
-  public static String word(String text) {
+  /** A masked word on one line, as the shell reads it back. */
+  public static String word(String original) {
+    String text = masked(original);
     if (!text(text).equals(text)) {
       StringBuilder word = new StringBuilder("$'");
       for (byte b : text.getBytes(StandardCharsets.UTF_8)) {

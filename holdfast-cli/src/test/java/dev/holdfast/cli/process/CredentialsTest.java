@@ -60,6 +60,13 @@ class CredentialsTest {
   }
 
   @Test
+  void addressGivenAsName_isMaskedInNotices() throws IOException {
+    assertThat(command("run redis://:s3cret@h --json --url memory: -- true").run().expect(0).err())
+        .contains("NAME contains a password", "redis://:***@h")
+        .doesNotContain("s3cret");
+  }
+
+  @Test
   void missingFile_isAUsageError() throws IOException {
     assertThat(command("ls --password-file nowhere").run().expect(64).err())
         .contains("the password file 'nowhere' does not exist", "holdfast ls --help");

@@ -10,6 +10,7 @@ import java.time.ZoneId;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PrintableTest {
 
@@ -17,6 +18,31 @@ class PrintableTest {
   void text_staysOnItsLine_andTellsTheTerminalNothing() {
     assertThat(Printable.text("größe \uD83D\uDD12")).isEqualTo("größe \uD83D\uDD12");
     assertThat(Printable.text("a\nb\u001b[31m\u202e")).isEqualTo("a\\u{a}b\\u{1b}[31m\\u{202e}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "redis://:%s@h:6379",
+        "holding 'etcd://app:%s@h' as bob@host",
+        "'redis-sentinel://h/m?sentinelPassword=%s' is busy"
+      })
+  void passwordInAUrl_isMasked(String form) {
+    String text = form.formatted("s3cret'@/s3cret");
+    assertThat(Printable.text(text)).isEqualTo(form.formatted("***"));
+    assertThat(Printable.word(text + "\n")).doesNotContain("s3cret");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "user:bob@example.com",
+        "https://h:8443/@bob",
+        "ssh://git@h:22",
+        "redis://h:1 a@b"
+      })
+  void nameWithoutAPassword_isNotMasked(String name) {
+    assertThat(Printable.text(name)).isEqualTo(name);
   }
 
   @Test
