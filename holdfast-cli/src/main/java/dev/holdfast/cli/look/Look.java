@@ -12,9 +12,12 @@ import dev.holdfast.cli.report.TextNotices;
 import dev.holdfast.cli.report.Verbosity;
 import dev.holdfast.cli.run.Failure;
 import dev.holdfast.embedded.EmbeddedRedisException;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
@@ -41,6 +44,10 @@ public final class Look {
 
   private static final String NONE_RUNS =
       "no --url, and no embedded Redis runs: none of your commands on this machine uses one";
+
+  private static final int S_IFMT = 0xF000;
+  private static final int S_IFIFO = 0x1000;
+  private static final int S_IFSOCK = 0xC000;
 
   private final boolean json;
   private final PrintStream out;
@@ -72,7 +79,10 @@ public final class Look {
       if (opened.isEmpty()) {
         return fail(ExitCode.NOTHING, NONE_RUNS);
       }
-      return task.run(opened.get().client(), this).code();
+      ExitCode code = task.run(opened.get().client(), this);
+      return isOutputClosed() && !isOutputAPipe()
+          ? fail(ExitCode.INTERNAL, "cannot write to standard output")
+          : code.code();
     } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
       Failure failure = Failure.of(e);
       return fail(failure.code(), failure.message());
@@ -105,6 +115,16 @@ public final class Look {
   /** Flushes, and returns whether a write has failed, as it does once a pipe's reader exits. */
   boolean isOutputClosed() {
     return out.checkError();
+  }
+
+  /** A reader such as {@code head} may exit early, which is no error. Some shells use sockets. */
+  private static boolean isOutputAPipe() {
+    try {
+      int type = (int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & S_IFMT;
+      return type == S_IFIFO || type == S_IFSOCK;
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return true;
+    }
   }
 
   /** Discards the library's log, for a command that displays connection problems itself. */

@@ -26,6 +26,14 @@ class ExitCodeTest {
   }
 
   @Test
+  void fullDisk_isAnError_butAClosedPipeIsNot() throws IOException {
+    Holdfast.Builder list = Holdfast.command(folder, "ls", "--watch", "--url", "memory:");
+    assertThat(list.inScript("\"$@\" >/dev/full").run().expect(70).err())
+        .contains("cannot write to standard output");
+    list.inScript("set -o pipefail; \"$@\" | true").run().expect(0);
+  }
+
+  @Test
   void usage() throws IOException {
     assertThat(run("run", "x", "ls", "-l").expect(64).err()).contains("holdfast run x -- ls -l");
     assertThat(run("run", "x", "--wait", "10", "--", "true").expect(64).err())
