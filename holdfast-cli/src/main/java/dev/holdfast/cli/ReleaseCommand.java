@@ -95,9 +95,7 @@ final class ReleaseCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     check(token == null || !anyHolder, "--token and --any-holder exclude each other");
-    check(
-        token != null || anyHolder,
-        "say whose lease it is: --token N, as 'holdfast show' tells it, or --any-holder");
+    check(token != null || anyHolder, "specify --token N, from 'holdfast show', or --any-holder");
     check(token == null || token > 0, "a token is positive, not " + token);
     OptionalLong lease = token == null ? OptionalLong.empty() : OptionalLong.of(token);
     return store.run(environment, new ReleaseTask(name, lease, force, wait == null ? WAIT : wait));

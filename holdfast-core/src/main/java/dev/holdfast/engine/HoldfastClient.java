@@ -104,7 +104,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
               + store()
               + " has no "
               + what
-              + ", only locks that are held alone"
+              + ", only exclusive locks"
               + (elsewhere.isEmpty() ? "" : "; " + elsewhere));
     }
   }

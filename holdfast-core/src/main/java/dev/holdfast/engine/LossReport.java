@@ -47,7 +47,7 @@ final class LossReport {
         LeaseRelease.title(resource)
             + ": it was lost before, "
             + words(reason, holder)
-            + ". Work since then was not protected; check it"
+            + ". Work since then was not protected, unless a guard fenced it; check it"
             + (known != LossReason.EXPIRED ? "" : lease.bounded() ? LONGER : STEADIER)
             + ".",
         resource.name(),

@@ -137,7 +137,7 @@ public final class ReleaseTask implements Look.Task {
                   + show);
     }
     if (outcome == RevokeOutcome.RELEASED && force) {
-      look.say("by force: its holder may believe to have it until its next renewal");
+      look.say("by force: the old holder may keep working until its next renewal");
     }
     if (look.json()) {
       Map<String, Object> fields = new LinkedHashMap<>();

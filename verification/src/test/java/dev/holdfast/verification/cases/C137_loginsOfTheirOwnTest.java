@@ -132,6 +132,8 @@ class C137_loginsOfTheirOwnTest {
   void clusterOverTls_outlastsAFailOverAndASecondPassword_andTellsOfAChangedOne() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     String name = Shards.name("k", 0);
+    // A manual failover can block writes for 10 s, and the TLS handshakes come after it.
+    Duration ttl = Duration.ofSeconds(30);
     TestCertificates certificates = TestCertificates.create(folder, "DNS:localhost");
     try (RedisCluster cluster =
             RedisCluster.builder()
@@ -140,7 +142,7 @@ class C137_loginsOfTheirOwnTest {
                 .named()
                 .start();
         LockClient client =
-            LockClient.builder(cluster.uri() + options("", true)).sessionTtl(TTL).connect()) {
+            LockClient.builder(cluster.uri() + options("", true)).sessionTtl(ttl).connect()) {
       Lease held = client.lock(name).acquire(Slack.LONG);
       RedisServer primary = cluster.primaryOf(Shards.key(0)).orElseThrow();
       try (RawRedis raw = primary.raw()) {
@@ -154,7 +156,7 @@ class C137_loginsOfTheirOwnTest {
       awaitRenewal(held);
 
       tellAll(cluster.servers(), List.of("ACL", "SETUSER", "default", "<secret"));
-      await().atMost(TTL.plus(Slack.MACHINE)).until(() -> !held.isHeld());
+      await().atMost(ttl.plus(Slack.MACHINE)).until(() -> !held.isHeld());
       assertThatThrownBy(() -> client.lock(name).acquire(Slack.LONG))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("WRONGPASS");
