@@ -94,4 +94,23 @@ class InheritanceTest {
         "mkdir -m " + mode + " cache; XDG_CACHE_HOME=$PWD/cache \"$@\" find cache -name 'list.*'";
     assertThat(script(script).run().expect(0).out().lines()).hasSize(mode.equals("700") ? 1 : 0);
   }
+
+  @Test
+  void classArchive_doesNotDelayTheCommand() throws IOException {
+    // This java builds the archive only after the second command has ended.
+    String script =
+        """
+        mkdir -m 700 cache; export XDG_CACHE_HOME=$PWD/cache
+        cat >java <<END
+        #!/bin/sh
+        case "\\$*" in *-Xshare:dump*) until [ -e ran ]; do sleep 0.1; done ;; esac
+        exec "$HOLDFAST_JAVA" "\\$@"
+        END
+        chmod +x java; HOLDFAST_JAVA=$PWD/java
+        "$@" true; "$@" echo second | cat; touch ran
+        while [ -e cache/holdfast/classes-*/part ]; do sleep 0.1; done
+        find cache -name archive | wc -l
+        """;
+    assertThat(script(script).run().expect(0).out().lines()).containsExactly("second", "1");
+  }
 }
