@@ -85,13 +85,13 @@ final class NodeSteps implements AutoCloseable {
   private String eval(Command command) {
     String number = real(command.number());
     return switch (command.kind()) {
-      case TAKE -> eval(Script.PLAIN.get(4).text(), 2, command.value(), "100000");
-      case RAISE -> eval(Script.PLAIN.get(3).text(), 2, command.value(), number);
+      case TAKE -> eval(script("take-plain"), 2, command.value(), "100000");
+      case RAISE -> eval(script("raise-plain"), 2, command.value(), number);
       case RAISE_ANYWHERE -> eval(RAISE_ANYWHERE, 2, command.value(), number);
-      case EXTEND -> eval(Script.PLAIN.get(0).text(), 2, command.value(), "100000", number, "0");
-      case RESTORE -> eval(Script.PLAIN.get(0).text(), 2, command.value(), "100000", number, "1");
+      case EXTEND -> eval(script("extend-plain"), 2, command.value(), "100000", number, "0");
+      case RESTORE -> eval(script("extend-plain"), 2, command.value(), "100000", number, "1");
       case EXTEND_WITHOUT_NUMBER -> eval(EXTEND_WITHOUT_NUMBER, 2, command.value(), "100000");
-      case FREE -> eval(Script.PLAIN.get(1).text(), 1, command.value());
+      case FREE -> eval(script("free-plain"), 1, command.value());
     };
   }
 
@@ -102,6 +102,14 @@ final class NodeSteps implements AutoCloseable {
     }
     words.addAll(List.of(arguments));
     return String.valueOf(redis.command(words.toArray(String[]::new)));
+  }
+
+  private static String script(String name) {
+    return Script.PLAIN.stream()
+        .filter(script -> script.toString().contains(name))
+        .findFirst()
+        .orElseThrow()
+        .text();
   }
 
   private static String real(int number) {
