@@ -1,11 +1,14 @@
 package dev.holdfast.engine;
 
 import dev.holdfast.engine.latch.Latches;
-import dev.holdfast.engine.queue.Ask;
+import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.SessionKeeper;
+import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
@@ -77,9 +80,9 @@ final class ClientLifecycle {
   }
 
   /** False if the client is draining and no holder can need this acquisition. */
-  boolean admits(ResourceId resource, Ask ask) {
+  boolean admits(ResourceId resource, AcquireSpec spec) {
     Drain drain = draining.get();
-    return drain == null || drain.admission().test(resource, ask);
+    return drain == null || drain.admission().test(resource, spec);
   }
 
   /** Whether a lease was lost because it outlasted the grace period. */
@@ -148,7 +151,7 @@ final class ClientLifecycle {
       return;
     }
     closingTasks.run();
-    queues.forEach(queue -> queue.reject(ask -> false));
+    queues.forEach(queue -> queue.reject(spec -> false));
     List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
     // A lease may have been granted since the last check. From here on none is.
     poll(() -> !drain.advance(), deadlineNanos);

@@ -1,6 +1,6 @@
 package dev.holdfast.engine;
 
-import dev.holdfast.engine.queue.Ask;
+import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.EngineLease.Use;
 import dev.holdfast.engine.queue.LocalQueue;
@@ -29,7 +29,7 @@ final class Drain {
   Drain(Collection<LocalQueue> queues) {
     this.queues = queues;
     List<EngineLease> inUse = inUse();
-    this.handles = inUse.stream().filter(lease -> lease.ask().owner() == null).toList();
+    this.handles = inUse.stream().filter(lease -> lease.spec().owner() == null).toList();
     this.programEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
   }
 
@@ -45,17 +45,17 @@ final class Drain {
   /**
    * Accepts the acquisitions that may be nested in a critical section: those of a thread that has a
    * lease, and, since any thread may be working under a handle, those of another name than an open
-   * handle's. The result takes no guard.
+   * handle's. The result takes no mutex.
    */
-  BiPredicate<ResourceId, Ask> admission() {
+  BiPredicate<ResourceId, AcquireSpec> admission() {
     Set<EngineLease> working =
         leases().filter(lease -> lease.use() == Use.WORKING).collect(Collectors.toSet());
     Set<Thread> holders =
-        working.stream().map(lease -> lease.ask().caller()).collect(Collectors.toSet());
+        working.stream().map(lease -> lease.spec().caller()).collect(Collectors.toSet());
     List<ResourceId> open =
         handles.stream().filter(working::contains).map(lease -> lease.queue().resource()).toList();
-    return (resource, ask) ->
-        holders.contains(ask.caller()) || open.stream().anyMatch(held -> !held.equals(resource));
+    return (resource, spec) ->
+        holders.contains(spec.caller()) || open.stream().anyMatch(held -> !held.equals(resource));
   }
 
   /**
@@ -65,13 +65,13 @@ final class Drain {
    * @return whether a lease is left whose holder can be expected to release it
    */
   boolean advance() {
-    BiPredicate<ResourceId, Ask> admission = admission();
-    queues.forEach(queue -> queue.reject(ask -> admission.test(queue.resource(), ask)));
+    BiPredicate<ResourceId, AcquireSpec> admission = admission();
+    queues.forEach(queue -> queue.reject(spec -> admission.test(queue.resource(), spec)));
     Map<Thread, Boolean> stopped = new HashMap<>();
     boolean expected = false;
     for (EngineLease lease : inUse()) {
-      Thread owner = lease.ask().owner();
-      if (!stopped.computeIfAbsent(lease.ask().caller(), this::stopped)) {
+      Thread owner = lease.spec().owner();
+      if (!stopped.computeIfAbsent(lease.spec().caller(), this::stopped)) {
         expected |= owner == null || (owner.isAlive() && owner != Thread.currentThread());
       } else if (owner != null && !owner.isAlive()) {
         // Other threads may still work under a handle, or for an owner that called System.exit.
@@ -92,7 +92,9 @@ final class Drain {
 
   /** Releases the locks that the calling thread owns. */
   void releaseOwn() {
-    leases().filter(lease -> lease.ask().owner() == Thread.currentThread()).forEach(Drain::release);
+    leases()
+        .filter(lease -> lease.spec().owner() == Thread.currentThread())
+        .forEach(Drain::release);
   }
 
   /** Whether the store has confirmed every release and withdrawal. */

@@ -14,18 +14,32 @@ import dev.holdfast.LockView;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreFinding;
-import dev.holdfast.engine.latch.LatchHome;
+import dev.holdfast.engine.admin.Diagnosis;
+import dev.holdfast.engine.admin.LockAdmin;
+import dev.holdfast.engine.election.Candidate;
+import dev.holdfast.engine.latch.EngineLatch;
 import dev.holdfast.engine.latch.Latches;
+import dev.holdfast.engine.lease.LeaseServices;
+import dev.holdfast.engine.lease.LockOptions;
+import dev.holdfast.engine.lease.MinimumHolds;
+import dev.holdfast.engine.lock.EngineLock;
+import dev.holdfast.engine.lock.EngineReadWriteLock;
+import dev.holdfast.engine.multilock.MultiLock;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LeakDetector;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
-import dev.holdfast.engine.queue.QueueHome;
+import dev.holdfast.engine.queue.LostHolds;
+import dev.holdfast.engine.queue.QueueServices;
 import dev.holdfast.engine.queue.ThreadHold;
 import dev.holdfast.engine.queue.Waiter;
+import dev.holdfast.engine.semaphore.EngineSemaphore;
 import dev.holdfast.engine.session.ClientSession;
+import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionKeeper;
+import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -46,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A queue lives while anything of its lock is held, waited for or being released here; then it
  * retires and leaves the map, so that names which are not in use cost nothing.
  */
-final class HoldfastClient implements LockClient, QueueHome, LatchHome {
+final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   private final ClientParts parts;
   private final EngineContext context;
@@ -67,7 +81,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
       perShard.add(new SessionKeeper(context, shard, parts.sessionTtl()));
     }
     this.keepers = List.copyOf(perShard);
-    closingTasks.add(new LeakWatch(context, parts.sessionTtl(), queues.values())::end);
+    closingTasks.add(new LeakDetector(context, parts.sessionTtl(), queues.values())::end);
     this.lifecycle = new ClientLifecycle(parts, queues.values(), latches, keepers, closingTasks);
   }
 
@@ -147,13 +161,13 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
   @Override
   public List<LockView> inspect(String name) {
     checkName(name);
-    return new Operator(this).inspect(name);
+    return new LockAdmin(this).inspect(name);
   }
 
   @Override
   public Stream<LockSummary> list(String pattern) {
     Objects.requireNonNull(pattern, "pattern");
-    return new Operator(this).list(pattern);
+    return new LockAdmin(this).list(pattern);
   }
 
   @Override
@@ -161,7 +175,7 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
       throws InterruptedException {
     checkName(name);
     Objects.requireNonNull(mode, "mode");
-    return new Operator(this).revoke(name, fencingToken, mode, Waits.checkedNanos(wait));
+    return new LockAdmin(this).revoke(name, fencingToken, mode, Waits.checkedNanos(wait));
   }
 
   @Override
@@ -208,9 +222,9 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     return parts.sessionTtl();
   }
 
-  /** Lets a caller into the queue of a lock; returns that queue. */
-  LocalQueue enter(ResourceId resource, Waiter waiter) {
-    if (!lifecycle.admits(resource, waiter.ask())) {
+  @Override
+  public LocalQueue enter(ResourceId resource, Waiter waiter) {
+    if (!lifecycle.admits(resource, waiter.spec())) {
       throw new ClientClosedException(
           Failures.title(resource) + "' can't be acquired: the lock client is shutting down",
           resource.name(),
@@ -230,40 +244,19 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     }
   }
 
-  /** The queue of a lock, if anything of the lock is in use here. */
-  @Nullable LocalQueue queue(ResourceId resource) {
+  @Override
+  public @Nullable LocalQueue queue(ResourceId resource) {
     return queues.get(resource);
   }
 
-  /** What is to be ended when the client is closed. */
-  ClosingTasks closingTasks() {
+  @Override
+  public ClosingTasks closingTasks() {
     return closingTasks;
   }
 
-  /** Whether a lease was lost because it outlasted the shutdown grace period. */
-  boolean abandoned(EngineLease lease) {
+  @Override
+  public boolean abandoned(EngineLease lease) {
     return lifecycle.abandoned(lease);
-  }
-
-  /** The options that the client was built with. */
-  ClientOptions options() {
-    return parts.options();
-  }
-
-  void checkOpen() {
-    if (closed()) {
-      throw new ClientClosedException("The lock client is closed", "", store(), null);
-    }
-  }
-
-  void checkOpen(ResourceId resource) {
-    if (closed()) {
-      throw new ClientClosedException(
-          Failures.title(resource) + "' can't be used any more: the lock client is closed",
-          resource.name(),
-          store(),
-          null);
-    }
   }
 
   @Override
@@ -321,7 +314,13 @@ final class HoldfastClient implements LockClient, QueueHome, LatchHome {
     return "LockClient[%s at %s%s]".formatted(name(), store(), closed() ? ", closed" : "");
   }
 
-  MinimumHolds minimumHolds() {
+  @Override
+  public MinimumHolds minimumHolds() {
     return minimumHolds;
+  }
+
+  @Override
+  public Duration defaultWait() {
+    return parts.options().defaultWait();
   }
 }

@@ -8,6 +8,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.NotHeldException;
+import dev.holdfast.engine.queue.LostHolds;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package dev.holdfast.engine.latch;
 
 import dev.holdfast.HoldfastException;
-import dev.holdfast.engine.queue.Effects;
+import dev.holdfast.engine.request.Effects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One caller that awaits a latch. Under the guard of its {@link LatchWatch}, but for the future.
+ * One caller that awaits a latch. Under the mutex of its {@link LatchWatch}, but for the future.
  *
  * <p>It awaits the round that is open when the first asking which was sent after it came is
  * answered, or one that it brought along. No earlier answer counts, since that may tell of a round

@@ -3,7 +3,8 @@ package dev.holdfast.engine.latch;
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.engine.queue.Effects;
+import dev.holdfast.engine.request.Effects;
+import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.LatchRequest;
@@ -29,9 +30,9 @@ import java.util.concurrent.CompletableFuture;
  * again to the next one. That the round was learnt in this very command, not long ago, makes sure
  * that it had not ended before the command began: see the decision about rounds.
  *
- * <p>Under the guard of its line.
+ * <p>Under the mutex of its line.
  */
-public final class LatchCommand implements LatchLine.User {
+public final class LatchCommand implements LatchChannel.User {
 
   /** A round that no latch has: none was learnt yet. */
   private static final long UNKNOWN = -1;
@@ -44,10 +45,10 @@ public final class LatchCommand implements LatchLine.User {
    */
   public record Outcome(boolean done, LatchState state) {}
 
-  private final LatchHome home;
+  private final SessionServices client;
   private final ResourceId latch;
-  private final LatchDeed deed;
-  private final LatchLine line;
+  private final LatchOperation operation;
+  private final LatchChannel channel;
   // Completed by a thread of the store or the timer; dependents only pass the word on.
   private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
@@ -57,15 +58,15 @@ public final class LatchCommand implements LatchLine.User {
   private int sendings;
   private boolean ended;
 
-  LatchCommand(LatchHome home, ResourceId latch, LatchDeed deed) {
-    this.home = home;
+  LatchCommand(SessionServices client, ResourceId latch, LatchOperation operation) {
+    this.client = client;
     this.latch = latch;
-    this.deed = deed;
-    this.line = new LatchLine(home, latch, this);
+    this.operation = operation;
+    this.channel = new LatchChannel(client, latch, this);
   }
 
   void start() {
-    line.step(line::go);
+    channel.step(channel::go);
   }
 
   /** Completes when the store has confirmed, or it can't be done. */
@@ -75,12 +76,12 @@ public final class LatchCommand implements LatchLine.User {
 
   /** Completes when nothing is sent any more. */
   CompletableFuture<Boolean> over() {
-    return line.over();
+    return channel.over();
   }
 
   /** The caller has given up: nothing is sent any more. */
   public void abandon() {
-    line.step(effects -> fail(unreachable(), effects));
+    channel.step(effects -> fail(unreachable(), effects));
   }
 
   @Override
@@ -90,8 +91,8 @@ public final class LatchCommand implements LatchLine.User {
     }
     return Optional.of(
         round == UNKNOWN
-            ? new LatchRequest.Look(line.id(), latch)
-            : deed.request(line.id(), latch, round));
+            ? new LatchRequest.Look(channel.id(), latch)
+            : operation.request(channel.id(), latch, round));
   }
 
   @Override
@@ -107,7 +108,7 @@ public final class LatchCommand implements LatchLine.User {
       learn(applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Applied applied) {
       // Deleting is of interest to its caller only if a round was open.
-      boolean done = !(deed instanceof LatchDeed.Delete) || foundOpen;
+      boolean done = !(operation instanceof LatchOperation.Delete) || foundOpen;
       complete(done, applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Other other) {
       otherRound(other.state(), effects);
@@ -117,9 +118,9 @@ public final class LatchCommand implements LatchLine.User {
   private void learn(LatchState state, Effects effects) {
     boolean open = state.count() > 0;
     boolean nothingToDo =
-        (deed instanceof LatchDeed.SetCount && open)
-            || (deed instanceof LatchDeed.CountDown && !open)
-            || (deed instanceof LatchDeed.Delete && state.round() == 0);
+        (operation instanceof LatchOperation.SetCount && open)
+            || (operation instanceof LatchOperation.CountDown && !open)
+            || (operation instanceof LatchOperation.Delete && state.round() == 0);
     if (nothingToDo) {
       complete(false, state, effects);
     } else {
@@ -133,22 +134,23 @@ public final class LatchCommand implements LatchLine.User {
     boolean first = sendings == 1;
     boolean lost = state.standingOf(round) == Standing.LOST;
     boolean nothingNewer = state.round() < round;
-    if (deed instanceof LatchDeed.CountDown && lost && (nothingNewer || !first)) {
+    if (operation instanceof LatchOperation.CountDown && lost && (nothingNewer || !first)) {
       fail(LatchFailures.lost(latch, address()), effects);
-    } else if (first && (deed instanceof LatchDeed.SetCount || !nothingNewer)) {
+    } else if (first && (operation instanceof LatchOperation.SetCount || !nothingNewer)) {
       learn(state, effects);
     } else {
-      complete(deed instanceof LatchDeed.Delete && foundOpen, state, effects);
+      complete(operation instanceof LatchOperation.Delete && foundOpen, state, effects);
     }
   }
 
   @Override
   public void onFailure(HoldfastException failure, Effects effects) {
-    boolean closed = home.closed() || failure instanceof ClientClosedException;
+    boolean closed = client.closed() || failure instanceof ClientClosedException;
     boolean refused = failure instanceof StoreRefusedException;
     if (closed || refused) {
       // A refused sending has changed nothing, one without an answer perhaps.
-      boolean unknown = deed instanceof LatchDeed.CountDown && sendings > (refused ? 1 : 0);
+      boolean unknown =
+          operation instanceof LatchOperation.CountDown && sendings > (refused ? 1 : 0);
       HoldfastException plain = refused ? failure : LatchFailures.closed(latch, address());
       fail(unknown ? LatchFailures.unknown(latch, address(), plain) : plain, effects);
     }
@@ -158,7 +160,7 @@ public final class LatchCommand implements LatchLine.User {
     if (!ended) {
       ended = true;
       effects.add(() -> outcome.complete(new Outcome(done, state)));
-      line.end(effects);
+      channel.end(effects);
     }
   }
 
@@ -166,16 +168,16 @@ public final class LatchCommand implements LatchLine.User {
     if (!ended) {
       ended = true;
       effects.add(() -> outcome.completeExceptionally(failure));
-      line.end(effects);
+      channel.end(effects);
     }
   }
 
   private HoldfastException unreachable() {
-    return LatchFailures.unreachable(latch, home.context().store(), line.silence().reason());
+    return LatchFailures.unreachable(latch, client.context().store(), channel.outage().reason());
   }
 
   private String address() {
-    return home.context().store().address();
+    return client.context().store().address();
   }
 
   @Override

@@ -3,7 +3,8 @@ package dev.holdfast.engine.latch;
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.engine.queue.Effects;
+import dev.holdfast.engine.request.Effects;
+import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.LatchRequest;
@@ -26,14 +27,14 @@ import java.util.function.Predicate;
  * interval; each answer is judged for each who awaits, by the round that it has seen open. The last
  * who leaves takes the request back and retires this object; whoever comes later gets another one.
  *
- * <p>Under the guard of its line.
+ * <p>Under the mutex of its line.
  */
-final class LatchWatch implements LatchLine.User {
+final class LatchWatch implements LatchChannel.User {
 
-  private final LatchHome home;
+  private final SessionServices client;
   private final ResourceId latch;
   private final Consumer<LatchWatch> onRetired;
-  private final LatchLine line;
+  private final LatchChannel channel;
   private final Set<LatchAwaiter> awaiting = new LinkedHashSet<>();
 
   private boolean retired;
@@ -45,11 +46,11 @@ final class LatchWatch implements LatchLine.User {
   private long told;
   private LatchEnd toldEnd = LatchEnd.COUNTED_DOWN;
 
-  LatchWatch(LatchHome home, ResourceId latch, Consumer<LatchWatch> onRetired) {
-    this.home = home;
+  LatchWatch(SessionServices client, ResourceId latch, Consumer<LatchWatch> onRetired) {
+    this.client = client;
     this.latch = latch;
     this.onRetired = onRetired;
-    this.line = new LatchLine(home, latch, this);
+    this.channel = new LatchChannel(client, latch, this);
   }
 
   ResourceId latch() {
@@ -58,14 +59,14 @@ final class LatchWatch implements LatchLine.User {
 
   /** Completes when the store has nothing of it left. */
   CompletableFuture<Boolean> over() {
-    return line.over();
+    return channel.over();
   }
 
   // ---- callers -----------------------------------------------------------------------------
 
   /** Lets somebody in; false if this object is retired and another one must be asked. */
   boolean enter(LatchAwaiter awaiter) {
-    return line.call(
+    return channel.call(
         effects -> {
           if (retired) {
             return false;
@@ -73,7 +74,7 @@ final class LatchWatch implements LatchLine.User {
           awaiter.enter(asked);
           awaiting.add(awaiter);
           toAsk = true;
-          line.go(effects);
+          channel.go(effects);
           return true;
         });
   }
@@ -85,16 +86,16 @@ final class LatchWatch implements LatchLine.User {
    *     awaited, which ends it
    */
   boolean waitOver(LatchAwaiter awaiter) {
-    return line.call(
+    return channel.call(
         effects -> {
           if (!awaiting.contains(awaiter)) {
             return true;
           }
-          if (!awaiter.answered() && !line.failing()) {
+          if (!awaiter.answered() && !channel.failing()) {
             awaiter.setLate();
             return false;
           }
-          if (line.failing()) {
+          if (channel.failing()) {
             fail(awaiter, unreachable(), effects);
           } else {
             end(awaiter, false, effects);
@@ -105,7 +106,7 @@ final class LatchWatch implements LatchLine.User {
 
   /** The store did not answer within any bound; the caller must go on nevertheless. */
   void fail(LatchAwaiter awaiter) {
-    line.step(
+    channel.step(
         effects -> {
           if (awaiting.contains(awaiter)) {
             fail(awaiter, unreachable(), effects);
@@ -115,7 +116,7 @@ final class LatchWatch implements LatchLine.User {
 
   /** The caller has given up. */
   void withdraw(LatchAwaiter awaiter) {
-    line.step(
+    channel.step(
         effects -> {
           if (awaiting.remove(awaiter)) {
             retireIfEmpty(effects);
@@ -125,7 +126,7 @@ final class LatchWatch implements LatchLine.User {
 
   /** The client closes. */
   void close() {
-    line.step(effects -> failAll(a -> true, LatchFailures.closed(latch, address()), effects));
+    channel.step(effects -> failAll(a -> true, LatchFailures.closed(latch, address()), effects));
   }
 
   private void end(LatchAwaiter awaiter, boolean ended, Effects effects) {
@@ -153,7 +154,7 @@ final class LatchWatch implements LatchLine.User {
     if (awaiting.isEmpty() && !retired) {
       retired = true;
       effects.add(() -> onRetired.accept(this));
-      line.end(effects);
+      channel.end(effects);
     }
   }
 
@@ -162,7 +163,7 @@ final class LatchWatch implements LatchLine.User {
   @Override
   public Optional<LatchRequest> next() {
     return toAsk && !retired
-        ? Optional.of(new LatchRequest.Await(line.id(), latch))
+        ? Optional.of(new LatchRequest.Await(channel.id(), latch))
         : Optional.empty();
   }
 
@@ -180,7 +181,7 @@ final class LatchWatch implements LatchLine.User {
     LatchState state = applied.state();
     expected = state.count() > 0 && state.round() != told ? state.round() : 0;
     if (expected == 0) {
-      line.awaitsNothing();
+      channel.awaitsNothing();
     }
     for (LatchAwaiter awaiter : List.copyOf(awaiting)) {
       if (awaiter.hears(asked)) {
@@ -188,7 +189,7 @@ final class LatchWatch implements LatchLine.User {
       }
     }
     if (!awaiting.isEmpty() && !toAsk) {
-      line.checkLater();
+      channel.checkLater();
     }
   }
 
@@ -227,7 +228,7 @@ final class LatchWatch implements LatchLine.User {
     toldEnd = end;
     if (expected == round) {
       expected = 0;
-      line.awaitsNothing();
+      channel.awaitsNothing();
     }
     for (LatchAwaiter awaiter : List.copyOf(awaiting)) {
       if (awaiter.round() == round) {
@@ -241,20 +242,20 @@ final class LatchWatch implements LatchLine.User {
   @Override
   public void onFailure(HoldfastException failure, Effects effects) {
     toAsk = true;
-    long nowNanos = home.context().time().nanos();
-    if (home.closed() || failure instanceof ClientClosedException) {
+    long nowNanos = client.context().time().nanos();
+    if (client.closed() || failure instanceof ClientClosedException) {
       failAll(awaiter -> true, LatchFailures.closed(latch, address()), effects);
     } else if (failure instanceof StoreRefusedException) {
       failAll(awaiter -> true, failure, effects);
     } else {
-      boolean tooLong = line.silence().tooLong(nowNanos);
+      boolean tooLong = channel.outage().tooLong(nowNanos);
       failAll(a -> a.late() || (a.unlimited() && tooLong), unreachable(), effects);
     }
   }
 
   @Override
   public void onStillDetached(Effects effects) {
-    if (line.silence().tooLong(home.context().time().nanos())) {
+    if (channel.outage().tooLong(client.context().time().nanos())) {
       failAll(LatchAwaiter::unlimited, unreachable(), effects);
     }
   }
@@ -271,10 +272,10 @@ final class LatchWatch implements LatchLine.User {
   }
 
   private HoldfastException unreachable() {
-    return LatchFailures.unreachable(latch, home.context().store(), line.silence().reason());
+    return LatchFailures.unreachable(latch, client.context().store(), channel.outage().reason());
   }
 
   private String address() {
-    return home.context().store().address();
+    return client.context().store().address();
   }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.latch;
 
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ResourceId;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,26 +15,26 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class Latches {
 
-  private final LatchHome home;
+  private final SessionServices client;
   private final ConcurrentHashMap<ResourceId, LatchWatch> watches = new ConcurrentHashMap<>();
   private final Set<LatchCommand> commands = ConcurrentHashMap.newKeySet();
 
   /** The latches of a client that uses none yet. */
-  public Latches(LatchHome home) {
-    this.home = home;
+  public Latches(SessionServices client) {
+    this.client = client;
   }
 
   /** Refuses to begin anything when the client is closed. */
   public void checkOpen(ResourceId latch) {
-    if (home.closed()) {
+    if (client.closed()) {
       throw Failures.forCaller(
-          LatchFailures.closed(latch, home.context().store().address()), latch);
+          LatchFailures.closed(latch, client.context().store().address()), latch);
     }
   }
 
   /** Begins to do something to a latch. */
-  public LatchCommand begin(ResourceId latch, LatchDeed deed) {
-    LatchCommand command = new LatchCommand(home, latch, deed);
+  public LatchCommand begin(ResourceId latch, LatchOperation operation) {
+    LatchCommand command = new LatchCommand(client, latch, operation);
     commands.add(command);
     var unused = command.over().thenRun(() -> commands.remove(command));
     command.start();
@@ -44,7 +45,7 @@ public final class Latches {
   public void enter(ResourceId latch, LatchAwaiter awaiter) {
     while (true) {
       LatchWatch watch =
-          watches.computeIfAbsent(latch, id -> new LatchWatch(home, id, this::retired));
+          watches.computeIfAbsent(latch, id -> new LatchWatch(client, id, this::retired));
       if (watch.enter(awaiter)) {
         return;
       }

@@ -1,4 +1,4 @@
-/** Count-down latches: what is asked of them, and who awaits them here. */
+/** Countdown latches. */
 @NullMarked
 package dev.holdfast.engine.latch;
 

@@ -1,5 +1,6 @@
 package dev.holdfast.engine.queue;
 
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -40,9 +41,9 @@ final class Cores {
   }
 
   /** Who serves such an ask. */
-  QueueCore of(Ask ask) {
+  QueueCore of(AcquireSpec spec) {
     ResourceId resource = queue.resource();
-    boolean alone = resource.kind() == ResourceKind.LOCK && ask.units() == Request.ALL;
+    boolean alone = resource.kind() == ResourceKind.LOCK && spec.units() == Request.ALL;
     return alone ? exclusive : shared();
   }
 
@@ -115,7 +116,7 @@ final class Cores {
       ThreadHolds holds = holds(hold.mode());
       ThreadHold merged = holds == null ? null : holds.supersede(hold);
       if (merged != null) {
-        effects.add(() -> queue.home().unkept(merged));
+        effects.add(() -> queue.client().unkept(merged));
       }
     }
   }
@@ -159,16 +160,16 @@ final class Cores {
   }
 
   /** A lease that a thread has acquired as a handle and would wait for to end; null if none. */
-  @Nullable EngineLease handleInTheWay(Ask ask) {
+  @Nullable EngineLease handleInTheWay(AcquireSpec spec) {
     EngineLease lease = exclusive.current();
-    if (lease != null && lease.ask().isHandleOf(ask.caller())) {
+    if (lease != null && lease.spec().isHandleOf(spec.caller())) {
       return lease;
     }
-    return shared == null || of(ask) == shared ? null : shared.handleOf(ask.caller());
+    return shared == null || of(spec) == shared ? null : shared.handleOf(spec.caller());
   }
 
   /** Fails the waiters that a shutdown does not admit. */
-  void reject(Predicate<Ask> admitted, Effects effects) {
+  void reject(Predicate<AcquireSpec> admitted, Effects effects) {
     exclusive.reject(admitted, effects);
     if (shared != null) {
       shared.reject(admitted, effects);

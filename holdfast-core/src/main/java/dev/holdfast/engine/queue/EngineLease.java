@@ -5,6 +5,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LockKind;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.flight.Flight;
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceKind;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     '----lost--> LOST                          both ends are final
  * </pre>
  *
- * <p>The state is changed under the guard of the queue only, and read without it: a reader then
+ * <p>The state is changed under the mutex of the queue only, and read without it: a reader then
  * checks the session's clock, which no writer has to have touched.
  */
 public final class EngineLease {
@@ -48,7 +49,7 @@ public final class EngineLease {
 
   private final LocalQueue queue;
   private final StoreRequest request;
-  private final Ask ask;
+  private final AcquireSpec spec;
   private final long token;
   private final int handoffs;
   private final long acquiredNanos;
@@ -57,7 +58,7 @@ public final class EngineLease {
   private volatile boolean bounded;
   private long deadlineNanos;
   private volatile State state = State.HELD;
-  // Changed under the queue's guard.
+  // Changed under the queue's mutex.
   private volatile int units;
   private volatile @Nullable LossReason lossReason;
 
@@ -68,8 +69,8 @@ public final class EngineLease {
   // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
   private boolean lossObserved;
 
-  private final ReentrantLock listenersGuard = new ReentrantLock();
-  // Guarded by listenersGuard; null once the lease was lost.
+  private final ReentrantLock listenersMutex = new ReentrantLock();
+  // Guarded by listenersMutex; null once the lease was lost.
   private @Nullable List<Runnable> listeners = new ArrayList<>(0);
   // Written once, by the thread that tells of the loss; completed on the callback executor.
   private volatile @Nullable CompletableFuture<?> lossTold;
@@ -77,14 +78,14 @@ public final class EngineLease {
   private EngineLease(
       LocalQueue queue,
       StoreRequest request,
-      Ask ask,
+      AcquireSpec spec,
       int handoffs,
       long acquiredNanos,
       boolean bounded,
       long deadlineNanos) {
     this.queue = queue;
     this.request = request;
-    this.ask = ask;
+    this.spec = spec;
     this.token = Token.of(request.budget().grant().sequence(), handoffs);
     this.handoffs = handoffs;
     this.units = request.units();
@@ -100,13 +101,13 @@ public final class EngineLease {
   static EngineLease begin(
       LocalQueue queue,
       StoreRequest request,
-      Ask ask,
+      AcquireSpec spec,
       int handoffs,
       long nowNanos,
       Effects effects) {
-    Optional<Duration> leaseTime = ask.leaseTime();
+    Optional<Duration> leaseTime = spec.leaseTime();
     if (leaseTime.isEmpty()) {
-      return new EngineLease(queue, request, ask, handoffs, nowNanos, false, nowNanos);
+      return new EngineLease(queue, request, spec, handoffs, nowNanos, false, nowNanos);
     }
     long fromNanos = nowNanos;
     if (request.boundedFromFirstSending()) {
@@ -115,7 +116,7 @@ public final class EngineLease {
       request.settle(leaseTime.get(), effects);
     }
     long deadlineNanos = deadlineNanos(fromNanos, leaseTime.get());
-    return new EngineLease(queue, request, ask, handoffs, nowNanos, true, deadlineNanos);
+    return new EngineLease(queue, request, spec, handoffs, nowNanos, true, deadlineNanos);
   }
 
   /** Whether a lease of a request that is granted now would be over before anybody had it. */
@@ -149,8 +150,8 @@ public final class EngineLease {
   }
 
   /** What was asked for. */
-  public Ask ask() {
-    return ask;
+  public AcquireSpec spec() {
+    return spec;
   }
 
   /** What the application does with it. */
@@ -210,8 +211,8 @@ public final class EngineLease {
         exclusive(),
         Duration.ofNanos(Math.max(0, nowNanos - acquiredNanos)),
         Duration.ofNanos(remainingNanos(nowNanos)),
-        ask.thread(),
-        ask.note());
+        spec.thread(),
+        spec.note());
   }
 
   /** Why it was lost; null if it was not. */
@@ -226,7 +227,7 @@ public final class EngineLease {
 
   /** Runs an action when the lease is lost; at once if it is. */
   public void onLost(Runnable listener, Callbacks callbacks) {
-    listenersGuard.lock();
+    listenersMutex.lock();
     try {
       List<Runnable> waiting = listeners;
       if (waiting != null) {
@@ -234,7 +235,7 @@ public final class EngineLease {
         return;
       }
     } finally {
-      listenersGuard.unlock();
+      listenersMutex.unlock();
     }
     callbacks.run(listener);
   }
@@ -254,13 +255,13 @@ public final class EngineLease {
 
   /**
    * Whether it is ever handed on: kept by the session, not asked for in strict order, and its
-   * request is not known outside. Called under the queue's guard.
+   * request is not known outside. Called under the queue's mutex.
    */
   boolean mayBeHandedOn() {
-    return !bounded && !ask.fair() && !keepsRequest;
+    return !bounded && !spec.fair() && !keepsRequest;
   }
 
-  /** Its request becomes known outside. Called under the queue's guard. */
+  /** Its request becomes known outside. Called under the queue's mutex. */
   void keepRequest() {
     keepsRequest = true;
   }
@@ -275,25 +276,25 @@ public final class EngineLease {
     return state == State.HELD;
   }
 
-  /** Bounds a lease that had no bound so far. Called under the queue's guard. */
+  /** Bounds a lease that had no bound so far. Called under the queue's mutex. */
   void bound(Duration leaseTime, Effects effects) {
     request.settle(leaseTime, effects);
     deadlineNanos = deadlineNanos(queue.context().time().nanos(), leaseTime);
     bounded = true;
   }
 
-  /** Called under the queue's guard. */
+  /** Called under the queue's mutex. */
   void release() {
     state = State.RELEASED;
   }
 
-  /** Keeps fewer units. Called under the queue's guard. */
+  /** Keeps fewer units. Called under the queue's mutex. */
   CompletableFuture<ReleaseOutcome> shrink(int left, Effects effects) {
     units = left;
     return request.shrink(left, effects);
   }
 
-  /** Called under the queue's guard. */
+  /** Called under the queue's mutex. */
   void lose(LossReason reason, Effects effects) {
     lossReason = reason;
     state = State.LOST;
@@ -307,7 +308,7 @@ public final class EngineLease {
 
   /**
    * Somebody had no patience with the actions on the loss, and the lock has passed on. Called under
-   * the queue's guard.
+   * the queue's mutex.
    */
   void forced() {
     lossReason = LossReason.REVOKED_BY_FORCE;
@@ -329,12 +330,12 @@ public final class EngineLease {
 
   private void tellLost(Callbacks callbacks) {
     List<Runnable> waiting;
-    listenersGuard.lock();
+    listenersMutex.lock();
     try {
       waiting = listeners;
       listeners = null;
     } finally {
-      listenersGuard.unlock();
+      listenersMutex.unlock();
     }
     if (waiting != null && !waiting.isEmpty()) {
       lossTold =

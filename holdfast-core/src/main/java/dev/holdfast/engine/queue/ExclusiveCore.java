@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.engine.queue.Unlock.Kind;
+import dev.holdfast.engine.request.Effects;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +34,11 @@ final class ExclusiveCore extends QueueCore {
 
   @Override
   void admit(Waiter waiter, Effects effects) {
-    if (home.closed()) {
+    if (client.closed()) {
       waiter.fail(closed(), effects);
-    } else if (!waiter.ask().mayWait() && (busy() || cores.sharedNow())) {
+    } else if (!waiter.spec().mayWait() && (busy() || cores.sharedNow())) {
       waiter.refuse(effects);
-    } else if (!waiter.ask().mayWait() || waiter.ask().fair()) {
+    } else if (!waiter.spec().mayWait() || waiter.spec().fair()) {
       askFor(waiter, effects);
     } else {
       waiting.share(waiter);
@@ -73,7 +74,7 @@ final class ExclusiveCore extends QueueCore {
     EngineLease lease = current;
     // What may be handed on is waited for; if it is not, its release sends the next request.
     boolean handoffLikely = lease != null && lease.open() && lease.mayBeHandedOn();
-    if (head != null && waiting.pending() == null && !handoffLikely && !home.closed()) {
+    if (head != null && waiting.pending() == null && !handoffLikely && !client.closed()) {
       StoreRequest request = newRequest(head);
       waiting.setPending(request);
       request.start(effects);
@@ -135,8 +136,8 @@ final class ExclusiveCore extends QueueCore {
     StoreRequest request = lease.request();
     if (next == null
         || !lease.mayBeHandedOn()
-        || next.ask().leaseTime().isPresent()
-        || !next.ask().atLeast().isZero()
+        || next.spec().leaseTime().isPresent()
+        || !next.spec().atLeast().isZero()
         || !request.handoffAllowed(lease.handoffs(), nowNanos)) {
       return false;
     }
@@ -151,12 +152,12 @@ final class ExclusiveCore extends QueueCore {
     cores.expireShared(effects);
     long nowNanos = context.time().nanos();
     EngineLease lease =
-        EngineLease.begin(queue, request, waiter.ask(), handoffs, nowNanos, effects);
+        EngineLease.begin(queue, request, waiter.spec(), handoffs, nowNanos, effects);
     current = lease;
     if (waiting.anyFair() || cores.sharersWait()) {
       request.budget().othersWait(nowNanos);
     }
-    Thread owner = waiter.ask().owner();
+    Thread owner = waiter.spec().owner();
     if (owner != null) {
       begin(owner, lease, effects);
     }
@@ -213,7 +214,7 @@ final class ExclusiveCore extends QueueCore {
 
   private static boolean fits(StoreRequest request, Waiter waiter) {
     return !request.boundedFromFirstSending()
-        || request.request().leaseTime().equals(waiter.ask().leaseTime());
+        || request.request().leaseTime().equals(waiter.spec().leaseTime());
   }
 
   // ---- the end -----------------------------------------------------------------------------

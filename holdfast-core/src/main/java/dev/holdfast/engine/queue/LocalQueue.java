@@ -1,8 +1,9 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.ClientStatus;
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.EngineContext;
-import dev.holdfast.engine.session.Silence;
+import dev.holdfast.engine.session.OutageTracker;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreLease.OwnRequest;
 import java.time.Duration;
@@ -28,41 +29,41 @@ import org.jspecify.annotations.Nullable;
  * queue. Callers who ask for strict order, who don't wait, or who share the lock with others have
  * requests of their own.
  *
- * <p><b>Concurrency.</b> One guard for all that is mutable, here and in {@link QueueCore}, held for
+ * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in {@link QueueCore}, held for
  * a few instructions and never while calling out: a transition collects {@link Effects}, which run
  * after it is left. Callers, threads of the store and the timer all take it. Inside it only the
- * small guards of the session's helpers are taken, which take none themselves.
+ * mutexes of the session's helpers are taken, which take none themselves.
  */
 public final class LocalQueue {
 
-  private final QueueHome home;
+  private final QueueServices client;
   private final EngineContext context;
   private final ResourceId resource;
   private final long recordTtlNanos;
 
-  private final ReentrantLock guard = new ReentrantLock();
-  // The state of these two is guarded by guard.
-  private final Silence silence = new Silence();
+  private final ReentrantLock mutex = new ReentrantLock();
+  // The state of these two is guarded by mutex.
+  private final OutageTracker outage = new OutageTracker();
   private final Cores cores;
-  // Guarded by guard: requests that the store may know of.
+  // Guarded by mutex: requests that the store may know of.
   private int openRequests;
-  // Guarded by guard: those of open requests.
+  // Guarded by mutex: those of open requests.
   private final List<MinimumHold> minimums = new ArrayList<>();
-  // Guarded by guard.
+  // Guarded by mutex.
   private boolean retired;
 
   /** An empty queue. */
-  public LocalQueue(QueueHome home, ResourceId resource) {
-    this.home = home;
-    this.context = home.context();
+  public LocalQueue(QueueServices client, ResourceId resource) {
+    this.client = client;
+    this.context = client.context();
     this.resource = resource;
     this.cores = new Cores(this);
     this.recordTtlNanos =
         context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
   }
 
-  QueueHome home() {
-    return home;
+  QueueServices client() {
+    return client;
   }
 
   EngineContext context() {
@@ -78,20 +79,20 @@ public final class LocalQueue {
     return minimums;
   }
 
-  Silence silence() {
-    return silence;
+  OutageTracker outage() {
+    return outage;
   }
 
-  /** A request begins. Called under the guard. */
+  /** A request begins. Called under the mutex. */
   void requestBegins() {
     if (openRequests == 0) {
       // Nothing was asked of the store, so what it did not say before means nothing.
-      silence.broken();
+      outage.reset();
     }
     openRequests++;
   }
 
-  /** The store has nothing of a request any more. Called under the guard. */
+  /** The store has nothing of a request any more. Called under the mutex. */
   void requestEnds() {
     openRequests--;
   }
@@ -100,7 +101,7 @@ public final class LocalQueue {
     return recordTtlNanos;
   }
 
-  /** Makes a transition under the guard, and then what it wants done. */
+  /** Makes a transition under the mutex, and then what it wants done. */
   void step(Consumer<Effects> transition) {
     Boolean unused =
         call(
@@ -114,26 +115,26 @@ public final class LocalQueue {
   <T extends @Nullable Object> T call(Function<Effects, T> transition) {
     Effects effects = new Effects();
     T result;
-    guard.lock();
+    mutex.lock();
     try {
       result = transition.apply(effects);
       if (!retired && openRequests == 0 && cores.idle()) {
         retired = true;
-        effects.add(() -> home.retire(this));
+        effects.add(() -> client.retire(this));
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     effects.run();
     return result;
   }
 
   <T> T read(Supplier<T> reading) {
-    guard.lock();
+    mutex.lock();
     try {
       return reading.get();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -145,7 +146,7 @@ public final class LocalQueue {
         effects -> {
           boolean open = !retired;
           if (open) {
-            cores.of(waiter.ask()).admit(waiter, effects);
+            cores.of(waiter.spec()).admit(waiter, effects);
           }
           return open;
         });
@@ -158,12 +159,12 @@ public final class LocalQueue {
    *     which ends it
    */
   public boolean waitOver(Waiter waiter) {
-    return call(effects -> cores.of(waiter.ask()).waitOver(waiter, effects));
+    return call(effects -> cores.of(waiter.spec()).waitOver(waiter, effects));
   }
 
   /** The store did not answer within any bound; the caller must go on nevertheless. */
   public void fail(Waiter waiter) {
-    step(effects -> cores.of(waiter.ask()).fail(waiter, effects));
+    step(effects -> cores.of(waiter.spec()).fail(waiter, effects));
   }
 
   /**
@@ -172,29 +173,29 @@ public final class LocalQueue {
    * @return whether it was still waiting; otherwise it has its lease, or has ended otherwise
    */
   public boolean withdraw(Waiter waiter) {
-    return call(effects -> cores.of(waiter.ask()).withdraw(waiter, effects));
+    return call(effects -> cores.of(waiter.spec()).withdraw(waiter, effects));
   }
 
   // ---- holds and leases --------------------------------------------------------------------
 
   /** The hold of a thread, held or lost; null if there is none or it is only being released. */
   public @Nullable ThreadHold hold(Thread thread, LockMode mode) {
-    guard.lock();
+    mutex.lock();
     try {
       return cores.hold(thread, mode);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** As {@link #hold}, or else the hold of the thread in the other mode. */
   public @Nullable ThreadHold anyHold(Thread thread, LockMode mode) {
-    guard.lock();
+    mutex.lock();
     try {
       ThreadHold hold = cores.hold(thread, mode);
       return hold == null ? cores.hold(thread, mode.other()) : hold;
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -260,21 +261,21 @@ public final class LocalQueue {
 
   /** The exclusive lease that is held through this client now, if any. */
   public @Nullable EngineLease current() {
-    guard.lock();
+    mutex.lock();
     try {
       return cores.exclusive().current();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** The lease that its thread has acquired as a handle and now waits for to end; null if none. */
-  public @Nullable EngineLease handleInTheWay(Ask ask) {
-    guard.lock();
+  public @Nullable EngineLease handleInTheWay(AcquireSpec spec) {
+    mutex.lock();
     try {
-      return cores.handleInTheWay(ask);
+      return cores.handleInTheWay(spec);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -286,7 +287,7 @@ public final class LocalQueue {
           // A writer that reads on is over, although its lease goes on.
           boolean over = !hold.lease().open() || hold.unknownRelease() != null;
           if (holds != null && over && holds.remove(hold)) {
-            effects.add(() -> home.unkept(hold));
+            effects.add(() -> client.unkept(hold));
           }
         });
   }
@@ -317,7 +318,7 @@ public final class LocalQueue {
           ThreadHolds holds = cores.holds(hold.mode());
           if (!retired && holds != null && !release.isDone()) {
             holds.keepUntilReported(hold, release);
-            effects.add(() -> home.remember(hold));
+            effects.add(() -> client.remember(hold));
           }
         });
   }
@@ -396,8 +397,8 @@ public final class LocalQueue {
     return read(() -> openRequests > cores.leases().size());
   }
 
-  /** Fails the waiters that a shutdown does not admit. The predicate runs under the guard. */
-  public void reject(Predicate<Ask> admitted) {
+  /** Fails the waiters that a shutdown does not admit. The predicate runs under the mutex. */
+  public void reject(Predicate<AcquireSpec> admitted) {
     step(effects -> cores.reject(admitted, effects));
   }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.Scheduler.Timer;
@@ -32,7 +33,7 @@ public final class MinimumHold {
     this.releaseNanos = queue.context().time().nanos();
   }
 
-  /** Sets or replaces the minimum of a lease. Takes the guard. */
+  /** Sets or replaces the minimum of a lease. Takes the mutex. */
   public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimum) {
     return lease
         .queue()
@@ -48,7 +49,7 @@ public final class MinimumHold {
             });
   }
 
-  /** Lets the minimum outlive the lease; false if the lease has ended. Takes the guard. */
+  /** Lets the minimum outlive the lease; false if the lease has ended. Takes the mutex. */
   public static boolean commit(EngineLease lease) {
     return lease
         .queue()
@@ -61,7 +62,7 @@ public final class MinimumHold {
             });
   }
 
-  /** Makes the lease's release remove the minimum. Takes the guard. */
+  /** Makes the lease's release remove the minimum. Takes the mutex. */
   public static void discard(EngineLease lease) {
     lease.queue().step(effects -> lease.request().discardMinimum());
   }
@@ -117,7 +118,7 @@ public final class MinimumHold {
   /** Schedules the release if the client has to enforce the minimum; false otherwise. */
   boolean delayRelease() {
     long leftNanos = releaseNanos - queue.context().time().nanos();
-    if (!kept() || leftNanos <= 0 || queue.home().closed()) {
+    if (!kept() || leftNanos <= 0 || queue.client().closed()) {
       return false;
     }
     delayedRelease =

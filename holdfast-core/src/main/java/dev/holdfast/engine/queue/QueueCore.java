@@ -2,6 +2,7 @@ package dev.holdfast.engine.queue;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
@@ -14,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The transitions of one {@link LocalQueue}, as far as they are the same for those who want the
  * lock alone ({@link ExclusiveCore}) and those who share it ({@link SharedCore}): how waits end,
- * and how leases end. Every method is called under the queue's guard, and what it wants done
+ * and how leases end. Every method is called under the queue's mutex, and what it wants done
  * outside goes into the {@link Effects}.
  */
 abstract class QueueCore {
 
   final LocalQueue queue;
   final Cores cores;
-  final QueueHome home;
+  final QueueServices client;
   final EngineContext context;
   final ResourceId resource;
 
@@ -31,8 +32,8 @@ abstract class QueueCore {
   QueueCore(LocalQueue queue, Cores cores, LockMode mode) {
     this.queue = queue;
     this.cores = cores;
-    this.home = queue.home();
-    this.context = home.context();
+    this.client = queue.client();
+    this.context = client.context();
     this.resource = queue.resource();
     this.holds = new ThreadHolds(mode);
   }
@@ -55,7 +56,7 @@ abstract class QueueCore {
   final void askFor(Waiter waiter, Effects effects) {
     StoreRequest request = newRequest(waiter);
     waiting.own(request, waiter);
-    if (waiter.ask().mayWait()) {
+    if (waiter.spec().mayWait()) {
       cores.exclusive().othersWait();
     }
     request.start(effects);
@@ -63,10 +64,10 @@ abstract class QueueCore {
 
   final StoreRequest newRequest(Waiter waiter) {
     queue.requestBegins();
-    Ask ask = waiter.ask();
-    Request request = ask.toRequest(home.nextRequestId(), resource);
+    AcquireSpec spec = waiter.spec();
+    Request request = spec.toRequest(client.nextRequestId(), resource);
     return new StoreRequest(
-        queue, this, waiter.boundLater() ? request.withoutLeaseTime() : request, ask.part());
+        queue, this, waiter.boundLater() ? request.withoutLeaseTime() : request, spec.part());
   }
 
   /** Goes on for those who wait, when what was on its way for them has ended. */
@@ -138,7 +139,7 @@ abstract class QueueCore {
       return unlock;
     }
     if (!hold.lease().open()) {
-      effects.add(() -> home.unkept(hold));
+      effects.add(() -> client.unkept(hold));
     }
     return ended(hold, effects);
   }
@@ -153,7 +154,7 @@ abstract class QueueCore {
   final void begin(Thread owner, EngineLease lease, Effects effects) {
     ThreadHold replaced = holds.begin(owner, lease);
     if (replaced != null) {
-      effects.add(() -> home.unkept(replaced));
+      effects.add(() -> client.unkept(replaced));
     }
   }
 
@@ -189,10 +190,10 @@ abstract class QueueCore {
     lease.lose(reason, effects);
     List<ThreadHold> lost = cores.holdsOf(lease);
     for (ThreadHold hold : lost) {
-      effects.add(() -> home.remember(hold));
+      effects.add(() -> client.remember(hold));
     }
-    if (!lost.isEmpty() && home.interruptOnLoss()) {
-      // Under the guard, so that it can't hit the thread after its unlock.
+    if (!lost.isEmpty() && client.interruptOnLoss()) {
+      // Under the mutex, so that it can't hit the thread after its unlock.
       lost.get(0).owner().interrupt();
     }
   }
@@ -201,12 +202,12 @@ abstract class QueueCore {
 
   /** The store gives signs of life. */
   final void contact() {
-    queue.silence().broken();
+    queue.outage().reset();
   }
 
   /** The store gives no sign of life. */
   final void silent() {
-    queue.silence().goesOn(context.time().nanos());
+    queue.outage().begin(context.time().nanos());
   }
 
   /**
@@ -268,9 +269,9 @@ abstract class QueueCore {
 
   final void onUnreachable(StoreRequest request, HoldfastException failure, Effects effects) {
     long nowNanos = context.time().nanos();
-    effects.add(queue.silence().failed(context.store(), resource, nowNanos, failure));
+    effects.add(queue.outage().failed(context.store(), resource, nowNanos, failure));
     for (Waiter waiter : waiting.servedBy(request)) {
-      if (waiter.impatient() || (waiter.ask().unlimited() && queue.silence().tooLong(nowNanos))) {
+      if (waiter.impatient() || (waiter.spec().unlimited() && queue.outage().tooLong(nowNanos))) {
         fail(waiter, effects);
       }
     }
@@ -279,7 +280,7 @@ abstract class QueueCore {
   /** There is still no connection, and so no failure either that would tell of it. */
   final void onStillDetached(StoreRequest request, Effects effects) {
     for (Waiter waiter : waiting.servedBy(request)) {
-      if (waiter.ask().unlimited() && queue.silence().tooLong(context.time().nanos())) {
+      if (waiter.spec().unlimited() && queue.outage().tooLong(context.time().nanos())) {
         fail(waiter, effects);
       }
     }
@@ -310,9 +311,9 @@ abstract class QueueCore {
   // ---- the end -----------------------------------------------------------------------------
 
   /** Fails the waiters that a shutdown does not admit. */
-  final void reject(Predicate<Ask> admitted, Effects effects) {
+  final void reject(Predicate<AcquireSpec> admitted, Effects effects) {
     for (Waiter waiter : waiting.all()) {
-      if (!admitted.test(waiter.ask())) {
+      if (!admitted.test(waiter.spec())) {
         drop(waiter, effects);
         waiter.fail(closed(), effects);
       }
@@ -349,6 +350,6 @@ abstract class QueueCore {
   }
 
   private HoldfastException unreachable() {
-    return QueueFailures.unreachable(resource.name(), context.store(), queue.silence().reason());
+    return QueueFailures.unreachable(resource.name(), context.store(), queue.outage().reason());
   }
 }

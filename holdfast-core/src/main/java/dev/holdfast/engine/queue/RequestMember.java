@@ -12,8 +12,8 @@ import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
 
 /**
- * A request as its session sees it: brings the session's events under the queue's guard. Events
- * that go to every member first look at the request's state without the guard, so that a hundred
+ * A request as its session sees it: brings the session's events under the queue's mutex. Events
+ * that go to every member first look at the request's state without the mutex, so that a hundred
  * thousand held locks cost one reading each.
  */
 final class RequestMember implements SessionMember {
@@ -80,7 +80,7 @@ final class RequestMember implements SessionMember {
     if (phase == Phase.RELEASES ? state == RequestState.RELEASING : state.waits()) {
       queue.step(effects -> request.attached(processChanged, effects));
     } else if (phase == Phase.RELEASES && state.holds()) {
-      queue.step(effects -> queue.silence().broken());
+      queue.step(effects -> queue.outage().reset());
     }
   }
 
@@ -126,7 +126,7 @@ final class RequestMember implements SessionMember {
   }
 
   @Override
-  public void askAgain() {
+  public void poll() {
     queue.step(request::onRetry);
   }
 

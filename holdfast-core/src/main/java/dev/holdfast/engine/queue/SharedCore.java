@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.engine.queue.Unlock.Kind;
+import dev.holdfast.engine.request.Effects;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -35,9 +36,9 @@ final class SharedCore extends QueueCore {
 
   @Override
   void admit(Waiter waiter, Effects effects) {
-    if (home.closed()) {
+    if (client.closed()) {
       waiter.fail(closed(), effects);
-    } else if (!waiter.ask().mayWait() && cores.exclusive().busy()) {
+    } else if (!waiter.spec().mayWait() && cores.exclusive().busy()) {
       waiter.refuse(effects);
     } else {
       askFor(waiter, effects);
@@ -63,7 +64,7 @@ final class SharedCore extends QueueCore {
   /** A lease that a thread has acquired as a handle; null if there is none. */
   @Nullable EngineLease handleOf(Thread caller) {
     return leases.values().stream()
-        .filter(lease -> lease.ask().isHandleOf(caller))
+        .filter(lease -> lease.spec().isHandleOf(caller))
         .findFirst()
         .orElse(null);
   }
@@ -141,9 +142,9 @@ final class SharedCore extends QueueCore {
     }
     cores.exclusive().expireStale(effects);
     long nowNanos = context.time().nanos();
-    EngineLease lease = EngineLease.begin(queue, request, waiter.ask(), 0, nowNanos, effects);
+    EngineLease lease = EngineLease.begin(queue, request, waiter.spec(), 0, nowNanos, effects);
     leases.put(request, lease);
-    Thread owner = waiter.ask().owner();
+    Thread owner = waiter.spec().owner();
     if (owner != null) {
       begin(owner, lease, effects);
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.engine.queue;
 
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Jitter;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the calls of one request to the store, and brings their answers back under the queue's
- * guard. Always called without it. Has no state but whether the first asking was sent.
+ * mutex. Always called without it. Has no state but whether the first asking was sent.
  */
 final class StoreCalls {
 
@@ -24,12 +25,12 @@ final class StoreCalls {
   private final LocalQueue queue;
   private final Request request;
   // What is to be sent together with others, the first time.
-  private final Together.@Nullable Part part;
+  private final BatchRequest.@Nullable Part part;
   private final Answers answers;
   // Confined to the one call that is in flight.
   private boolean asked;
 
-  /** Where the answers go. Called under the queue's guard. */
+  /** Where the answers go. Called under the queue's mutex. */
   interface Answers {
 
     /** The session to ask on is there; or there is none, and why. */
@@ -56,7 +57,7 @@ final class StoreCalls {
     void onRetry(Effects effects);
   }
 
-  StoreCalls(LocalQueue queue, Request request, Together.@Nullable Part part, Answers answers) {
+  StoreCalls(LocalQueue queue, Request request, BatchRequest.@Nullable Part part, Answers answers) {
     this.queue = queue;
     this.request = request;
     this.part = part;
@@ -64,14 +65,14 @@ final class StoreCalls {
   }
 
   void open() {
-    CompletableFuture<ClientSession> opening = queue.home().session(request.resource());
+    CompletableFuture<ClientSession> opening = queue.client().session(request.resource());
     var unused =
         opening.whenComplete(
             (opened, failure) ->
                 queue.step(effects -> answers.onSession(opened, failure, effects)));
   }
 
-  void ask(ClientSession session) {
+  void request(ClientSession session) {
     // Only the first asking carries the bound: see StoreRequest.boundedFromFirstSending.
     Request sent = asked ? request.withoutLeaseTime() : request;
     asked = true;

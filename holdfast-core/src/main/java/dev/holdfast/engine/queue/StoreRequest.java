@@ -3,6 +3,7 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.Grant;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * connection or after a pause; since every call names the request's own id, that changes nothing
  * more.
  *
- * <p>All fields are guarded by the queue's guard, except where noted.
+ * <p>All fields are guarded by the queue's mutex, except where noted.
  */
 final class StoreRequest implements StoreCalls.Answers {
 
@@ -38,11 +39,11 @@ final class StoreRequest implements StoreCalls.Answers {
   private final StoreCalls calls;
   private final RequestMember member;
   private final HandoffBudget budget = new HandoffBudget();
-  private final Releasing releasing = new Releasing();
+  private final PendingRelease releasing = new PendingRelease();
 
-  // Volatile: read without the guard to skip members that have nothing to do.
+  // Volatile: read without the mutex to skip members that have nothing to do.
   private volatile RequestState state = RequestState.ASKING;
-  // Volatile: written once, before a grant can come; read by lease checks without the guard.
+  // Volatile: written once, before a grant can come; read by lease checks without the mutex.
   private volatile @Nullable ClientSession session;
   // Volatile: part of a lease's validity. When the last call that refreshed the record was sent.
   private volatile long recordNanos;
@@ -50,7 +51,7 @@ final class StoreRequest implements StoreCalls.Answers {
   private QueueCore core;
   private int units;
   // Null as long as it was never to keep fewer units than granted.
-  private @Nullable Shrinking shrinking;
+  private @Nullable PartialReleases shrinking;
   private @Nullable MinimumHold minimum;
   private boolean inFlight;
   // Whether the call in flight refreshes the record of a lease, rather than asking for one.
@@ -62,7 +63,8 @@ final class StoreRequest implements StoreCalls.Answers {
   private int failures;
   private long firstSentNanos;
 
-  StoreRequest(LocalQueue queue, QueueCore core, Request request, Together.@Nullable Part part) {
+  StoreRequest(
+      LocalQueue queue, QueueCore core, Request request, BatchRequest.@Nullable Part part) {
     this.queue = queue;
     this.core = core;
     this.request = request;
@@ -83,12 +85,12 @@ final class StoreRequest implements StoreCalls.Answers {
     return request;
   }
 
-  /** Read without the guard too. */
+  /** Read without the mutex too. */
   RequestState state() {
     return state;
   }
 
-  /** When the last call that refreshed the record was sent; read without the guard too. */
+  /** When the last call that refreshed the record was sent; read without the mutex too. */
   long recordNanos() {
     return recordNanos;
   }
@@ -112,7 +114,7 @@ final class StoreRequest implements StoreCalls.Answers {
   }
 
   /** What is known of its giving back. */
-  Releasing releasing() {
+  PendingRelease releasing() {
     return releasing;
   }
 
@@ -140,7 +142,7 @@ final class StoreRequest implements StoreCalls.Answers {
     return failures > 0 || (joined != null && !joined.attached());
   }
 
-  /** Validity by session and by record; read without the guard. */
+  /** Validity by session and by record; read without the mutex. */
   long remainingNanos(long nowNanos) {
     long recordTtlNanos = queue.recordTtlNanos();
     long record = recordNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
@@ -187,7 +189,7 @@ final class StoreRequest implements StoreCalls.Answers {
       session = opened;
       firstSentNanos = queue.context().time().nanos();
       recordNanos = firstSentNanos;
-      effects.add(() -> calls.ask(opened));
+      effects.add(() -> calls.request(opened));
     } else {
       // It ended in this very moment; the keeper is about to forget it.
       inFlight = false;
@@ -291,7 +293,7 @@ final class StoreRequest implements StoreCalls.Answers {
     } else if (state == RequestState.GRANTED || state == RequestState.HELD_BACK) {
       // Only the record's refreshment failed; the next confirmed renewal asks again.
       failures = 0;
-    } else if (known instanceof StoreRefusedException || queue.home().closed()) {
+    } else if (known instanceof StoreRefusedException || queue.client().closed()) {
       core.onFailed(this, known, effects);
       withdraw(effects);
     } else {
@@ -333,7 +335,7 @@ final class StoreRequest implements StoreCalls.Answers {
 
   private void askOn(ClientSession joined, Effects effects) {
     inFlight = true;
-    effects.add(() -> calls.ask(joined));
+    effects.add(() -> calls.request(joined));
   }
 
   // ---- releasing ---------------------------------------------------------------------------
@@ -455,7 +457,7 @@ final class StoreRequest implements StoreCalls.Answers {
     if (state == RequestState.DONE || withdrawn) {
       return released();
     }
-    Shrinking wishes = shrinking == null ? new Shrinking() : shrinking;
+    PartialReleases wishes = shrinking == null ? new PartialReleases() : shrinking;
     shrinking = wishes;
     CompletableFuture<ReleaseOutcome> shrunk = wishes.begin(left);
     units = left;
@@ -590,7 +592,7 @@ final class StoreRequest implements StoreCalls.Answers {
       }
       discardMinimum();
       takenAway = lease;
-      new TakenAway(queue, lease).begin(core, revocation, effects);
+      new RevocationHandler(queue, lease).begin(core, revocation, effects);
     } else if (takenAway == null || revocation.force()) {
       if (takenAway != null) {
         takenAway.forced();

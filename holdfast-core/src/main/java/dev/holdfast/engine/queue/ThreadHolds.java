@@ -80,7 +80,7 @@ final class ThreadHolds {
 
   /** The hold that a lease belongs to; null if it is a handle's. */
   @Nullable ThreadHold of(EngineLease lease) {
-    Thread owner = lease.ask().owner();
+    Thread owner = lease.spec().owner();
     ThreadHold hold = owner == null ? null : holds.get(owner);
     return hold != null && hold.lease() == lease ? hold : null;
   }

@@ -71,14 +71,14 @@ final class WaitList {
   void own(StoreRequest request, Waiter waiter) {
     waiter.setOwn(request);
     owns.put(request, waiter);
-    fair += waiter.ask().mayWait() ? 1 : 0;
+    fair += waiter.spec().mayWait() ? 1 : 0;
   }
 
   /** Parts a request from the only waiter that it serves; null if it serves none or many. */
   @Nullable Waiter disown(StoreRequest request) {
     Waiter waiter = owns.remove(request);
     if (waiter != null) {
-      fair -= waiter.ask().mayWait() ? 1 : 0;
+      fair -= waiter.spec().mayWait() ? 1 : 0;
       waiter.setOwn(null);
     }
     return waiter;

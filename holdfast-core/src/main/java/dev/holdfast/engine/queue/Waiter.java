@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.engine.request.Effects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *      '--interrupted, cancelled--> WITHDRAWN
  * </pre>
  *
- * <p>Every edge is taken once, under the guard of the queue, so giving and withdrawing can't cross.
- * The state is volatile for the parked thread, which reads it without the guard.
+ * <p>Every edge is taken once, under the mutex of the queue, so giving and withdrawing can't cross.
+ * The state is volatile for the parked thread, which reads it without the mutex.
  */
 public final class Waiter {
 
@@ -32,7 +33,7 @@ public final class Waiter {
     WITHDRAWN
   }
 
-  private final Ask ask;
+  private final AcquireSpec spec;
   private final @Nullable Thread parked;
   private final @Nullable Runnable onDone;
 
@@ -49,33 +50,33 @@ public final class Waiter {
   // Guarded by the queue: whether the store hears of the lease time only after the grant.
   private boolean boundLater;
 
-  // Written under the queue's guard while it waits; read after. Null if nothing was withdrawn.
+  // Written under the queue's mutex while it waits; read after. Null if nothing was withdrawn.
   private @Nullable CompletableFuture<?> withdrawal;
 
-  private Waiter(Ask ask, @Nullable Thread parked, @Nullable Runnable onDone) {
-    this.ask = ask;
+  private Waiter(AcquireSpec spec, @Nullable Thread parked, @Nullable Runnable onDone) {
+    this.spec = spec;
     this.parked = parked;
     this.onDone = onDone;
   }
 
   /** A waiter for the calling thread, which is going to park. */
-  public static Waiter parking(Ask ask) {
-    return new Waiter(ask, Thread.currentThread(), null);
+  public static Waiter parking(AcquireSpec spec) {
+    return new Waiter(spec, Thread.currentThread(), null);
   }
 
   /**
    * A waiter that calls back.
    *
    * @param onDone called once when the state has left WAITING, unless by withdrawal; without a
-   *     guard, on any thread, so it only passes the word on
+   *     mutex, on any thread, so it only passes the word on
    */
-  public static Waiter calling(Ask ask, Runnable onDone) {
-    return new Waiter(ask, null, onDone);
+  public static Waiter calling(AcquireSpec spec, Runnable onDone) {
+    return new Waiter(spec, null, onDone);
   }
 
   /** What it asks for. */
-  public Ask ask() {
-    return ask;
+  public AcquireSpec spec() {
+    return spec;
   }
 
   /** How far it has come. */
@@ -176,7 +177,7 @@ public final class Waiter {
 
   /** Whether it goes on only while the answer to its one call is awaited. */
   boolean impatient() {
-    return late || !ask.mayWait();
+    return late || !spec.mayWait();
   }
 
   boolean boundLater() {

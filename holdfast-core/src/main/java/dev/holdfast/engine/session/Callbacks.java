@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * The only way from the engine to application code: on the callback executor, never on a thread of
- * the store or the timer, never with a guard held. Whatever a callback throws is logged.
+ * the store or the timer, never with a mutex held. Whatever a callback throws is logged.
  *
  * <p>An executor that runs a task on the thread which hands it over, as {@code Runnable::run} and a
  * saturated pool with a caller-runs policy do, would let a callback that blocks stop the renewals.

@@ -55,11 +55,11 @@ public final class ClientSession implements SessionListener {
 
   private final EngineContext context;
   private final StoreSession store;
-  private final Errands errands;
+  private final BackgroundCleanup cleanup;
   private final LeaseClock clock;
   private final Renewal renewal;
-  private final SlowCheck slowCheck;
-  private final Absence absence;
+  private final WaiterPoller poller;
+  private final DisconnectTimer disconnectTimer;
   private final Consumer<ClientSession> onEnd;
   private final Members members = new Members();
   private final AtomicReference<@Nullable End> end = new AtomicReference<>();
@@ -78,12 +78,12 @@ public final class ClientSession implements SessionListener {
       Consumer<ClientSession> onEnd) {
     this.context = context;
     this.store = store;
-    this.errands = new Errands(store);
+    this.cleanup = new BackgroundCleanup(store);
     this.onEnd = onEnd;
     this.clock = new LeaseClock(context.time(), store.ttl(), sentNanos, sentWallMillis);
-    this.slowCheck = new SlowCheck(context, store.ttl());
-    this.absence =
-        new Absence(context, () -> members.all().forEach(SessionMember::onStillDetached));
+    this.poller = new WaiterPoller(context, store.ttl());
+    this.disconnectTimer =
+        new DisconnectTimer(context, () -> members.all().forEach(SessionMember::onStillDetached));
     this.renewal =
         new Renewal(
             context,
@@ -175,7 +175,7 @@ public final class ClientSession implements SessionListener {
         Duration.ofNanos(Math.max(0, remainingNanos(nowNanos))));
   }
 
-  /** Warns and renews on the timer, because callers may hold a guard. Once until confirmed. */
+  /** Warns and renews on the timer, because callers may hold a mutex. Once until confirmed. */
   private void verifySoon() {
     if (verifying.compareAndSet(false, true)) {
       var unused = context.scheduler().schedule(this::verify, 0);
@@ -214,17 +214,17 @@ public final class ClientSession implements SessionListener {
   /** Forgets a request. */
   public void leave(RequestId id) {
     members.remove(id);
-    slowCheck.forget(id);
+    poller.forget(id);
   }
 
   /** A member waits in the store. */
   public void watch(SessionMember member, Duration checkAgainIn) {
-    slowCheck.watch(member, checkAgainIn);
+    poller.watch(member, checkAgainIn);
   }
 
   /** A member waits no more. */
   public void unwatch(RequestId id) {
-    slowCheck.forget(id);
+    poller.forget(id);
   }
 
   /** The session is over: everything that hangs on it is told. Only the first call counts. */
@@ -243,7 +243,7 @@ public final class ClientSession implements SessionListener {
     context.callbacks().tell(listener -> listener.onSessionLost(reason));
     members.tellLost(reason);
     // If it still lives in the store, nobody must wait for its TTL. A failure is logged there.
-    CompletableFuture<@Nullable Void> unused = errands.close();
+    CompletableFuture<@Nullable Void> unused = cleanup.close();
   }
 
   /**
@@ -257,7 +257,7 @@ public final class ClientSession implements SessionListener {
     }
     stop();
     // What has no answer yet will get none that matters.
-    return errands
+    return cleanup
         .close()
         .thenRun(() -> members.tellLost(LossReason.STORE_SAID))
         .thenApply(done -> null);
@@ -274,8 +274,8 @@ public final class ClientSession implements SessionListener {
 
   private void stop() {
     renewal.end();
-    slowCheck.end();
-    absence.close();
+    poller.end();
+    disconnectTimer.close();
     Timer timer = expiryTimer;
     if (timer != null) {
       timer.cancel();
@@ -325,7 +325,7 @@ public final class ClientSession implements SessionListener {
     if (member != null) {
       member.onGrant(grant);
     } else if (end.get() == null) {
-      errands.giveBack(id, resource);
+      cleanup.giveBack(id, resource);
     }
   }
 
@@ -333,9 +333,9 @@ public final class ClientSession implements SessionListener {
   public void onRevoked(Revocation revocation) {
     SessionMember member = members.get(revocation.id());
     if (member != null) {
-      member.onRevoked(revocation, () -> errands.acknowledge(revocation.id()));
+      member.onRevoked(revocation, () -> cleanup.acknowledge(revocation.id()));
     } else if (end.get() == null) {
-      errands.giveBackRevoked(revocation.id(), revocation.resource());
+      cleanup.giveBackRevoked(revocation.id(), revocation.resource());
     }
   }
 
@@ -346,7 +346,7 @@ public final class ClientSession implements SessionListener {
 
   @Override
   public void onRefused(RequestId id) {
-    members.tell(id, SessionMember::askAgain);
+    members.tell(id, SessionMember::poll);
   }
 
   @Override
@@ -362,7 +362,7 @@ public final class ClientSession implements SessionListener {
   @Override
   public void onDetached() {
     attached = false;
-    absence.begin();
+    disconnectTimer.begin();
     members.all().forEach(SessionMember::onDetached);
   }
 
@@ -374,7 +374,7 @@ public final class ClientSession implements SessionListener {
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     attached = true;
-    absence.end();
+    disconnectTimer.end();
     missing.forEach(id -> members.tell(id, SessionMember::onMissing));
     // What the wall clock showed when it was sent, if it was not stepped since.
     long sinceMillis = (context.time().nanos() - sentNanos) / 1_000_000;

@@ -20,8 +20,8 @@ final class HeldCheck {
 
   private final Collection<SessionMember> members;
 
-  private final ReentrantLock guard = new ReentrantLock();
-  // Guarded by guard: what is left of the present round.
+  private final ReentrantLock mutex = new ReentrantLock();
+  // Guarded by mutex: what is left of the present round.
   private Iterator<SessionMember> round = Collections.emptyIterator();
 
   /** Chooses among the members, a view of a concurrent map. */
@@ -41,7 +41,7 @@ final class HeldCheck {
   /** A round ends with the members, so that a small one is whole each time. */
   private List<SessionMember> chosen() {
     List<SessionMember> chosen = new ArrayList<>();
-    guard.lock();
+    mutex.lock();
     try {
       if (!round.hasNext()) {
         round = members.iterator();
@@ -53,7 +53,7 @@ final class HeldCheck {
         }
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     return chosen;
   }

@@ -30,8 +30,8 @@ final class LeaseClock {
   private final long ttlNanos;
   private final long suspensionNanos;
   private final long validNanos;
-  private final ReentrantLock guard = new ReentrantLock();
-  // Written under guard, read without it: an immutable value.
+  private final ReentrantLock mutex = new ReentrantLock();
+  // Written under mutex, read without it: an immutable value.
   private volatile Confirmation last;
 
   /** Starts with an opening that was sent at the given times, which the store has confirmed. */
@@ -49,7 +49,7 @@ final class LeaseClock {
    * @return whether this is news
    */
   boolean confirm(long sentNanos, long sentWallMillis) {
-    guard.lock();
+    mutex.lock();
     try {
       boolean newer = sentNanos - last.sentNanos() > 0;
       if (newer) {
@@ -57,7 +57,7 @@ final class LeaseClock {
       }
       return newer;
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 

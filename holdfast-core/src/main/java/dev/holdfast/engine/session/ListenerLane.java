@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Whoever adds an event never waits. While the listener is behind, up to {@link #WAITING_MAX}
  * events are kept for it and further ones are dropped, which is logged with their number.
  *
- * <p>Thread-safe; the guard is never held while calling out.
+ * <p>Thread-safe; the mutex is never held while calling out.
  */
 final class ListenerLane {
 
@@ -32,16 +32,16 @@ final class ListenerLane {
   private final TimeSource time;
   private final Consumer<String> warn;
 
-  private final ReentrantLock guard = new ReentrantLock();
-  // Guarded by guard.
+  private final ReentrantLock mutex = new ReentrantLock();
+  // Guarded by mutex.
   private final ArrayDeque<Consumer<LockListener>> waiting = new ArrayDeque<>();
-  // Guarded by guard: whether a task is on its way to the executor, or runs there.
+  // Guarded by mutex: whether a task is on its way to the executor, or runs there.
   private boolean busy;
-  // Guarded by guard: when that task was given to the executor, or took its present event.
+  // Guarded by mutex: when that task was given to the executor, or took its present event.
   private long sinceNanos;
-  // Guarded by guard: whether it was told that the listener is slow, since it was last up to date.
+  // Guarded by mutex: whether it was told that the listener is slow, since it was last up to date.
   private boolean slowTold;
-  // Guarded by guard: events since the listener was last up to date.
+  // Guarded by mutex: events since the listener was last up to date.
   private long dropped;
 
   /**
@@ -62,7 +62,7 @@ final class ListenerLane {
     boolean firstDropped = false;
     boolean slow = false;
     long nowNanos = time.nanos();
-    guard.lock();
+    mutex.lock();
     try {
       if (waiting.size() < WAITING_MAX) {
         waiting.addLast(event);
@@ -79,7 +79,7 @@ final class ListenerLane {
         slowTold = true;
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     if (slow) {
       warn.accept(
@@ -113,7 +113,7 @@ final class ListenerLane {
     long nowNanos = time.nanos();
     long lost = 0;
     Consumer<LockListener> event;
-    guard.lock();
+    mutex.lock();
     try {
       event = waiting.pollFirst();
       sinceNanos = nowNanos;
@@ -124,7 +124,7 @@ final class ListenerLane {
         dropped = 0;
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     if (lost > 0) {
       warn.accept(name() + " has caught up; " + lost + " events were dropped");

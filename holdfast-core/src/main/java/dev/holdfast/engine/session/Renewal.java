@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * of a period also looks after some requests that are held; those that follow a failure don't, so
  * that nothing but the session itself can be in their way.
  *
- * <p>Runs on the timer and on the store's threads; the guard is held for a few instructions, never
+ * <p>Runs on the timer and on the store's threads; the mutex is held for a few instructions, never
  * while calling out.
  */
 final class Renewal {
@@ -40,14 +40,14 @@ final class Renewal {
   private final long silenceNanos;
   private final long pauseNanos;
 
-  private final ReentrantLock guard = new ReentrantLock();
-  // Guarded by guard.
+  private final ReentrantLock mutex = new ReentrantLock();
+  // Guarded by mutex.
   private @Nullable Timer timer;
-  // Guarded by guard.
+  // Guarded by mutex.
   private boolean ended;
-  // Guarded by guard: attempts that were sent and have no answer.
+  // Guarded by mutex: attempts that were sent and have no answer.
   private int unanswered;
-  // Guarded by guard: whether the last attempt that has ended failed.
+  // Guarded by mutex: whether the last attempt that has ended failed.
   private boolean failed;
 
   /** What became of an attempt. Called on a thread of the store. */
@@ -83,31 +83,31 @@ final class Renewal {
 
   /** Sends an attempt now unless one is on its way. */
   void now() {
-    guard.lock();
+    mutex.lock();
     try {
       if (unanswered > 0) {
         return;
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     attempt();
   }
 
   void end() {
-    guard.lock();
+    mutex.lock();
     try {
       ended = true;
       if (timer != null) {
         timer.cancel();
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   private void next(long delayNanos) {
-    guard.lock();
+    mutex.lock();
     try {
       if (timer != null) {
         timer.cancel();
@@ -116,13 +116,13 @@ final class Renewal {
         timer = context.scheduler().schedule(this::attempt, delayNanos);
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   private void attempt() {
     boolean first;
-    guard.lock();
+    mutex.lock();
     try {
       if (ended) {
         return;
@@ -130,7 +130,7 @@ final class Renewal {
       first = unanswered == 0 && !failed;
       unanswered++;
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     TimeSource time = context.time();
     long sentNanos = time.nanos();
@@ -146,7 +146,7 @@ final class Renewal {
       @Nullable Throwable failure,
       long sentNanos,
       long sentWallMillis) {
-    guard.lock();
+    mutex.lock();
     try {
       unanswered--;
       failed = failure != null;
@@ -154,7 +154,7 @@ final class Renewal {
         return;
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     long tookNanos = context.time().nanos() - sentNanos;
     boolean renewed = failure == null && answer == RenewAnswer.RENEWED;

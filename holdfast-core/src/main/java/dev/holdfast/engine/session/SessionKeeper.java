@@ -19,10 +19,10 @@ public final class SessionKeeper {
   private final int shard;
   private final Duration ttl;
 
-  private final ReentrantLock guard = new ReentrantLock();
-  // Written under guard; read without it on the fast path.
+  private final ReentrantLock mutex = new ReentrantLock();
+  // Written under mutex; read without it on the fast path.
   private volatile @Nullable CompletableFuture<ClientSession> current;
-  // Guarded by guard.
+  // Guarded by mutex.
   private boolean closed;
 
   /** Opens nothing yet. */
@@ -45,7 +45,7 @@ public final class SessionKeeper {
 
   private CompletableFuture<ClientSession> open() {
     CompletableFuture<ClientSession> opening = new CompletableFuture<>();
-    guard.lock();
+    mutex.lock();
     try {
       CompletableFuture<ClientSession> present = current;
       if (present != null) {
@@ -58,7 +58,7 @@ public final class SessionKeeper {
       }
       current = opening;
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     var unused =
         ClientSession.open(context, shard, ttl, ended -> forget(opening))
@@ -75,13 +75,13 @@ public final class SessionKeeper {
   }
 
   private void forget(CompletableFuture<ClientSession> ended) {
-    guard.lock();
+    mutex.lock();
     try {
       if (current == ended) {
         current = null;
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -111,13 +111,13 @@ public final class SessionKeeper {
   private CompletableFuture<@Nullable Void> end(
       Function<ClientSession, CompletableFuture<@Nullable Void>> ending) {
     CompletableFuture<ClientSession> last;
-    guard.lock();
+    mutex.lock();
     try {
       closed = true;
       last = current;
       current = null;
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
     if (last == null) {
       return CompletableFuture.completedFuture(null);

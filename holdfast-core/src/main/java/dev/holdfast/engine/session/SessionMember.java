@@ -12,7 +12,7 @@ import java.util.Optional;
 /**
  * A request that hangs on a session, as the session sees it.
  *
- * <p>Every method is called without any guard of the session held, on a thread of the store or the
+ * <p>Every method is called without any mutex of the session held, on a thread of the store or the
  * timer, and neither blocks nor runs application code.
  */
 public interface SessionMember {
@@ -57,7 +57,7 @@ public interface SessionMember {
   /** Another store process answers, which does not have it although it was held. */
   void onMissing();
 
-  /** Whether it holds all units of a lock, as far as is known; takes no guard. */
+  /** Whether it holds all units of a lock, as far as is known; takes no mutex. */
   boolean holdsAll();
 
   /** A renewal has found that the store does not have it, although it was held then. */
@@ -67,7 +67,7 @@ public interface SessionMember {
   void onSessionLost(LossReason reason);
 
   /** The time has come to ask again about it. */
-  void askAgain();
+  void poll();
 
   /** What to tell a store whose process has changed; empty when it is being released. */
   Optional<Known> known();

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.time;
 
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.Scheduler.Timer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.RejectedExecutionException;

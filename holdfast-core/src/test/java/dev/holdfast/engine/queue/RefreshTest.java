@@ -6,6 +6,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.ClientSession;
+import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.ManualTime;
 import dev.holdfast.engine.session.SessionKeeper;
@@ -64,8 +65,8 @@ class RefreshTest {
   private final LocalQueue queue = new LocalQueue(new Home(), lock);
 
   private EngineLease acquire() {
-    Ask ask =
-        new Ask(
+    AcquireSpec spec =
+        new AcquireSpec(
             Request.ALL,
             true,
             true,
@@ -76,7 +77,7 @@ class RefreshTest {
             Thread.currentThread(),
             "main",
             "");
-    Waiter waiter = Waiter.calling(ask, () -> {});
+    Waiter waiter = Waiter.calling(spec, () -> {});
     assertThat(queue.enter(waiter)).isTrue();
     assertThat(waiter.state()).isEqualTo(Waiter.State.GIVEN);
     return waiter.lease();
@@ -110,7 +111,7 @@ class RefreshTest {
     assertThat(queue.current()).isNull();
   }
 
-  private final class Home implements QueueHome {
+  private final class Home implements QueueServices {
 
     private final AtomicLong ids = new AtomicLong();
 
@@ -137,6 +138,16 @@ class RefreshTest {
     @Override
     public boolean interruptOnLoss() {
       return false;
+    }
+
+    @Override
+    public Duration sessionTtl() {
+      return TTL;
+    }
+
+    @Override
+    public ClosingTasks closingTasks() {
+      return new ClosingTasks();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.session;
 
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.Scheduler.Timer;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 import java.util.ArrayList;

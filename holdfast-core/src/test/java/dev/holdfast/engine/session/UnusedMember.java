@@ -30,7 +30,7 @@ class UnusedMember implements SessionMember {
   }
 
   @Override
-  public void askAgain() {
+  public void poll() {
     throw new AssertionError();
   }
 

@@ -24,7 +24,7 @@ class OwnHandleWarningTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(20);
 
-  private final Logger logger = Logger.getLogger("dev.holdfast.engine.ThreadOwnership");
+  private final Logger logger = Logger.getLogger("dev.holdfast.engine.lock.ThreadOwnership");
   private final List<String> warnings = new CopyOnWriteArrayList<>();
   private final Handler handler =
       new Handler() {

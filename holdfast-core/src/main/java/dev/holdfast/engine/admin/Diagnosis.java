@@ -1,0 +1,107 @@
+package dev.holdfast.engine.admin;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreCheck;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Runs the store's own checks, then a handoff in every shard. Blocks the calling thread. */
+public final class Diagnosis {
+
+  /** A backstop: every call to a store is bounded by its own timeouts. */
+  private static final int TIMEOUTS_MAX = 30;
+
+  private static final StoreCheck HANDOFF = new StoreCheck("handoff", "");
+
+  private final SessionServices client;
+  private final LockStore store;
+
+  public Diagnosis(SessionServices client) {
+    this.client = client;
+    this.store = client.context().store();
+  }
+
+  public List<StoreFinding> run() {
+    client.checkOpen();
+    List<StoreFinding> findings = new ArrayList<>(await(store.diagnose(client.sessionTtl())));
+    if (findings.isEmpty()) {
+      findings.add(
+          new StoreCheck("settings", "")
+              .problem(
+                  Status.UNKNOWN,
+                  "the " + store.kind() + " store has no checks of its settings",
+                  "Unsafe settings would go unnoticed.",
+                  "Consult the store's documentation."));
+    } else if (findings.stream().allMatch(finding -> finding.status() == Status.FAILED)) {
+      // No server is usable, so a handoff would only repeat the error.
+      return List.copyOf(findings);
+    }
+    findings.add(handoffs());
+    return List.copyOf(findings);
+  }
+
+  private StoreFinding handoffs() {
+    try {
+      for (ResourceId scratch : scratchLocks()) {
+        try (HandoffProbe probe = new HandoffProbe(client, this, scratch)) {
+          probe.run();
+        }
+      }
+    } catch (HoldfastException e) {
+      return HANDOFF.problem(
+          Status.FAILED,
+          String.valueOf(e.getMessage()),
+          "Clients with this address and user cannot acquire locks, or wait longer than necessary.",
+          "Correct this error, and compare the user's permissions with those in docs/protocol/.");
+    } catch (HandoffProbe.GrantedTwiceException e) {
+      return HANDOFF.problem(
+          Status.UNSAFE,
+          "a held lock was granted to a second session",
+          "The store does not provide mutual exclusion.",
+          "Check that nothing evicts or deletes keys, and that the address leads to one deployment.");
+    }
+    return HANDOFF.ok(
+        "acquired, renewed, released and passed to a waiter"
+            + (store.shards() > 1 ? " in all " + store.shards() + " shards" : ""));
+  }
+
+  private Collection<ResourceId> scratchLocks() {
+    Map<Integer, ResourceId> byShard = new TreeMap<>();
+    while (byShard.size() < store.shards()) {
+      ResourceId lock = new ResourceId(ResourceKind.LOCK, "holdfast-doctor-" + UUID.randomUUID());
+      byShard.putIfAbsent(store.shardOf(lock), lock);
+    }
+    return byShard.values();
+  }
+
+  /** Throws only {@link HoldfastException}. */
+  <T> T await(CompletionStage<T> call) {
+    CompletableFuture<T> answer = call.toCompletableFuture();
+    Duration limit = store.commandTimeout().multipliedBy(TIMEOUTS_MAX).plusMinutes(1);
+    try {
+      if (Blocking.await(answer, limit.toNanos(), client.context().time())) {
+        return answer.join();
+      }
+    } catch (RuntimeException failure) {
+      throw Failures.of(failure, store.address());
+    }
+    throw new StoreUnavailableException(
+        store.description() + " did not answer", "", store.address(), null);
+  }
+}

@@ -1,0 +1,152 @@
+package dev.holdfast.engine.admin;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.LatchEnd;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Revocation;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreSession;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Passes a scratch lock between two sessions. It bypasses the engine, whose polling would hide a
+ * missing notification. Confined to the calling thread, except for the listener.
+ */
+final class HandoffProbe implements AutoCloseable {
+
+  private final SessionServices client;
+  private final LockStore store;
+  private final Diagnosis diagnosis;
+  private final ResourceId lock;
+  private final CompletableFuture<Grant> notified = new CompletableFuture<>();
+  private final Deque<Supplier<? extends CompletionStage<?>>> undo = new ArrayDeque<>();
+
+  /** Both sessions held the lock. */
+  static final class GrantedTwiceException extends Exception {}
+
+  HandoffProbe(SessionServices client, Diagnosis diagnosis, ResourceId lock) {
+    this.client = client;
+    this.store = client.context().store();
+    this.diagnosis = diagnosis;
+    this.lock = lock;
+  }
+
+  void run() throws GrantedTwiceException {
+    undo.push(diagnosis.await(store.prepareCleanup(lock)));
+    long startNanos = client.context().time().nanos();
+    StoreSession holder = open();
+    StoreSession waiter = open();
+    RequestId held = client.nextRequestId();
+    expect(
+        request(holder, held, false) instanceof RequestAnswer.Granted,
+        "a free lock was not granted");
+    RequestAnswer second = request(waiter, client.nextRequestId(), true);
+    expect(
+        client.context().time().nanos() - startNanos < holder.ttl().toNanos(),
+        "acquiring took longer than the session TTL");
+    if (second instanceof RequestAnswer.Granted) {
+      throw new GrantedTwiceException();
+    }
+    expect(second instanceof RequestAnswer.Queued, "a second request was not queued");
+    RenewAnswer renewal =
+        diagnosis.await(holder.renew(List.of(new SessionListener.Known(held, lock, true))));
+    expect(renewal == RenewAnswer.RENEWED, "the session ended before its first renewal");
+    diagnosis.await(holder.release(lock, held));
+
+    // Shorter than the TTL, after which a waiter may find the lock free without a notification.
+    Duration wait = Collections.min(List.of(store.commandTimeout(), holder.ttl().dividedBy(2)));
+    expect(
+        Blocking.await(notified, wait.toNanos(), client.context().time()),
+        "the waiter was not notified within " + DurationText.of(wait) + " of the release");
+  }
+
+  private StoreSession open() {
+    StoreSession session =
+        diagnosis.await(
+            store.openSession(store.shardOf(lock), client.sessionTtl(), new GrantListener()));
+    undo.push(session::close);
+    return session;
+  }
+
+  private RequestAnswer request(StoreSession session, RequestId id, boolean mayWait) {
+    undo.push(() -> session.release(lock, id));
+    return diagnosis.await(
+        session.request(new Request(id, lock, mayWait, false, Optional.empty(), "doctor", "")));
+  }
+
+  private void expect(boolean condition, String otherwise) {
+    if (!condition) {
+      throw new StoreUnavailableException(otherwise, lock.name(), store.address(), null);
+    }
+  }
+
+  /** Attempts every cleanup step, then throws the first failure. */
+  @Override
+  public void close() {
+    List<HoldfastException> failures = new ArrayList<>();
+    while (!undo.isEmpty()) {
+      try {
+        diagnosis.await(undo.pop().get());
+      } catch (HoldfastException e) {
+        failures.add(e);
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw failures.get(0);
+    }
+  }
+
+  /** Runs on the store's threads. Any other event shows up as a failed call or a missing grant. */
+  private final class GrantListener implements SessionListener {
+    @Override
+    public void onGrant(RequestId id, ResourceId resource, Grant grant) {
+      notified.complete(grant);
+    }
+
+    @Override
+    public List<Known> known() {
+      return List.of();
+    }
+
+    @Override
+    public void onOthersWait(RequestId id) {}
+
+    @Override
+    public void onRefused(RequestId id) {}
+
+    @Override
+    public void onLatchEnded(RequestId id, long round, LatchEnd end) {}
+
+    @Override
+    public void onRevoked(Revocation revocation) {}
+
+    @Override
+    public void onDetached() {}
+
+    @Override
+    public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {}
+
+    @Override
+    public void onGone() {}
+  }
+}

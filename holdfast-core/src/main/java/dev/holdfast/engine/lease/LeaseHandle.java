@@ -1,0 +1,142 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LossReason;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.StoreLease;
+import dev.holdfast.spi.TimeSource;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** A lease as the application sees it: any thread may use and close it. */
+public final class LeaseHandle implements Lease, StoreLease {
+
+  private final LeaseServices client;
+  private final EngineLease lease;
+  private final CloseDeadline end = new CloseDeadline();
+
+  public LeaseHandle(LeaseServices client, EngineLease lease) {
+    this.client = client;
+    this.lease = lease;
+  }
+
+  @Override
+  public String name() {
+    return lease.queue().resource().name();
+  }
+
+  @Override
+  public long fencingToken() {
+    return lease.token();
+  }
+
+  @Override
+  public boolean isHeld() {
+    long nowNanos = client.context().time().nanos();
+    return lease.held(nowNanos) && end.remainingNanos(nowNanos) > 0;
+  }
+
+  @Override
+  public Duration remaining() {
+    Duration own = Duration.ofNanos(end.remainingNanos(client.context().time().nanos()));
+    Duration remaining = LeaseTime.remaining(client, lease);
+    return own.compareTo(remaining) < 0 ? own : remaining;
+  }
+
+  @Override
+  public void requireRemaining(Duration atLeast) {
+    LeaseTime.require(client, lease, "Lease of '", remaining(), atLeast);
+  }
+
+  @Override
+  public void onLost(Runnable listener) {
+    lease.onLost(Objects.requireNonNull(listener, "listener"), client.context().callbacks());
+  }
+
+  @Override
+  public Optional<LossReason> lossReason() {
+    return Optional.ofNullable(lease.lossReason());
+  }
+
+  @Override
+  public boolean closeAfter(Duration time) {
+    if (time.isNegative()) {
+      throw new IllegalArgumentException(
+          "A lease can't be closed in the past: " + DurationText.of(time));
+    }
+    long nanos = Waits.checkedNanos(time);
+    return !over() && end.set(nanos, client.context(), this::closeByTimer);
+  }
+
+  /** On the timer's thread, which waits for nothing; of a loss the listeners are told. */
+  private void closeByTimer() {
+    var unused =
+        lease
+            .queue()
+            .release(lease)
+            .thenAccept(outcome -> LeaseRelease.report(client, lease, outcome));
+  }
+
+  @Override
+  public void close() {
+    if (end.close()) {
+      long limit = LeaseRelease.limitNanos(lease, client.context().time());
+      finish(lease.queue().release(lease), limit);
+    }
+  }
+
+  @Override
+  public Optional<OwnRequest> ownRequest() {
+    return lease.queue().ownRequest(lease);
+  }
+
+  @Override
+  public boolean holdAtLeast(Duration minimum) {
+    return client.minimumHolds().replace(lease, minimum);
+  }
+
+  /**
+   * Begins to give the lease back, for a caller that gives back others before it waits for the
+   * outcomes.
+   *
+   * @return waits for the outcome and throws what {@link #close} would
+   */
+  public Runnable beginClose() {
+    if (!end.close()) {
+      return () -> {};
+    }
+    TimeSource time = client.context().time();
+    long untilNanos = time.nanos() + LeaseRelease.limitNanos(lease, time);
+    CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease);
+    return () -> finish(release, untilNanos - time.nanos());
+  }
+
+  private void finish(CompletableFuture<ReleaseOutcome> release, long limit) {
+    if (lease.lossReason() == null && !LeaseRelease.confirmed(client, release, limit)) {
+      throw LeaseRelease.unconfirmed(client, lease);
+    }
+    LeaseRelease.report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
+  }
+
+  /** Whether nothing is left of it, whatever may be doubtful about the clocks. */
+  public boolean over() {
+    return lease.remainingNanos(client.context().time().nanos()) == 0;
+  }
+
+  /** Gives the lease back; nobody waits for the store to confirm it. */
+  public void giveBack() {
+    if (end.close()) {
+      PendingAcquisition.giveBack(lease);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "Lease[" + name() + ", token " + fencingToken() + (isHeld() ? ", held]" : ", over]");
+  }
+}

@@ -1,0 +1,26 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.engine.queue.Waiter;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.ResourceId;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** What a feature needs to acquire and release leases. Thread-safe; no method blocks. */
+public interface LeaseServices extends SessionServices {
+
+  /** Adds a waiter to the resource's local queue, and returns that queue. */
+  LocalQueue enter(ResourceId resource, Waiter waiter);
+
+  /** The resource's local queue; null if this client is not using the resource. */
+  @Nullable LocalQueue queue(ResourceId resource);
+
+  MinimumHolds minimumHolds();
+
+  Duration defaultWait();
+
+  /** Whether a lease was lost because it outlasted the shutdown grace period. */
+  boolean abandoned(EngineLease lease);
+}

@@ -1,0 +1,69 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.DurationText;
+import java.time.Duration;
+import java.util.Objects;
+
+/** What handles tell of the time that is left of a lease. */
+public final class LeaseTime {
+
+  private LeaseTime() {}
+
+  /** How long it is valid; zero when it is not held. */
+  public static Duration remaining(SessionServices client, EngineLease lease) {
+    long nowNanos = client.context().time().nanos();
+    return lease.held(nowNanos) ? Duration.ofNanos(lease.remainingNanos(nowNanos)) : Duration.ZERO;
+  }
+
+  /**
+   * Throws unless enough is left.
+   *
+   * @param what how the message begins, up to the name
+   * @param remaining what is left
+   */
+  public static void require(
+      SessionServices client,
+      EngineLease lease,
+      String what,
+      Duration remaining,
+      Duration atLeast) {
+    Objects.requireNonNull(atLeast, "atLeast");
+    if (atLeast.isNegative()) {
+      throw new IllegalArgumentException(
+          "A required time must not be negative: " + DurationText.of(atLeast));
+    }
+    if (remaining.isZero() || remaining.compareTo(atLeast) < 0) {
+      LossReason reason = lease.lossReason();
+      String name = lease.queue().resource().name();
+      throw new LockLostException(
+          what
+              + name
+              + "': "
+              + (remaining.isZero()
+                  ? end(lease)
+                  : DurationText.of(remaining)
+                      + " is left and "
+                      + DurationText.of(atLeast)
+                      + " is needed")
+              + ". Don't start the work; acquire a new lease.",
+          name,
+          client.store(),
+          reason == null ? LossReason.EXPIRED : reason);
+    }
+  }
+
+  /** Why nothing is left. */
+  private static String end(EngineLease lease) {
+    LossReason reason = lease.lossReason();
+    if (reason != null) {
+      return "it was lost, " + LossFailures.words(reason, "");
+    }
+    return lease.units() == 0
+        ? "it was given back"
+        : "it has expired, or the store has not confirmed it in time";
+  }
+}

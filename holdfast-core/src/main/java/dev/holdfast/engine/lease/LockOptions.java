@@ -1,0 +1,38 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.DurationText;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The options of one view of a lock.
+ *
+ * @param fair strict order
+ * @param leaseTime the bound of leases, unless a method names another
+ * @param note the text for people
+ * @param atLeast the minimum hold time; zero for none
+ */
+public record LockOptions(
+    boolean fair, Optional<Duration> leaseTime, String note, Duration atLeast) {
+
+  public static final LockOptions NONE =
+      new LockOptions(false, Optional.empty(), "", Duration.ZERO);
+  public static final int NOTE_MAX = 256;
+
+  public LockOptions {
+    leaseTime = leaseTime.map(Waits::checkedLeaseTime);
+    atLeast = Waits.checkedMinimum(atLeast, leaseTime);
+    if (note.length() > NOTE_MAX) {
+      throw new IllegalArgumentException(
+          "A note has at most " + NOTE_MAX + " characters; this one has " + note.length());
+    }
+  }
+
+  /** What differs from the defaults, to stand behind other text; empty when nothing does. */
+  public String describe() {
+    return (fair ? ", fair" : "")
+        + leaseTime.map(time -> ", lease time " + DurationText.of(time)).orElse("")
+        + (atLeast.isZero() ? "" : ", at least " + DurationText.of(atLeast));
+  }
+}

@@ -1,0 +1,96 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.ClientClosedException;
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.MinimumHold;
+import dev.holdfast.engine.request.RetryingQuery;
+import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.HoldAnswer;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a client's minimum hold times to the store: the last step of an acquisition. Thread-safe.
+ * Its futures complete on threads of the store or the timer.
+ */
+public final class MinimumHolds {
+
+  private static final Logger LOGGER = System.getLogger(MinimumHolds.class.getName());
+
+  private final SessionServices client;
+  private final AtomicBoolean warned = new AtomicBoolean();
+
+  public MinimumHolds(SessionServices client) {
+    this.client = client;
+  }
+
+  /** Stores the minimum that a lease was requested with; completes with the failure, if any. */
+  public CompletableFuture<Optional<HoldfastException>> store(EngineLease lease) {
+    if (lease.spec().atLeast().isZero()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return send(lease, lease.spec().atLeast())
+        .handle(
+            (held, failure) ->
+                failure == null && held ? Optional.empty() : Optional.of(failure(lease, failure)));
+  }
+
+  /** Replaces the minimum of a lease in use, and blocks; false if the lease has ended. */
+  boolean replace(EngineLease lease, Duration minimum) {
+    try {
+      return send(lease, Waits.checkedMinimum(minimum, lease.spec().leaseTime())).join();
+    } catch (CompletionException failed) {
+      throw Failures.forCaller(failure(lease, failed), lease.queue().resource());
+    }
+  }
+
+  /** Always completes: at the latest after two command timeouts, or when the client closes. */
+  private CompletableFuture<Boolean> send(EngineLease lease, Duration minimum) {
+    CompletableFuture<HoldAnswer> call =
+        RetryingQuery.run(client, () -> MinimumHold.store(lease, minimum));
+    return Rollback.within(client, call.handle((answer, failure) -> true), client.graceNanos())
+        .thenApply(
+            over -> {
+              if (!call.isDone() && lease.lossReason() == null) {
+                throw new StoreUnavailableException(
+                    "The store did not confirm the minimum hold time. Try again.",
+                    lease.queue().resource().name(),
+                    client.store(),
+                    null);
+              }
+              HoldAnswer answer = call.getNow(HoldAnswer.NOT_HOLDING);
+              if (answer == HoldAnswer.UNSUPPORTED && warned.compareAndSet(false, true)) {
+                LOGGER.log(
+                    Level.WARNING,
+                    "{0} cannot enforce the minimum hold time of ''{1}'': it is guaranteed only while this client is open",
+                    client.context().store().description(),
+                    lease.queue().resource().name());
+              }
+              return answer != HoldAnswer.NOT_HOLDING && MinimumHold.commit(lease);
+            });
+  }
+
+  private HoldfastException failure(EngineLease lease, @Nullable Throwable cause) {
+    String name = lease.queue().resource().name();
+    if (client.closed()) {
+      return new ClientClosedException("The lock client is closed", name, client.store(), cause);
+    }
+    return cause != null
+        ? Failures.of(cause, client.store())
+        : new StoreUnavailableException(
+            "The lease ended before its minimum hold time was stored. Try again.",
+            name,
+            client.store(),
+            null);
+  }
+}

@@ -1,0 +1,91 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.AcquireOutcome;
+import dev.holdfast.ClientClosedException;
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.MinimumHold;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.Scheduler.Timer;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Releases what an unsuccessful acquisition took on the way, and tracks the store's confirmations.
+ * Thread-safe; never blocks.
+ */
+public final class Rollback {
+
+  /** How long a caller whose wait is over still waits for its request to leave the store. */
+  public static final long WITHDRAWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Map<PendingAcquisition, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
+
+  /** Releases a lease that the application has never seen. */
+  static CompletableFuture<?> release(EngineLease lease) {
+    MinimumHold.discard(lease);
+    Thread owner = lease.spec().owner();
+    CompletableFuture<?> release =
+        owner == null
+            ? lease.queue().release(lease)
+            : lease.queue().unlock(owner, lease.spec().mode()).release();
+    return release == null ? CompletableFuture.completedFuture(true) : release;
+  }
+
+  /** Completes when a stage does, the limit has passed, or the client and its timer are closed. */
+  static CompletableFuture<?> within(
+      SessionServices client, CompletableFuture<?> stage, long limitNanos) {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    Runnable end = () -> over.complete(true);
+    Timer limit = client.context().scheduler().schedule(end, limitNanos);
+    client.closingTasks().add(end);
+    var unused = stage.thenRun(end);
+    return over.thenRun(
+        () -> {
+          limit.cancel();
+          client.closingTasks().remove(end);
+        });
+  }
+
+  /** Begins to release a member that was granted. */
+  public void add(PendingAcquisition granted) {
+    inFlight.values().removeIf(CompletableFuture::isDone);
+    inFlight.put(granted, release(granted.lease()));
+    granted.tell(AcquireOutcome.CANCELLED);
+  }
+
+  /**
+   * Completes within the limit: empty if every release is confirmed, otherwise with the failure.
+   */
+  public CompletableFuture<Optional<HoldfastException>> confirmed(long limitNanos) {
+    return CompletableFuture.allOf(
+            unconfirmed()
+                .map(release -> within(release.getKey().client(), release.getValue(), limitNanos))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(over -> unconfirmed().findAny().map(release -> failure(release.getKey())));
+  }
+
+  private Stream<Map.Entry<PendingAcquisition, CompletableFuture<?>>> unconfirmed() {
+    return inFlight.entrySet().stream().filter(release -> !release.getValue().isDone());
+  }
+
+  private static HoldfastException failure(PendingAcquisition member) {
+    String name = member.lease().queue().resource().name();
+    String store = member.client().store();
+    if (member.client().closed()) {
+      return new ClientClosedException("The lock client is closed", name, store, null);
+    }
+    return new StoreUnavailableException(
+        "It was not acquired, and the store has not confirmed the release of '"
+            + name
+            + "', which was taken with it. The client retries in the background.",
+        name,
+        store,
+        member.lease().releaseFailure());
+  }
+}

@@ -1,0 +1,90 @@
+package dev.holdfast.engine.lock;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LossReason;
+import dev.holdfast.engine.lease.LeaseHandle;
+import dev.holdfast.spi.StoreLease;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** A lease that cannot be closed, because a thread or a multi-lock owns it. Immutable. */
+public record LeaseView(Lease lease, String howToRelease) implements Lease, StoreLease {
+
+  public static Lease ofThread(Lease lease) {
+    return new LeaseView(lease, "is owned by a thread: release it with unlock()");
+  }
+
+  public static Lease ofMember(Lease lease) {
+    return new LeaseView(lease, "is one of several that were taken together: close those");
+  }
+
+  @Override
+  public String name() {
+    return lease.name();
+  }
+
+  @Override
+  public long fencingToken() {
+    return lease.fencingToken();
+  }
+
+  @Override
+  public long fencingToken(String lockName) {
+    return lease.fencingToken(lockName);
+  }
+
+  @Override
+  public List<Lease> members() {
+    return lease instanceof LeaseHandle ? List.of(this) : lease.members();
+  }
+
+  @Override
+  public boolean isHeld() {
+    return lease.isHeld();
+  }
+
+  @Override
+  public Duration remaining() {
+    return lease.remaining();
+  }
+
+  @Override
+  public void requireRemaining(Duration atLeast) {
+    lease.requireRemaining(atLeast);
+  }
+
+  @Override
+  public void onLost(Runnable listener) {
+    lease.onLost(listener);
+  }
+
+  @Override
+  public Optional<LossReason> lossReason() {
+    return lease.lossReason();
+  }
+
+  @Override
+  public boolean closeAfter(Duration time) {
+    throw notCloseable();
+  }
+
+  @Override
+  public Optional<OwnRequest> ownRequest() {
+    return lease instanceof StoreLease own ? own.ownRequest() : Optional.empty();
+  }
+
+  @Override
+  public void close() {
+    throw notCloseable();
+  }
+
+  private UnsupportedOperationException notCloseable() {
+    return new UnsupportedOperationException("The lease of '" + name() + "' " + howToRelease);
+  }
+
+  @Override
+  public String toString() {
+    return lease.toString();
+  }
+}

@@ -1,0 +1,322 @@
+package dev.holdfast.engine.lock;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.NotHeldException;
+import dev.holdfast.ReentrantWaitException;
+import dev.holdfast.engine.lease.LeaseHandle;
+import dev.holdfast.engine.lease.LeaseRelease;
+import dev.holdfast.engine.lease.LeaseServices;
+import dev.holdfast.engine.lease.LossFailures;
+import dev.holdfast.engine.queue.AcquireSpec;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.engine.queue.LockMode;
+import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.engine.queue.ThreadHold;
+import dev.holdfast.engine.queue.Unlock;
+import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.TimeSource;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calling thread's ownership of one lock in one mode: reentry, unlock, and the waits that could
+ * never end.
+ */
+public final class ThreadOwnership {
+
+  private static final Logger LOGGER = System.getLogger(ThreadOwnership.class.getName());
+
+  private final LeaseServices client;
+  private final ResourceId resource;
+  private final LockMode mode;
+
+  public ThreadOwnership(LeaseServices client, ResourceId resource, LockMode mode) {
+    this.client = client;
+    this.resource = resource;
+    this.mode = mode;
+  }
+
+  /** What became of a thread that comes in. */
+  public enum Entry {
+    /** It owned the lock before, and owns it once more. */
+    REENTERED,
+    /** It reads, and so can't write. */
+    REFUSED,
+    /** It must ask. */
+    NEW
+  }
+
+  /** The lease by which the calling thread owns the lock; null if it does not, or not any more. */
+  @Nullable EngineLease held() {
+    LocalQueue queue = client.queue(resource);
+    return held(queue == null ? null : queue.hold(Thread.currentThread(), mode));
+  }
+
+  private @Nullable EngineLease held(@Nullable ThreadHold hold) {
+    EngineLease lease = hold == null ? null : hold.lease();
+    return lease != null && lease.held(client.context().time().nanos()) ? lease : null;
+  }
+
+  /** Whether the calling thread holds the lock. False is final: the thread may skip its unlock. */
+  public boolean observeHeld() {
+    LocalQueue queue = client.queue(resource);
+    ThreadHold hold = queue == null ? null : queue.hold(Thread.currentThread(), mode);
+    if (hold == null) {
+      return false;
+    }
+    if (held(hold) != null || (!ended(hold) && awaitConfirmation(hold))) {
+      return true;
+    }
+    if (!ended(hold)) {
+      // If it were confirmed later, nobody might ever unlock it.
+      hold.lease().queue().expire(hold.lease());
+    }
+    observeLoss(hold);
+    return false;
+  }
+
+  /** After a jump of the wall clock, only the store knows whether a hold is still valid. */
+  private boolean awaitConfirmation(ThreadHold hold) {
+    TimeSource time = new SystemTime();
+    long deadlineNanos = time.nanos() + client.context().store().commandTimeout().toNanos();
+    Blocking.poll(
+        () -> held(hold) != null || ended(hold), new CompletableFuture<>(), deadlineNanos, time);
+    return held(hold) != null;
+  }
+
+  /** Whether a hold's lease is over, even if nothing has marked it as lost yet. */
+  public boolean ended(ThreadHold hold) {
+    return hold.lease().remainingNanos(client.context().time().nanos()) <= 0;
+  }
+
+  /** Records that the thread knows of a loss; returns whether it could know before. */
+  public boolean observeLoss(ThreadHold hold) {
+    return hold.lease().observeLoss(client.context().time().nanos());
+  }
+
+  /** The hold that the calling thread's next unlock applies to; null if there is none. */
+  public @Nullable ThreadHold holdToUnlock() {
+    LocalQueue queue = client.queue(resource);
+    return queue == null ? null : queue.holdToUnlock(Thread.currentThread(), mode);
+  }
+
+  /** The calling thread's lease, valid or lost. The caller must not close it. */
+  public Optional<LeaseHandle> lease() {
+    return Optional.ofNullable(count() > 0 ? holdToUnlock() : null)
+        .map(hold -> new LeaseHandle(client, hold.lease()));
+  }
+
+  public int count() {
+    LocalQueue queue = client.queue(resource);
+    return queue == null ? 0 : queue.holdCount(Thread.currentThread(), mode);
+  }
+
+  /**
+   * Counts one more hold of the calling thread, if it has one.
+   *
+   * @throws LockLostException if it had one and lost it without knowing
+   * @throws ReentrantWaitException if it reads and would wait to write
+   */
+  public Entry enter(AcquireSpec spec) {
+    LocalQueue queue = client.queue(resource);
+    ThreadHold hold = queue == null ? null : queue.anyHold(Thread.currentThread(), mode);
+    if (queue == null || hold == null) {
+      return Entry.NEW;
+    }
+    if (ended(hold)) {
+      if (!observeLoss(hold)) {
+        throw lost(hold);
+      }
+      queue.supersede(hold.lease());
+      return Entry.NEW;
+    }
+    if (hold.mode() == mode) {
+      queue.reenter(hold);
+      return Entry.REENTERED;
+    }
+    if (mode == LockMode.READ) {
+      queue.readInside(hold);
+      return Entry.REENTERED;
+    }
+    if (spec.mayWait()) {
+      throw upgrade();
+    }
+    return Entry.REFUSED;
+  }
+
+  public LockLostException lost(ThreadHold hold) {
+    LossReason reason = hold.lease().lossReason();
+    return LossFailures.ofHold(client, resource, reason == null ? LossReason.EXPIRED : reason);
+  }
+
+  private ReentrantWaitException upgrade() {
+    return new ReentrantWaitException(
+        "Thread "
+            + Thread.currentThread().getName()
+            + " holds the read lock of '"
+            + resource.name()
+            + "' and asks for its write lock: it would wait for itself, since a read lock can't be"
+            + " made a write lock. Unlock the read lock first, or take the write lock from the"
+            + " beginning; it can be made a read lock.",
+        resource.name(),
+        client.store(),
+        null);
+  }
+
+  /** Takes one {@link #enter} back. */
+  public void undoReentry() {
+    LocalQueue queue = client.queue(resource);
+    if (queue != null) {
+      var unused = queue.unlock(Thread.currentThread(), mode);
+    }
+  }
+
+  /**
+   * A handle is not reentrant: the wait could only end by the calling thread's own unlock.
+   *
+   * @return the failure to tell; null if the thread may wait
+   */
+  public @Nullable ReentrantWaitException waitForSelf() {
+    LocalQueue queue = client.queue(resource);
+    ThreadHold hold = queue == null ? null : queue.anyHold(Thread.currentThread(), mode);
+    if (held(hold) == null) {
+      return null;
+    }
+    return new ReentrantWaitException(
+        "Thread "
+            + Thread.currentThread().getName()
+            + " owns '"
+            + resource.name()
+            + "' through lock() and would wait for itself: acquire() is not reentrant. Use"
+            + " lock(), or acquire before locking.",
+        resource.name(),
+        client.store(),
+        null);
+  }
+
+  /** As {@link #waitForSelf}, but throws. */
+  public void refuseWaitForSelf() {
+    ReentrantWaitException refusal = waitForSelf();
+    if (refusal != null) {
+      throw refusal;
+    }
+  }
+
+  /**
+   * Before a wait: warns if the thread's own handle is in its way. Only where the wait has no
+   * limit, and so may have no end: a handle may be closed by another thread meanwhile.
+   */
+  public void warnBefore(AcquireSpec spec) {
+    if (spec.unlimited()) {
+      warnIfOwnHandle(spec);
+    }
+  }
+
+  /** After a wait in vain: warns if the thread's own handle was in its way all the time. */
+  public void warnAfter(AcquireSpec spec) {
+    if (spec.mayWait()) {
+      warnIfOwnHandle(spec);
+    }
+  }
+
+  private void warnIfOwnHandle(AcquireSpec spec) {
+    LocalQueue queue = client.queue(resource);
+    EngineLease lease = queue == null ? null : queue.handleInTheWay(spec);
+    if (lease != null && lease.held(client.context().time().nanos())) {
+      LOGGER.log(
+          Level.WARNING,
+          "Thread {0} can''t have ''{1}'' before the lease is closed that it acquired itself as a"
+              + " handle",
+          spec.thread(),
+          resource.name());
+    }
+  }
+
+  /** Whether the thread has given up its hold and the outcome is not known yet. */
+  public boolean awaitsRelease() {
+    LocalQueue queue = client.queue(resource);
+    return queue != null && queue.awaitsRelease(Thread.currentThread(), mode);
+  }
+
+  public void unlock() {
+    LocalQueue queue = client.queue(resource);
+    long limit = limitNanos(queue);
+    Unlock unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
+    finish(queue, unlock, limit);
+  }
+
+  /**
+   * Gives up one hold, for a caller that gives up others before it waits for the outcomes.
+   *
+   * @return waits for the outcome and throws what {@link #unlock} would
+   */
+  public Runnable beginUnlock() {
+    LocalQueue queue = client.queue(resource);
+    long untilNanos = client.context().time().nanos() + limitNanos(queue);
+    Unlock unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
+    return () -> finish(queue, unlock, untilNanos - client.context().time().nanos());
+  }
+
+  private long limitNanos(@Nullable LocalQueue queue) {
+    ThreadHold before = queue == null ? null : queue.hold(Thread.currentThread(), mode);
+    return LeaseRelease.limitNanos(before == null ? null : before.lease(), client.context().time());
+  }
+
+  private void finish(@Nullable LocalQueue queue, @Nullable Unlock unlock, long limit) {
+    ThreadHold hold = unlock == null ? null : unlock.hold();
+    if (queue == null || unlock == null || hold == null) {
+      throw notHeld(queue);
+    }
+    CompletableFuture<ReleaseOutcome> release = unlock.release();
+    LossReason lost = hold.lease().lossReason();
+    if (lost != null) {
+      observeLoss(hold);
+    }
+    if (release == null) {
+      // Validity is computed, so it may be over before anything has marked the lease as lost.
+      if (lost == null && ended(hold)) {
+        lost = LossReason.EXPIRED;
+        observeLoss(hold);
+      }
+      if (lost != null) {
+        throw LossFailures.ofRelease(client, hold.lease(), lost);
+      }
+      return;
+    }
+    if (lost == null && !LeaseRelease.confirmed(client, release, limit)) {
+      queue.releaseUnknown(hold, release);
+      throw LeaseRelease.unconfirmed(client, hold.lease());
+    }
+    queue.forget(hold);
+    LeaseRelease.report(client, hold.lease(), release.getNow(ReleaseOutcome.UNKNOWN));
+  }
+
+  public NotHeldException notHeld() {
+    return notHeld(client.queue(resource));
+  }
+
+  private NotHeldException notHeld(@Nullable LocalQueue queue) {
+    EngineLease lease = queue == null ? null : queue.current();
+    String owner =
+        lease == null
+            ? "This client does not hold it."
+            : "Its lease was acquired by thread " + lease.spec().thread() + ".";
+    return new NotHeldException(
+        "Unlock of '"
+            + resource.name()
+            + "': thread "
+            + Thread.currentThread().getName()
+            + " does not own it. "
+            + owner
+            + " A handle is released by closing it.",
+        resource.name(),
+        client.store());
+  }
+}

@@ -1,0 +1,78 @@
+package dev.holdfast.engine.request;
+
+import dev.holdfast.LockView;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.ResourceId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Asks the store who holds and who waits. */
+public final class StoreQueries {
+
+  private static final Duration SHORT = Duration.ofMillis(500);
+
+  private StoreQueries() {}
+
+  /** Asks, and waits for the answer at most a little longer than the command time-out. */
+  public static LockView inspect(SessionServices client, ResourceId resource) {
+    client.checkOpen(resource);
+    return answer(client, resource, inspectAsync(client, resource));
+  }
+
+  /** Asks how many permits a semaphore has, and waits for the answer as {@link #inspect} does. */
+  public static Optional<Permits> permits(SessionServices client, ResourceId semaphore) {
+    client.checkOpen(semaphore);
+    return answer(
+        client,
+        semaphore,
+        RetryingQuery.run(client, () -> client.context().store().permits(semaphore)));
+  }
+
+  private static <T> T answer(
+      SessionServices client, ResourceId resource, CompletableFuture<T> asked) {
+    long limit = client.context().store().commandTimeout().multipliedBy(2).toNanos();
+    try {
+      if (Blocking.await(asked, limit, client.context().time())) {
+        return asked.join();
+      }
+    } catch (RuntimeException failure) {
+      throw Failures.forCaller(Failures.of(failure, client.store()), resource);
+    }
+    throw new StoreUnavailableException(
+        "The store " + client.store() + " did not tell who holds '" + resource.name() + "'",
+        resource.name(),
+        client.store(),
+        null);
+  }
+
+  /** Asks for a message's sake: empty when the answer does not come soon. */
+  public static Optional<LockView> tryInspect(SessionServices client, ResourceId resource) {
+    CompletableFuture<LockView> asked = inspectOnce(client, resource);
+    try {
+      if (Blocking.await(asked, SHORT.toNanos(), client.context().time())) {
+        return Optional.of(asked.join());
+      }
+    } catch (RuntimeException failure) {
+      // The message that this was for says less; what failed is said by the caller's own failure.
+      return Optional.empty();
+    }
+    return Optional.empty();
+  }
+
+  /** Asks. */
+  public static CompletableFuture<LockView> inspectAsync(
+      SessionServices client, ResourceId resource) {
+    return RetryingQuery.run(client, () -> client.context().store().inspect(resource));
+  }
+
+  /** Asks once, for a message's sake, which is not worth waiting for a store that is away. */
+  public static CompletableFuture<LockView> inspectOnce(
+      SessionServices client, ResourceId resource) {
+    return client.context().store().inspect(resource).toCompletableFuture();
+  }
+}

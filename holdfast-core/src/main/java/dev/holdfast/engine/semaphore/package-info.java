@@ -1,0 +1,5 @@
+/** Semaphores and their permits. */
+@NullMarked
+package dev.holdfast.engine.semaphore;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,58 @@
+package dev.holdfast.engine.session;
+
+import dev.holdfast.ClientClosedException;
+import dev.holdfast.HoldfastException;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** What a feature needs to call the store. Thread-safe; no method blocks. */
+public interface SessionServices {
+
+  /** The store, clocks, timer and callback executor. */
+  EngineContext context();
+
+  /** The live session of the resource's shard, opened on demand. */
+  CompletableFuture<ClientSession> session(ResourceId resource);
+
+  /** The requested TTL; a store may grant a different one. */
+  Duration sessionTtl();
+
+  RequestId nextRequestId();
+
+  ClosingTasks closingTasks();
+
+  boolean closed();
+
+  /** The store's address, without secrets. */
+  default String store() {
+    return context().store().address();
+  }
+
+  /** How long a first response is awaited past a deadline: one call opens, a second requests. */
+  default long graceNanos() {
+    return context().store().commandTimeout().toNanos() * 2 + TimeUnit.MILLISECONDS.toNanos(500);
+  }
+
+  default HoldfastException closedFailure(String name) {
+    return new ClientClosedException("The lock client is closed", name, store(), null);
+  }
+
+  default void checkOpen() {
+    if (closed()) {
+      throw closedFailure("");
+    }
+  }
+
+  default void checkOpen(ResourceId resource) {
+    if (closed()) {
+      throw new ClientClosedException(
+          Failures.title(resource) + "' can't be used any more: the lock client is closed",
+          resource.name(),
+          store(),
+          null);
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package dev.holdfast.engine.time;
+
+import dev.holdfast.spi.DurationText;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Checks and saturates durations at the door, so that nothing inside can overflow. */
+public final class Waits {
+
+  /** A hundred years: far beyond any use, and safe to add to any moment of the clocks. */
+  public static final Duration MAX = Duration.ofDays(36_500);
+
+  private static final long NANOS_MAX = MAX.toNanos();
+  private static final Duration LEASE_TIME_MIN = Duration.ofMillis(1);
+
+  private Waits() {}
+
+  /** A wait as nanoseconds; negative ones are refused. */
+  public static long checkedNanos(Duration wait) {
+    Objects.requireNonNull(wait, "wait");
+    if (wait.isNegative()) {
+      throw new IllegalArgumentException(
+          "A wait must not be negative: " + DurationText.of(wait) + ". Zero means not to wait.");
+    }
+    return wait.compareTo(MAX) > 0 ? NANOS_MAX : wait.toNanos();
+  }
+
+  /** A wait as {@link java.util.concurrent.locks.Lock} takes it: negative means not to wait. */
+  public static long nanos(long wait, TimeUnit unit) {
+    Objects.requireNonNull(unit, "unit");
+    return Math.max(0, Math.min(NANOS_MAX, unit.toNanos(wait)));
+  }
+
+  /** A lease time, positive; what is longer than the maximum counts as the maximum. */
+  public static Duration checkedLeaseTime(Duration leaseTime) {
+    Objects.requireNonNull(leaseTime, "leaseTime");
+    if (leaseTime.compareTo(LEASE_TIME_MIN) < 0) {
+      throw new IllegalArgumentException(
+          "A lease time must be at least one millisecond: "
+              + DurationText.of(leaseTime)
+              + ". For a lease that the session keeps, leave it out.");
+    }
+    return leaseTime.compareTo(MAX) > 0 ? MAX : leaseTime;
+  }
+
+  /** A lease time in a unit; empty for -1. */
+  public static Optional<Duration> checkedLeaseTime(long leaseTime, TimeUnit unit) {
+    Objects.requireNonNull(unit, "unit");
+    if (leaseTime == -1) {
+      return Optional.empty();
+    }
+    if (leaseTime <= 0) {
+      throw new IllegalArgumentException(
+          "A lease time must be positive, or -1 for a renewed lease: " + leaseTime + " " + unit);
+    }
+    return Optional.of(checkedLeaseTime(Duration.ofNanos(unit.toNanos(leaseTime))));
+  }
+
+  /** A minimum hold time that fits into the lease time. */
+  public static Duration checkedMinimum(Duration minimum, Optional<Duration> leaseTime) {
+    if (Objects.requireNonNull(minimum, "minimum").isNegative()) {
+      throw new IllegalArgumentException(
+          "A minimum hold time must not be negative: " + DurationText.of(minimum));
+    }
+    Duration capped = minimum.compareTo(MAX) > 0 ? MAX : minimum;
+    if (capped.compareTo(leaseTime.orElse(MAX)) > 0) {
+      throw new IllegalArgumentException(
+          "The minimum hold time "
+              + DurationText.of(minimum)
+              + " is longer than the lease time "
+              + DurationText.of(leaseTime.orElse(MAX)));
+    }
+    return capped;
+  }
+}
