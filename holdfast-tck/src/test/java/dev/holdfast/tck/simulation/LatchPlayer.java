@@ -2,7 +2,7 @@ package dev.holdfast.tck.simulation;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.engine.latch.LatchCommand.Outcome;
-import dev.holdfast.engine.latch.LatchDeed;
+import dev.holdfast.engine.latch.LatchOperation;
 import dev.holdfast.engine.latch.Latches;
 import dev.holdfast.tck.fault.BadNetwork;
 import dev.holdfast.tck.time.SkewedTime;
@@ -49,11 +49,11 @@ final class LatchPlayer {
   }
 
   CompletableFuture<Outcome> set(long count) {
-    return latches.begin(LatchWorld.LATCH, new LatchDeed.SetCount(count)).outcome();
+    return latches.begin(LatchWorld.LATCH, new LatchOperation.SetCount(count)).outcome();
   }
 
   CompletableFuture<Outcome> countDown() {
-    return latches.begin(LatchWorld.LATCH, new LatchDeed.CountDown()).outcome();
+    return latches.begin(LatchWorld.LATCH, new LatchOperation.CountDown()).outcome();
   }
 
   CompletableFuture<Void> await() {
