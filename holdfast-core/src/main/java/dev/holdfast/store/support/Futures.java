@@ -1,0 +1,77 @@
+package dev.holdfast.store.support;
+
+import dev.holdfast.spi.Scheduler;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Utilities for completion stages. */
+public final class Futures {
+
+  private Futures() {}
+
+  /** Starts a stage and copies its outcome to a future, including a failure to start. */
+  public static <T> void pass(
+      Supplier<? extends CompletionStage<T>> from, CompletableFuture<T> to) {
+    CompletionStage<T> begun;
+    try {
+      begun = from.get();
+    } catch (RuntimeException | Error failure) {
+      to.completeExceptionally(cause(failure));
+      return;
+    }
+    begun.whenComplete(
+        (value, failure) -> {
+          if (failure == null) {
+            to.complete(value);
+          } else {
+            to.completeExceptionally(cause(failure));
+          }
+        });
+  }
+
+  /** Bounds the wait for a future, which itself keeps running. A timeout fails on the timer. */
+  public static <T> CompletableFuture<T> within(
+      CompletableFuture<T> future, Scheduler scheduler, long nanos, Supplier<Throwable> onTimeout) {
+    if (future.isDone()) {
+      return future;
+    }
+    CompletableFuture<T> bounded = future.copy();
+    Scheduler.Timer timer =
+        scheduler.schedule(() -> bounded.completeExceptionally(onTimeout.get()), nanos);
+    return bounded.whenComplete((value, failure) -> timer.cancel());
+  }
+
+  /** Starts an operation for each item of a snapshot; completes when all of them have. */
+  public static <T> CompletableFuture<Void> forEach(
+      Collection<T> items, Function<? super T, ? extends CompletionStage<?>> operation) {
+    return CompletableFuture.allOf(
+        List.copyOf(items).stream()
+            .map(item -> operation.apply(item).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Replaces a stage's failure. The mapper receives the unwrapped cause. */
+  public static <T> CompletionStage<T> mapFailure(
+      CompletionStage<T> stage, Function<Throwable, ? extends Throwable> mapper) {
+    return stage.exceptionally(
+        failure -> {
+          throw new CompletionException(mapper.apply(cause(failure)));
+        });
+  }
+
+  /** Unwraps {@link CompletionException} and {@link ExecutionException}. */
+  public static Throwable cause(Throwable failure) {
+    Throwable cause = failure;
+    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
+        && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause;
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Building blocks shared by the stores of this project: event delivery, the session life cycle and
+ * futures. Internal: not public API, and exported only to the store modules.
+ */
+@NullMarked
+package dev.holdfast.store.support;
+
+import org.jspecify.annotations.NullMarked;
