@@ -33,11 +33,31 @@ public interface StoreSession {
   String id();
 
   /**
-   * The time to live that the store granted, at least the one asked for.
+   * The time to live that the store granted: at least the one asked for, up to its maximum.
    *
    * @return the time to live
    */
   Duration ttl();
+
+  /**
+   * How often to renew.
+   *
+   * @return a constant, at most a third of the time to live
+   */
+  default Duration renewalInterval() {
+    return ttl().dividedBy(3);
+  }
+
+  /**
+   * From when the time to live counts after a successful renewal. A store that learns of renewals
+   * with a delay returns an earlier time, and shortens {@link #renewalInterval} to match.
+   *
+   * @param sentNanos the monotonic time at which the renewal was sent
+   * @return a monotonic time, not later than {@code sentNanos}
+   */
+  default long renewedFrom(long sentNanos) {
+    return sentNanos;
+  }
 
   /**
    * Extends the session by its full time to live, if it lives. Fails early, within a sixth of the

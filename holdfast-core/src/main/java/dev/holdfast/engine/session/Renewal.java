@@ -72,7 +72,7 @@ final class Renewal {
     this.outcome = outcome;
     this.held = held;
     Duration ttl = session.ttl();
-    this.periodNanos = ttl.toNanos() / 3;
+    this.periodNanos = session.renewalInterval().toNanos();
     this.silenceNanos = ttl.toNanos() / 6;
     this.pauseNanos = Math.min(ttl.toNanos() / 30, Duration.ofSeconds(1).toNanos());
   }
@@ -165,7 +165,8 @@ final class Renewal {
       next(pauseNanos);
     } else if (renewed) {
       next(periodNanos - tookNanos);
-      outcome.onRenewed(sentNanos, sentWallMillis);
+      long fromNanos = session.renewedFrom(sentNanos);
+      outcome.onRenewed(fromNanos, sentWallMillis - (sentNanos - fromNanos) / 1_000_000);
     } else {
       outcome.onGone();
     }

@@ -98,6 +98,16 @@ final class FaultySession implements StoreSession {
   }
 
   @Override
+  public Duration renewalInterval() {
+    return delegate().renewalInterval();
+  }
+
+  @Override
+  public long renewedFrom(long sentNanos) {
+    return delegate().renewedFrom(sentNanos);
+  }
+
+  @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
     Duration sixth = ttl().dividedBy(6);
     Duration usual = store.commandTimeout();
