@@ -4,11 +4,13 @@ import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.connection.LinkDownException;
 import dev.holdfast.redis.script.CloseSession;
 import dev.holdfast.redis.script.ExtendSession;
+import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Scheduler;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * Attaches a session to a new link: verifies it there, which renews it, and takes it over from the
@@ -53,15 +55,9 @@ final class Attachment {
                 again(attaching, failure);
               } else if (answer instanceof ExtendSession.Answer.Extended extended) {
                 SessionState attached = attaching.attachedAs(attaching.id());
-                session
-                    .events()
-                    .attached(
-                        () -> session.move(attaching, attached),
-                        () -> {},
-                        session.confirmations().countsFrom(sentNanos),
-                        false,
-                        Set.of());
-                session.events().revoked(extended.notes());
+                attach(
+                    () -> session.move(attaching, attached), () -> {}, sentNanos, false, Set.of());
+                session.messages().revoked(extended.notes());
               } else if (answer == ExtendSession.Answer.Plain.GONE) {
                 session.gone(attaching);
               } else {
@@ -89,18 +85,35 @@ final class Attachment {
                 again(moving, failure);
                 return;
               }
-              session
-                  .events()
-                  .attached(
-                      () -> moved(moving, fresh),
-                      () -> {
-                        parts.channels.remove(freshChannel);
-                        abandonIfEnded(attaching.link(), fresh);
-                      },
-                      session.confirmations().countsFrom(sentNanos),
-                      true,
-                      missing);
+              attach(
+                  () -> moved(moving, fresh),
+                  () -> {
+                    parts.channels.remove(freshChannel);
+                    abandonIfEnded(attaching.link(), fresh);
+                  },
+                  sentNanos,
+                  true,
+                  missing);
             });
+  }
+
+  /** Makes the transition and reports it in one task, so a later disconnect is reported after. */
+  private void attach(
+      BooleanSupplier transition,
+      Runnable ifSuperseded,
+      long sentNanos,
+      boolean processChanged,
+      Set<RequestId> missing) {
+    long renewedNanos = session.confirmations().countsFrom(sentNanos);
+    var events = session.events();
+    events.execute(
+        () -> {
+          if (transition.getAsBoolean()) {
+            events.deliverNow(engine -> engine.onAttached(renewedNanos, processChanged, missing));
+          } else {
+            ifSuperseded.run();
+          }
+        });
   }
 
   private boolean moved(SessionState moving, String fresh) {

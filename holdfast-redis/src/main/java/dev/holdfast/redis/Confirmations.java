@@ -9,6 +9,8 @@ import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener;
+import dev.holdfast.store.support.ForwardingSessionListener;
+import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Map;
@@ -155,15 +157,16 @@ final class Confirmations {
               } else if (answer instanceof RequestAnswer.Granted granted) {
                 session
                     .events()
-                    .granted(
-                        () -> session.state().isAttachedLike(asked),
-                        request.id(),
-                        request.resource(),
-                        granted.grant());
+                    .forward(
+                        listener -> {
+                          if (session.state().isAttachedLike(asked)) {
+                            listener.onGrant(request.id(), request.resource(), granted.grant());
+                          }
+                        });
               } else if (failure != null && session.state().isAttachedLike(asked)) {
-                Throwable cause = cause(failure);
+                Throwable cause = Futures.cause(failure);
                 mark.refusal = cause instanceof StoreRefusedException ? cause : null;
-                session.events().askAgain(request.id());
+                session.events().onRefused(request.id());
               }
             });
   }
@@ -246,7 +249,7 @@ final class Confirmations {
   /** What too few replicas have is given back. When nobody can tell, the client asks again. */
   private static CompletionStage<RequestAnswer> refused(
       Throwable failure, Supplier<CompletionStage<?>> release) {
-    Throwable cause = cause(failure);
+    Throwable cause = Futures.cause(failure);
     if (!(cause instanceof TooFewReplicasException)) {
       return CompletableFuture.failedFuture(failure);
     }
@@ -260,12 +263,7 @@ final class Confirmations {
   }
 
   private static boolean tooFew(Throwable failure) {
-    return cause(failure) instanceof TooFewReplicasException;
-  }
-
-  private static Throwable cause(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
-    return cause == null ? failure : cause;
+    return Futures.cause(failure) instanceof TooFewReplicasException;
   }
 
   // ---- messages ----------------------------------------------------------------------------
@@ -275,7 +273,7 @@ final class Confirmations {
     return parts.confirmed ? new Unconfirmed(listener) : listener;
   }
 
-  private final class Unconfirmed extends ForwardedEvents {
+  private final class Unconfirmed extends ForwardingSessionListener {
 
     private Unconfirmed(SessionListener listener) {
       super(listener);

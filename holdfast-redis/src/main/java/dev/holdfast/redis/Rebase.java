@@ -9,6 +9,7 @@ import dev.holdfast.redis.script.ShrinkLock;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.SessionEventDispatcher;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -35,11 +36,11 @@ final class Rebase {
 
   private final StoreParts parts;
   private final Link link;
-  private final SessionEvents events;
+  private final SessionEventDispatcher events;
   private final Duration ttl;
   private final Set<RequestId> missing = ConcurrentHashMap.newKeySet();
 
-  Rebase(StoreParts parts, Link link, SessionEvents events, Duration ttl) {
+  Rebase(StoreParts parts, Link link, SessionEventDispatcher events, Duration ttl) {
     this.parts = parts;
     this.link = link;
     this.events = events;
@@ -57,7 +58,7 @@ final class Rebase {
     Caller caller = link.caller(fresh);
     return link.subscribe(parts.keys.channel(fresh))
         .thenCompose(listening -> Opening.open(parts, link, fresh, ttl))
-        .thenCompose(opened -> events.known())
+        .thenCompose(opened -> events.knownInOrder())
         .thenCompose(known -> move(caller, former, known, 0))
         .thenCompose(moved -> close(former, fresh))
         .thenApply(closed -> Set.copyOf(missing));

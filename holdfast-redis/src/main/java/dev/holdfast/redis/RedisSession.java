@@ -30,11 +30,12 @@ import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -49,7 +50,7 @@ final class RedisSession implements StoreSession {
 
   private final StoreParts parts;
   private final Duration ttl;
-  private final SessionEvents events;
+  private final SessionEventDispatcher events;
   private final Confirmations confirmations;
   private final AtomicReference<SessionState> state;
   private final RenewalCalls renewalCalls;
@@ -60,7 +61,7 @@ final class RedisSession implements StoreSession {
   RedisSession(
       StoreParts parts,
       Duration ttl,
-      SessionEvents events,
+      SessionEventDispatcher events,
       Confirmations confirmations,
       SessionState opening) {
     this.parts = parts;
@@ -84,8 +85,12 @@ final class RedisSession implements StoreSession {
     return ttl;
   }
 
-  SessionEvents events() {
+  SessionEventDispatcher events() {
     return events;
+  }
+
+  PushMessages messages() {
+    return new PushMessages(events, parts.keys);
   }
 
   Confirmations confirmations() {
@@ -298,7 +303,7 @@ final class RedisSession implements StoreSession {
 
   @Override
   public CompletionStage<Void> close() {
-    events.silence();
+    events.close();
     SessionState before = state.getAndUpdate(now -> now.to(Phase.ENDED));
     parts.channels.remove(parts.keys.channel(before.id()));
     if (before.ended()) {
@@ -332,13 +337,7 @@ final class RedisSession implements StoreSession {
 
   private <T> CompletionStage<T> explained(
       SessionState asked, String lockName, CompletionStage<T> answer) {
-    return answer.handle(
-        (value, failure) -> {
-          if (failure != null) {
-            throw new CompletionException(parts.errors.at(asked.link()).of(failure, lockName));
-          }
-          return value;
-        });
+    return Futures.mapFailure(answer, cause -> parts.errors.at(asked.link()).of(cause, lockName));
   }
 
   HoldfastException stale(String lockName) {
@@ -365,7 +364,7 @@ final class RedisSession implements StoreSession {
         String channel = parts.keys.channel(now.id());
         parts.channels.remove(channel);
         now.link().unsubscribe(channel);
-        events.gone();
+        events.onGone();
         return;
       }
     }
@@ -381,7 +380,7 @@ final class RedisSession implements StoreSession {
       SessionState attaching = now.attachingTo(link);
       if (state.compareAndSet(now, attaching)) {
         if (now.phase() == Phase.ATTACHED) {
-          events.detached();
+          events.onDetached();
         }
         new Attachment(parts, this, ttl).begin(attaching);
         return;
@@ -399,7 +398,7 @@ final class RedisSession implements StoreSession {
       SessionState next = now.to(now.phase() == Phase.OPENING ? Phase.ENDED : Phase.DETACHED);
       if (state.compareAndSet(now, next)) {
         if (now.phase() == Phase.ATTACHED) {
-          events.detached();
+          events.onDetached();
         }
         return;
       }

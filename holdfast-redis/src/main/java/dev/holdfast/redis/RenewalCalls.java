@@ -66,11 +66,11 @@ final class RenewalCalls {
       parts.serverClock.look(
           asked.link(), extended.serverMillis(), sentNanos, parts.context.time().nanos());
       // First, because a lease that was taken away by force is missing, too.
-      session.events().revoked(extended.notes());
+      session.messages().revoked(extended.notes());
       if (!extended.missing().isEmpty()) {
         session
             .events()
-            .missing(
+            .onMissing(
                 extended.missing().stream().map(place -> held.get(place).id()).collect(toSet()));
       }
       parts.sweep.startIfDue(asked.link());

@@ -17,6 +17,7 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -89,7 +90,7 @@ final class Shard {
     String channel = parts.keys.channel(id);
     SessionState opening = new SessionState(Phase.OPENING, id, link, link.process(), List.of());
     Confirmations confirmations = new Confirmations(parts);
-    SessionEvents events = new SessionEvents(confirmations.before(listener), parts.keys);
+    var events = new SessionEventDispatcher(confirmations.before(listener));
     RedisSession session = new RedisSession(parts, ttl, events, confirmations, opening);
     parts.channels.put(channel, session);
     return link.subscribe(channel)
@@ -131,7 +132,7 @@ final class Shard {
     public void onMessage(String channel, String message) {
       RedisSession session = parts.channels.get(channel);
       if (session != null) {
-        session.events().message(message).ifPresent(parts::saw);
+        session.messages().deliver(message).ifPresent(parts::saw);
       }
     }
   }

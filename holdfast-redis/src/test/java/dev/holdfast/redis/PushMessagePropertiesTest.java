@@ -48,7 +48,7 @@ class PushMessagePropertiesTest {
 
   @Property(seed = "3", tries = 50)
   void malformedSequence_isLogged_andGrantsNothing(@ForAll("malformedSequences") String sequence) {
-    try (Logged logged = Logged.by(SessionEvents.class.getName())) {
+    try (Logged logged = Logged.by(PushMessages.class.getName())) {
       assertThat(deliver("grant r1 %s alone %s".formatted(sequence, record("a"))).events())
           .isEmpty();
       assertThat(
@@ -71,7 +71,7 @@ class PushMessagePropertiesTest {
 
   private static SessionLog deliver(String message) {
     SessionLog log = new SessionLog();
-    var unused = new SessionEvents(log, KEYS).message(message);
+    var unused = new PushMessages(log, KEYS).deliver(message);
     return log;
   }
 

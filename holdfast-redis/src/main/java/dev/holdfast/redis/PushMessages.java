@@ -7,139 +7,47 @@ import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
-import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.SessionListener;
-import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.Token;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Tells a session's listener what happens, one thing at a time, until the session has ended. */
-final class SessionEvents {
+/** Parses the messages that scripts publish to a session and passes them to its listener. */
+final class PushMessages {
 
-  private static final Logger LOGGER = System.getLogger(SessionEvents.class.getName());
+  private static final Logger LOGGER = System.getLogger(PushMessages.class.getName());
 
   private final SessionListener listener;
   private final ShardKeys keys;
-  private final Serial serial = new Serial();
 
-  // Set once, by close() or by a task; read by tasks only, each time before they tell anything.
-  private volatile boolean silent;
-
-  SessionEvents(SessionListener listener, ShardKeys keys) {
+  PushMessages(SessionListener listener, ShardKeys keys) {
     this.listener = listener;
     this.keys = keys;
   }
 
-  /** Nothing is told any more. */
-  void silence() {
-    silent = true;
-  }
-
-  private void tell(Runnable event) {
-    serial.run(
-        () -> {
-          if (!silent) {
-            event.run();
-          }
-        });
-  }
-
-  void detached() {
-    tell(listener::onDetached);
-  }
-
-  /**
-   * Makes the move to being attached and tells of it, as one: whatever follows from the move, a
-   * disconnection above all, is told after it.
-   *
-   * @param move makes the move; false if the session has moved on meanwhile, and nothing is told
-   * @param otherwise what to do then
-   */
-  void attached(
-      BooleanSupplier move,
-      Runnable otherwise,
-      long sentNanos,
-      boolean processChanged,
-      Set<RequestId> missing) {
-    serial.run(
-        () -> {
-          if (!move.getAsBoolean()) {
-            otherwise.run();
-          } else if (!silent) {
-            listener.onAttached(sentNanos, processChanged, missing);
-          }
-        });
-  }
-
-  void missing(Set<RequestId> requests) {
-    tell(() -> listener.onMissing(requests));
-  }
-
-  /** Tells what operators have taken away; what is not of our form is left to its own end. */
+  /** Reports pending revocations. A malformed one is logged and left to expire. */
   void revoked(List<String> notes) {
     for (String note : notes) {
       Optional<Revocation> revocation = RevocationText.parse(keys, note);
       if (revocation.isPresent()) {
-        tell(() -> listener.onRevoked(revocation.get()));
+        listener.onRevoked(revocation.get());
       } else {
-        LOGGER.log(Level.WARNING, "Unknown note to a session: {0}", note);
+        LOGGER.log(Level.WARNING, "Ignoring a malformed revocation from Redis: {0}", note);
       }
     }
   }
 
-  /** A grant that was pushed is confirmed, and told if that still is so when its turn comes. */
-  void granted(BooleanSupplier still, RequestId request, ResourceId resource, Grant grant) {
-    tell(
-        () -> {
-          if (still.getAsBoolean()) {
-            listener.onGrant(request, resource, grant);
-          }
-        });
-  }
-
-  /** The store has something to say about a request when it is asked. */
-  void askAgain(RequestId request) {
-    tell(() -> listener.onRefused(request));
-  }
-
-  void gone() {
-    tell(
-        () -> {
-          silent = true;
-          listener.onGone();
-        });
-  }
-
-  /** Asks what the client holds and waits for; nothing, if it is not to be called any more. */
-  CompletableFuture<List<Known>> known() {
-    CompletableFuture<List<Known>> known = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          try {
-            known.complete(silent ? List.of() : List.copyOf(listener.known()));
-          } catch (RuntimeException | Error failure) {
-            known.completeExceptionally(failure);
-          }
-        });
-    return known;
-  }
-
   /**
-   * Takes a message of a script apart: {@code grant REQUEST SEQUENCE alone|others RECORD}, {@code
-   * grants COUNT alone|others REQUEST SEQUENCE … RECORD}, {@code wait REQUEST …}, {@code refused
-   * REQUEST …}, {@code latch REQUEST ROUND counted|deleted} or {@code revoke REQUEST TOKEN RECORD
-   * BY}.
+   * Parses a message: {@code grant REQUEST SEQUENCE alone|others RECORD}, {@code grants COUNT
+   * alone|others REQUEST SEQUENCE … RECORD}, {@code wait REQUEST …}, {@code refused REQUEST …},
+   * {@code latch REQUEST ROUND counted|deleted} or {@code revoke REQUEST TOKEN RECORD BY}.
    *
    * @return the highest sequence of the grants, or the number of the round
    */
-  Optional<Long> message(String text) {
+  Optional<Long> deliver(String text) {
     String[] words = text.split(" ", 2);
     String rest = words.length == 2 ? words[1] : "";
     return switch (words[0]) {
@@ -160,7 +68,7 @@ final class SessionEvents {
 
   private Optional<Long> each(String requests, Consumer<RequestId> event) {
     for (String request : requests.split(" ", -1)) {
-      tell(() -> event.accept(new RequestId(request)));
+      event.accept(new RequestId(request));
     }
     return Optional.empty();
   }
@@ -184,7 +92,7 @@ final class SessionEvents {
         : unknown(text);
   }
 
-  /** Tells of the grants, each of which is a request and a sequence. */
+  /** Reports grants, given as pairs of request id and sequence. */
   private Optional<Long> granted(String text, List<String> grants, String others, String record) {
     Optional<ResourceId> resource = keys.resourceOf(record);
     if (resource.isEmpty() || grants.isEmpty()) {
@@ -200,7 +108,7 @@ final class SessionEvents {
       RequestId request = new RequestId(grants.get(i));
       long sequence = Long.parseLong(grants.get(i + 1));
       Grant grant = new Grant(sequence, !others.equals("alone"));
-      tell(() -> listener.onGrant(request, resource.get(), grant));
+      listener.onGrant(request, resource.get(), grant);
       highest = Math.max(highest, sequence);
     }
     return Optional.of(highest);
@@ -213,7 +121,7 @@ final class SessionEvents {
       return unknown(text);
     }
     long round = Long.parseLong(words[1]);
-    tell(() -> listener.onLatchEnded(new RequestId(words[0]), round, end.get()));
+    listener.onLatchEnded(new RequestId(words[0]), round, end.get());
     return Optional.of(round);
   }
 
@@ -231,7 +139,7 @@ final class SessionEvents {
   }
 
   private static Optional<Long> unknown(String text) {
-    LOGGER.log(Level.WARNING, "Unknown message to a session: {0}", text);
+    LOGGER.log(Level.WARNING, "Ignoring an unrecognized message on a session channel: {0}", text);
     return Optional.empty();
   }
 }
