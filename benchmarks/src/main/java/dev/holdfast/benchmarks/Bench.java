@@ -1,23 +1,18 @@
 package dev.holdfast.benchmarks;
 
 import dev.holdfast.benchmarks.contestant.ContestantKind;
-import dev.holdfast.benchmarks.report.CaseReport;
-import dev.holdfast.benchmarks.report.Environment;
-import dev.holdfast.benchmarks.run.CaseRun;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.testing.server.RedisVersion;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -29,8 +24,8 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     usageHelpWidth = 100,
     description = {
-      "Measures locks of several libraries beside each other, each on a server of its own.",
-      "Without options: all cases, 5 rounds of 12 s for each contestant, about 45 minutes."
+      "Measures locks of several libraries side by side, on servers that it starts.",
+      "Without options: every figure of docs/performance.md, in about 20 minutes."
     },
     footer = {
       "",
@@ -38,24 +33,26 @@ import picocli.CommandLine.Option;
       "  dev/bench --case own-key-1,own-key-64",
       "  dev/bench --case handoff --contestant redisson,holdfast --rounds 3",
       "  dev/bench --case etcd-handoff,etcd-held-5,etcd-held-50,etcd-held-150",
-      "  dev/bench --micro --jvm-option=-XX:StartFlightRecording=filename=/tmp/bench.jfr",
+      "  dev/bench --micro --jvm-option=-XX:StartFlightRecording=filename=/tmp/{name}.jfr",
       "",
       "Times in the tables are microseconds. commands = what clients send per cycle of one",
-      "acquire and one release; server us, client us = CPU time per cycle."
+      "acquire and one release; server us, client us = CPU time per cycle; JIT %% = compilation",
+      "time during the rounds, which is near 0 in warm JVMs."
     })
 public final class Bench implements Callable<Integer> {
 
   private static final int EXIT_USAGE = 64;
   private static final int JVMS_MAX = 64;
   private static final int QUICK_JVMS_MAX = 2;
+  private static final Duration RECOVERY_TTL = Duration.ofSeconds(5);
   private static final DateTimeFormatter FILE_TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd-HHmm");
 
   @Option(
       names = "--case",
       split = ",",
       paramLabel = "CASE",
-      description = "One of: ${COMPLETION-CANDIDATES}. Default: all.")
-  private List<BenchCase> cases = List.of(BenchCase.values());
+      description = "One of: ${COMPLETION-CANDIDATES}. Default: all but etcd-held-*.")
+  private List<BenchCase> cases = BenchCase.published();
 
   @Option(
       names = "--contestant",
@@ -67,16 +64,23 @@ public final class Bench implements Callable<Integer> {
   @Option(
       names = "--slice",
       paramLabel = "TIME",
-      description =
-          "Length of one turn, such as 12s or 500ms. Default: 12s, which is more than the time"
-              + " between two renewals.")
+      description = "Length of one turn, such as 12s or 500ms. Default: 1s.")
   private @Nullable Duration slice;
 
   @Option(names = "--rounds", paramLabel = "N", description = "Turns of each. Default: 5.")
   private @Nullable Integer rounds;
 
-  @Option(names = "--warm-up", paramLabel = "TIME", description = "Default: 10s.")
+  @Option(
+      names = "--warm-up",
+      paramLabel = "TIME",
+      description = "Per case and contestant. Default: until the JIT compiler is idle.")
   private @Nullable Duration warmUp;
+
+  @Option(
+      names = "--locks",
+      paramLabel = "N",
+      description = "Held locks in the case many-locks. Default: 1000000.")
+  private @Nullable Integer locks;
 
   @Option(
       names = "--redis",
@@ -87,7 +91,7 @@ public final class Bench implements Callable<Integer> {
   @Option(
       names = "--jvm-option",
       paramLabel = "OPTION",
-      description = "For the measured processes; may be repeated.")
+      description = "For the measured processes; may be repeated. {name} is the name of each.")
   private List<String> jvmOptions = List.of();
 
   @Option(names = "--details", description = "Say where the time goes.")
@@ -109,7 +113,8 @@ public final class Bench implements Callable<Integer> {
       names = "--out",
       paramLabel = "FILE",
       description =
-          "Where to write the result. Default: benchmarks/results/DATE-TIME.txt,"
+          "Where to write the report; tables (.md) and a chart (.svg) go beside it."
+              + " Default: benchmarks/results/DATE-TIME.txt,"
               + " and nowhere with --quick or --micro.")
   private @Nullable Path out;
 
@@ -141,6 +146,7 @@ public final class Bench implements Callable<Integer> {
   static int run(String... arguments) {
     return new CommandLine(new Bench(List.of(arguments)))
         .registerConverter(Duration.class, converter(Bench::duration))
+        .registerConverter(Integer.class, converter(Bench::count))
         .registerConverter(BenchCase.class, converter(BenchCase::of))
         .registerConverter(ContestantKind.class, converter(ContestantKind::of))
         .setParameterExceptionHandler(Bench::wrongArguments)
@@ -155,31 +161,12 @@ public final class Bench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Settings settings = settings();
-    List<String> report = new ArrayList<>();
+    if (settings.cases().stream().allMatch(bench -> settings.contestantsOf(bench).isEmpty())) {
+      System.err.println("None of these contestants can run these cases (see dev/bench --help)");
+      return EXIT_USAGE;
+    }
     String command = "dev/bench " + String.join(" ", arguments);
-    report.addAll(Environment.lines(command.strip(), settings.programs()));
-    report.add(
-        "turns     %d of %d ms for each, after %d ms to warm up"
-            .formatted(
-                settings.rounds(), settings.slice().toMillis(), settings.warmUp().toMillis()));
-    report.forEach(System.out::println);
-    boolean allWell = true;
-    Path folder = Files.createTempDirectory("holdfast-bench-");
-    for (BenchCase bench : settings.cases()) {
-      var results = new CaseRun(bench, settings, folder, System.err::println).run();
-      allWell &= results.stream().allMatch(result -> result.failure().isEmpty());
-      List<String> lines = new ArrayList<>(List.of(""));
-      lines.addAll(new CaseReport(bench, results).lines(settings.details()));
-      lines.forEach(System.out::println);
-      report.addAll(lines);
-    }
-    save(report);
-    if (allWell) {
-      delete(folder);
-    } else {
-      System.err.println("What the failed processes wrote is in " + folder);
-    }
-    return allWell ? 0 : 1;
+    return new Suite(settings, reportFile()).run(command.strip()) ? 0 : 1;
   }
 
   private Settings settings() {
@@ -191,9 +178,9 @@ public final class Bench implements Callable<Integer> {
                 .orElseThrow(
                     () -> new IllegalStateException("No redis-server in PATH; name one: --redis"));
     Duration sliceDefault =
-        quick ? Duration.ofMillis(500) : micro ? Duration.ofSeconds(2) : Duration.ofSeconds(12);
-    Duration warmUpDefault =
-        quick ? Duration.ofMillis(500) : micro ? Duration.ofSeconds(8) : Duration.ofSeconds(10);
+        quick ? Duration.ofMillis(500) : micro ? Duration.ofSeconds(2) : Duration.ofSeconds(1);
+    Duration warmUpDefault = quick ? Duration.ofMillis(500) : null;
+    int locksDefault = quick ? 1_000 : 1_000_000;
     int roundsDefault = quick ? 1 : micro ? 10 : 5;
     return new Settings(
         micro ? List.of(BenchCase.OWN_KEY_1) : cases,
@@ -202,38 +189,28 @@ public final class Bench implements Callable<Integer> {
             : contestants,
         slice == null ? sliceDefault : slice,
         rounds == null ? roundsDefault : rounds,
-        warmUp == null ? warmUpDefault : warmUp,
+        Optional.ofNullable(warmUp == null ? warmUpDefault : warmUp),
+        locks == null ? locksDefault : locks,
+        RECOVERY_TTL,
         quick ? QUICK_JVMS_MAX : JVMS_MAX,
         server,
         jvmOptions,
         details || micro);
   }
 
-  private void save(List<String> report) throws IOException {
-    Path file = out;
-    if (file == null && !quick && !micro) {
-      String name = LocalDateTime.now(ZoneOffset.UTC).format(FILE_TIME) + ".txt";
-      file = Path.of("benchmarks", "results", name);
+  private @Nullable Path reportFile() {
+    if (out != null || quick || micro) {
+      return out;
     }
-    if (file != null) {
-      Path parent = file.toAbsolutePath().getParent();
-      if (parent != null) {
-        Files.createDirectories(parent);
-      }
-      Files.write(file, report);
-      System.err.println("Written to " + file);
-    }
+    String name = LocalDateTime.now(ZoneOffset.UTC).format(FILE_TIME) + ".txt";
+    return Path.of("benchmarks", "results", name);
   }
 
-  private static void delete(Path folder) throws IOException {
-    List<Path> files;
-    try (Stream<Path> list = Files.list(folder)) {
-      files = list.toList();
+  private static Integer count(String text) {
+    if (!text.matches("[1-9][0-9]{0,8}")) {
+      throw new IllegalArgumentException("'" + text + "' is not a number from 1 to 999999999");
     }
-    for (Path file : files) {
-      Files.delete(file);
-    }
-    Files.delete(folder);
+    return Integer.valueOf(text);
   }
 
   private static Duration duration(String text) {

@@ -4,11 +4,21 @@ package dev.holdfast.benchmarks;
 public enum BenchStore {
 
   /** One redis-server without persistence. */
-  REDIS,
+  REDIS("Redis"),
 
-  /** One etcd, which waits for its disk at each write as it does in operation. */
-  ETCD,
+  /** Five independent redis-servers without persistence. */
+  REDLOCK("Redlock"),
 
-  /** Five redis-servers that know nothing of each other. */
-  REDLOCK
+  /** One etcd, which syncs each write to disk as it does in production. */
+  ETCD("etcd");
+
+  private final String title;
+
+  BenchStore(String title) {
+    this.title = title;
+  }
+
+  public String title() {
+    return title;
+  }
 }

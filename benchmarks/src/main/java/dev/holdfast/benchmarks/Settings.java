@@ -4,6 +4,7 @@ import dev.holdfast.benchmarks.contestant.ContestantKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * How to measure.
@@ -12,7 +13,9 @@ import java.util.List;
  * @param contestants who takes part; empty for those of the case
  * @param slice how long one turn takes
  * @param rounds how many turns each has
- * @param warmUp how long each runs before it is measured
+ * @param warmUp how long each runs before it is measured; empty for until its JIT compiler is idle
+ * @param locks how many locks are held in the many-locks case
+ * @param recoveryTtl the session TTL of a holder that is killed
  * @param jvmsMax the most processes that a contestant has in a case
  * @param redis the server program
  * @param jvmOptions further options for the measured processes
@@ -23,7 +26,9 @@ public record Settings(
     List<ContestantKind> contestants,
     Duration slice,
     int rounds,
-    Duration warmUp,
+    Optional<Duration> warmUp,
+    int locks,
+    Duration recoveryTtl,
     int jvmsMax,
     Path redis,
     List<String> jvmOptions,
@@ -46,7 +51,7 @@ public record Settings(
     if (contestants.isEmpty()) {
       return bench.contestants();
     }
-    return contestants.stream().filter(kind -> kind.suits(bench)).toList();
+    return contestants.stream().filter(kind -> kind.suits(bench)).distinct().toList();
   }
 
   /**
@@ -60,15 +65,5 @@ public record Settings(
         .map(store -> store == BenchStore.ETCD ? "etcd" : redis.toString())
         .distinct()
         .toList();
-  }
-
-  /**
-   * How many processes each contestant has in a case.
-   *
-   * @param bench the case
-   * @return at least 1
-   */
-  public int jvmsOf(BenchCase bench) {
-    return Math.min(bench.jvms(), jvmsMax);
   }
 }

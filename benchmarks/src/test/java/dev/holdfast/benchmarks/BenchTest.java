@@ -57,12 +57,12 @@ class BenchTest {
 
   @Test
   void redlock_isMeasuredBesideOneOfItsNodes() throws IOException {
-    List<String> report = quickRun("--case", "redlock-own-key-1");
+    List<String> report =
+        quickRun("--case", "redlock-own-key-1", "--contestant", "holdfast-plain,holdfast");
 
     assertThat(rows(report, "cycles/s"))
         .map(BenchTest::name)
         .containsExactly("holdfast-plain", "holdfast");
-    assertThat(report).anyMatch(line -> line.startsWith("holdfast / holdfast-plain, cycle p50"));
   }
 
   @Test
@@ -71,11 +71,20 @@ class BenchTest {
 
     assertThat(rows(report, "cycles/s")).map(BenchTest::name).containsExactly("jetcd", "holdfast");
     assertThat(rows(report, "handoffs/s")).allMatch(row -> row.endsWith(" 0"));
-    assertThat(report).anyMatch(line -> line.startsWith("holdfast, handoff p50: "));
+    assertThat(report).anyMatch(line -> line.startsWith("holdfast / jetcd, cycles/s: "));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"--case=none", "--contestant=none", "--slice=12", "--slice=0s", "--what"})
+  @ValueSource(
+      strings = {
+        "--case=none",
+        "--contestant=none",
+        "--slice=12",
+        "--slice=0s",
+        "--rounds=0",
+        "--locks=-1",
+        "--what"
+      })
   void wrongArgument_endsWithUsage(String argument) {
     assertThat(Bench.run(argument)).isEqualTo(USAGE);
   }

@@ -4,8 +4,8 @@ package dev.holdfast.benchmarks.contestant;
 public interface BenchLock {
 
   /** Acquires, waiting as long as it takes, with renewal on where the library has it. */
-  void acquire();
+  void acquire() throws Exception;
 
   /** Releases, and returns when the library says that it is done. */
-  void release();
+  void release() throws Exception;
 }

@@ -11,6 +11,16 @@ public interface Contestant extends AutoCloseable {
    */
   BenchLock lock(String name);
 
+  /** Returns the read lock of a read-write lock. */
+  default BenchLock readLock(String name) {
+    throw new UnsupportedOperationException("This contestant has no read lock");
+  }
+
+  /** Creates a semaphore, of which each cycle takes one permit. */
+  default BenchLock semaphore(String name, int permits) {
+    throw new UnsupportedOperationException("This contestant has no semaphore");
+  }
+
   @Override
   void close();
 }

@@ -2,6 +2,7 @@ package dev.holdfast.benchmarks.contestant;
 
 import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.BenchStore;
+import dev.holdfast.benchmarks.Scenario;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
@@ -9,19 +10,19 @@ import java.util.stream.Collectors;
 public enum ContestantKind {
 
   /** The least that a Redis lock can cost: two commands, no waiting, no renewal, no token. */
-  RAW("raw", "Lettuce: SET NX PX, EVALSHA compare-and-delete"),
+  RAW("raw", "raw commands"),
 
   /** Redisson's usual lock. */
-  REDISSON("redisson", "Redisson RLock"),
+  REDISSON("redisson", "Redisson"),
 
   /** Redisson's fair lock. */
-  REDISSON_FAIR("redisson-fair", "Redisson fair lock"),
+  REDISSON_FAIR("redisson-fair", "Redisson, both fair"),
 
   /** Spring Integration's lock, waiting by pub/sub. */
-  SPRING("spring", "Spring Integration RedisLockRegistry, pub/sub"),
+  SPRING("spring", "Spring Integration"),
 
   /** The lock of etcd's own server, as the Java client gives it. */
-  JETCD("jetcd", "jetcd Lock, a lease for each thread"),
+  JETCD("jetcd", "jetcd"),
 
   /** Ours, as a {@code java.util.concurrent.locks.Lock}. */
   HOLDFAST("holdfast", "Holdfast"),
@@ -56,7 +57,7 @@ public enum ContestantKind {
   }
 
   /**
-   * What it is.
+   * Its name in the published table and chart.
    *
    * @return a few words
    */
@@ -71,13 +72,29 @@ public enum ContestantKind {
    * @return false if it can't wait, or keeps its locks elsewhere
    */
   public boolean suits(BenchCase bench) {
+    if (!(bench.scenario() instanceof Scenario.Cycles cycles)) {
+      return this == HOLDFAST;
+    }
+    if (cycles.primitive() != Primitive.LOCK) {
+      return this == HOLDFAST || this == REDISSON;
+    }
     return switch (this) {
       case HOLDFAST, HOLDFAST_SESSIONS, HOLDFAST_LEASE -> true;
       case HOLDFAST_FAIR -> bench.store() != BenchStore.REDLOCK;
-      case HOLDFAST_PLAIN -> bench.store() != BenchStore.ETCD;
+      case HOLDFAST_PLAIN ->
+          bench.store() == BenchStore.REDIS || bench.store() == BenchStore.REDLOCK;
       case JETCD -> bench.store() == BenchStore.ETCD;
-      case RAW -> bench.store() == BenchStore.REDIS && !bench.isContended();
+      case RAW -> bench.store() == BenchStore.REDIS && !cycles.contended();
       case REDISSON, REDISSON_FAIR, SPRING -> bench.store() == BenchStore.REDIS;
+    };
+  }
+
+  /** The contestant whose JVMs this one runs in: a fair lock shares most of their warm code. */
+  public ContestantKind host() {
+    return switch (this) {
+      case HOLDFAST_FAIR -> HOLDFAST;
+      case REDISSON_FAIR -> REDISSON;
+      default -> this;
     };
   }
 

@@ -1,15 +1,17 @@
 package dev.holdfast.benchmarks.contestant;
 
 import dev.holdfast.DistributedLock;
-import dev.holdfast.Lease;
+import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LockClient;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Holdfast with its defaults. */
-final class HoldfastContestant implements Contestant {
+public final class HoldfastContestant implements Contestant {
 
   /** A smoke run may share the machine with many others; it matters for the start alone. */
   private static final String PATIENT_START = "?connectTimeout=60s";
@@ -21,11 +23,15 @@ final class HoldfastContestant implements Contestant {
 
   private HoldfastContestant(
       String uri, boolean apart, Function<DistributedLock, BenchLock> style) {
-    // Fresh servers have no vote otherwise.
-    String votes = uri.startsWith("redlock") ? "&longestTtl=0s" : "";
-    this.uri = uri + PATIENT_START + votes;
+    this.uri = address(uri);
     this.apart = apart;
     this.style = style;
+  }
+
+  /** Adds the options that every benchmark client needs to a server's address. */
+  public static String address(String uri) {
+    // Fresh servers have no vote otherwise.
+    return uri + PATIENT_START + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
   }
 
   static Contestant plain(String uri) {
@@ -42,15 +48,31 @@ final class HoldfastContestant implements Contestant {
   }
 
   static Contestant lease(String uri) {
-    return new HoldfastContestant(uri, false, LeaseLock::new);
+    return new HoldfastContestant(uri, false, lock -> new HandleLock(lock::acquire));
   }
 
   @Override
   public BenchLock lock(String name) {
+    return style.apply(client().lock(name));
+  }
+
+  @Override
+  public BenchLock readLock(String name) {
+    return style.apply(client().readWriteLock(name).readLock());
+  }
+
+  @Override
+  public BenchLock semaphore(String name, int permits) {
+    DistributedSemaphore semaphore = client().semaphore(name);
+    semaphore.trySetPermits(permits);
+    return new HandleLock(semaphore::acquire);
+  }
+
+  private LockClient client() {
     if (apart || clients.isEmpty()) {
       clients.add(LockClient.connect(uri));
     }
-    return style.apply(clients.get(clients.size() - 1).lock(name));
+    return clients.get(clients.size() - 1);
   }
 
   @Override
@@ -58,31 +80,24 @@ final class HoldfastContestant implements Contestant {
     clients.forEach(LockClient::close);
   }
 
-  private static final class LeaseLock implements BenchLock {
+  /** Releases by closing what the acquiring call returned. */
+  private static final class HandleLock implements BenchLock {
 
-    private final DistributedLock lock;
-    private @Nullable Lease lease;
+    private final Callable<AutoCloseable> acquisition;
+    private @Nullable AutoCloseable handle;
 
-    LeaseLock(DistributedLock lock) {
-      this.lock = lock;
+    HandleLock(Callable<AutoCloseable> acquisition) {
+      this.acquisition = acquisition;
     }
 
     @Override
-    public void acquire() {
-      try {
-        lease = lock.acquire();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new IllegalStateException("Interrupted while acquiring " + lock.name(), e);
-      }
+    public void acquire() throws Exception {
+      handle = acquisition.call();
     }
 
     @Override
-    public void release() {
-      if (lease == null) {
-        throw new IllegalStateException(lock.name() + " was not acquired");
-      }
-      lease.close();
+    public void release() throws Exception {
+      Objects.requireNonNull(handle, "not acquired").close();
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.benchmarks.contestant;
 import java.util.function.BiFunction;
 import org.redisson.Redisson;
 import org.redisson.api.RLock;
+import org.redisson.api.RSemaphore;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
@@ -30,6 +31,28 @@ final class RedissonContestant implements Contestant {
   @Override
   public BenchLock lock(String name) {
     return new PlainLock(locks.apply(client, name));
+  }
+
+  @Override
+  public BenchLock readLock(String name) {
+    return new PlainLock(client.getReadWriteLock(name).readLock());
+  }
+
+  @Override
+  public BenchLock semaphore(String name, int permits) {
+    RSemaphore semaphore = client.getSemaphore(name);
+    semaphore.trySetPermits(permits);
+    return new BenchLock() {
+      @Override
+      public void acquire() throws InterruptedException {
+        semaphore.acquire();
+      }
+
+      @Override
+      public void release() {
+        semaphore.release();
+      }
+    };
   }
 
   @Override

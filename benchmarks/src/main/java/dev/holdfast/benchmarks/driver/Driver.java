@@ -2,22 +2,35 @@ package dev.holdfast.benchmarks.driver;
 
 import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.contestant.Primitive;
 import dev.holdfast.benchmarks.measure.Holds;
+import dev.holdfast.benchmarks.measure.SliceResult;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The measured process. It connects, says {@code ready}, and then does what each line of its
- * standard input says:
+ * The measured process. It executes each line of its standard input and answers {@code done},
+ * followed by the result if there is one:
  *
  * <pre>
- * run START END HOLDS   lock and unlock from START to END, monotonic times; then answer
- *                       "done RESULT", and write the holds to the file HOLDS unless it is "-"
- * warm START END HOLDS  the same, but hold the lock for no time and make no pauses
+ * prepare CONTESTANT URI PRIMITIVE THREADS KEY HOLD PAUSE
+ *                       connect unless connected, and set the {@link Workload}
+ * run CONTESTANT START END HOLDS
+ *                       run cycles from START to END (monotonic times), and write the holds to
+ *                       the file HOLDS unless it is "-"; the result is a {@link SliceResult}
+ * warm ...              the same, without holding or pausing
+ * connect URI           connect a {@link Holder}
+ * hold PREFIX COUNT     acquire that many locks; the result is the heap's growth in bytes
+ * close                 close the holder; the result is the time that took in nanoseconds
  * (end of input)        close and end
  * </pre>
  *
@@ -26,28 +39,25 @@ import java.nio.file.Path;
  */
 public final class Driver {
 
-  private static final int ARGUMENTS = 6;
-  private static final int EXIT_USAGE = 64;
+  private final Map<ContestantKind, Contestant> contestants = new EnumMap<>(ContestantKind.class);
+  private final Map<String, SliceRunner> runners = new HashMap<>();
+  private @Nullable Holder holder;
 
   private Driver() {}
 
   /**
    * Runs the process.
    *
-   * @param arguments contestant, URI of the server, number of threads, name of the common key or
-   *     {@code -} for a key per thread, microseconds to hold, microseconds to pause after a release
+   * @param arguments none
    */
   public static void main(String[] arguments) {
-    if (arguments.length != ARGUMENTS) {
-      System.err.println("Started by dev/bench, not by hand: dev/bench --help");
-      System.exit(EXIT_USAGE);
-    }
+
     // Answers go to the real standard output; whatever a library prints must not get between.
     PrintStream answers = System.out;
     System.setOut(System.err);
     int code = 0;
     try {
-      serve(arguments, answers);
+      new Driver().serve(answers);
     } catch (Exception | Error e) {
       e.printStackTrace(System.err);
       answers.println("failed " + oneLine(e));
@@ -58,36 +68,55 @@ public final class Driver {
     System.exit(code);
   }
 
-  private static void serve(String[] arguments, PrintStream answers) throws IOException {
-    ContestantKind kind = ContestantKind.of(arguments[0]);
-    Workload workload =
-        new Workload(
-            Integer.parseInt(arguments[2]),
-            arguments[3],
-            Long.parseLong(arguments[4]) * 1_000,
-            Long.parseLong(arguments[5]) * 1_000);
+  private void serve(PrintStream answers) throws IOException {
     BufferedReader orders =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    try (Contestant contestant = kind.connect(arguments[1])) {
-      SliceRunner runner = new SliceRunner(contestant, workload);
-      answers.println("ready");
-      for (String line = orders.readLine(); line != null; line = orders.readLine()) {
-        answers.println("done " + obey(line, runner));
-      }
+    for (String line = orders.readLine(); line != null; line = orders.readLine()) {
+      answers.println("done " + execute(line.split(" ", -1)));
     }
+    contestants.values().forEach(Contestant::close);
   }
 
-  private static String obey(String line, SliceRunner runner) throws IOException {
-    String[] words = line.split(" ", -1);
+  private String execute(String[] words) throws IOException {
+    return switch (words[0]) {
+      case "prepare" -> {
+        runners.put(words[1], prepare(words));
+        yield "";
+      }
+      case "run", "warm" ->
+          slice(Objects.requireNonNull(runners.get(words[1]), "not prepared"), words);
+      case "connect" -> {
+        holder = new Holder(words[1]);
+        yield "";
+      }
+      case "hold" -> Long.toString(holder().hold(words[1], Integer.parseInt(words[2])));
+      case "close" -> Long.toString(holder().close());
+      default -> throw new IllegalArgumentException("Unknown command: " + words[0]);
+    };
+  }
+
+  private Holder holder() {
+    return Objects.requireNonNull(holder, "not connected");
+  }
+
+  private SliceRunner prepare(String[] words) {
+    return new SliceRunner(
+        contestants.computeIfAbsent(ContestantKind.of(words[1]), kind -> kind.connect(words[2])),
+        new Workload(
+            Primitive.valueOf(words[3]),
+            Integer.parseInt(words[4]),
+            words[5],
+            Long.parseLong(words[6]),
+            Long.parseLong(words[7])));
+  }
+
+  private static String slice(SliceRunner runner, String[] words) throws IOException {
     boolean warms = words[0].equals("warm");
-    if (words.length != 4 || !(warms || words[0].equals("run"))) {
-      throw new IllegalArgumentException("Not an order: " + line);
-    }
-    boolean logsHolds = !words[3].equals("-");
+    boolean logsHolds = !words[4].equals("-");
     SliceRunner.Outcome outcome =
-        runner.run(warms, Long.parseLong(words[1]), Long.parseLong(words[2]), logsHolds);
+        runner.run(warms, Long.parseLong(words[2]), Long.parseLong(words[3]), logsHolds);
     if (logsHolds) {
-      Holds.write(outcome.holds(), Path.of(words[3]));
+      Holds.write(outcome.holds(), Path.of(words[4]));
     }
     return outcome.result().encode();
   }

@@ -31,7 +31,7 @@ final class SliceRunner {
   SliceRunner(Contestant contestant, Workload workload) {
     this.workload = workload;
     for (int thread = 0; thread < workload.threads(); thread++) {
-      locks.add(contestant.lock(workload.keyOf(thread)));
+      locks.add(workload.primitive().open(contestant, workload.keyOf(thread)));
     }
   }
 
@@ -45,12 +45,14 @@ final class SliceRunner {
       threads.add(new Thread(worker, WORKERS + "-" + threads.size()));
     }
     Map<Long, ThreadUse> before = ThreadUse.ofLivingThreads();
+    long jitBefore = ThreadUse.jitNanos();
     long cpuBefore = ThreadUse.processCpuNanos();
     threads.forEach(Thread::start);
     threads.forEach(SliceRunner::join);
     long cpu = ThreadUse.processCpuNanos() - cpuBefore;
+    long jit = ThreadUse.jitNanos() - jitBefore;
     workers.forEach(SliceRunner::rethrow);
-    ProcessUse use = use(cpu, workers, before, ThreadUse.ofLivingThreads());
+    ProcessUse use = use(cpu, jit, workers, before, ThreadUse.ofLivingThreads());
     List<Holds> holds = workers.stream().map(Worker::holds).filter(Objects::nonNull).toList();
     return new Outcome(result(workers, start, use), holds);
   }
@@ -72,7 +74,11 @@ final class SliceRunner {
   }
 
   private static ProcessUse use(
-      long cpu, List<Worker> workers, Map<Long, ThreadUse> before, Map<Long, ThreadUse> after) {
+      long cpu,
+      long jit,
+      List<Worker> workers,
+      Map<Long, ThreadUse> before,
+      Map<Long, ThreadUse> after) {
     Map<String, Long> byThreads = new TreeMap<>();
     long allocated = 0;
     for (Map.Entry<Long, ThreadUse> entry : after.entrySet()) {
@@ -86,7 +92,7 @@ final class SliceRunner {
       allocated += worker.allocatedBytes;
     }
     byThreads.values().removeIf(nanos -> nanos == 0);
-    return new ProcessUse(cpu, byThreads, allocated);
+    return new ProcessUse(cpu, byThreads, allocated, jit);
   }
 
   private static void rethrow(Worker worker) {

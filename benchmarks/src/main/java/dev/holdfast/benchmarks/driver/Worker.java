@@ -48,13 +48,13 @@ final class Worker implements Runnable {
       ThreadUse after = ThreadUse.ofCurrentThread();
       cpuNanos = after.cpuNanos() - before.cpuNanos();
       allocatedBytes = after.allocatedBytes() - before.allocatedBytes();
-    } catch (RuntimeException | Error e) {
+    } catch (Exception | Error e) {
       failure = e;
     }
   }
 
   /** On a busy machine the slice may be over before it has begun; one cycle is done even then. */
-  private void cycles() {
+  private void cycles() throws Exception {
     long begin = System.nanoTime();
     do {
       lock.acquire();

@@ -1,16 +1,18 @@
 package dev.holdfast.benchmarks.driver;
 
+import dev.holdfast.benchmarks.contestant.Primitive;
 import java.util.UUID;
 
 /**
  * What the threads of a process do.
  *
+ * @param primitive what they acquire
  * @param threads how many there are
  * @param key the key of all, or {@code -} if each has its own
  * @param holdNanos how long a lock is held; 0 for not at all
  * @param pauseNanos how long a thread stays away after its release; 0 for not at all
  */
-record Workload(int threads, String key, long holdNanos, long pauseNanos) {
+record Workload(Primitive primitive, int threads, String key, long holdNanos, long pauseNanos) {
 
   Workload {
     if (threads < 1) {
@@ -20,7 +22,7 @@ record Workload(int threads, String key, long holdNanos, long pauseNanos) {
 
   /** The same without holding and without pauses: as many cycles as possible. */
   Workload withoutRest() {
-    return new Workload(threads, key, 0, 0);
+    return new Workload(primitive, threads, key, 0, 0);
   }
 
   String keyOf(int thread) {

@@ -10,8 +10,10 @@ import java.util.TreeMap;
  * @param cpuNanosByThreads CPU time of the Java threads, by a name for those of one kind; compiler
  *     and collector are in the whole only
  * @param allocatedBytes heap that the Java threads allocated
+ * @param jitNanos elapsed time of the JIT compilations that finished
  */
-public record ProcessUse(long cpuNanos, Map<String, Long> cpuNanosByThreads, long allocatedBytes) {
+public record ProcessUse(
+    long cpuNanos, Map<String, Long> cpuNanosByThreads, long allocatedBytes, long jitNanos) {
 
   /** Copies the map. */
   public ProcessUse {
@@ -21,6 +23,10 @@ public record ProcessUse(long cpuNanos, Map<String, Long> cpuNanosByThreads, lon
   ProcessUse plus(ProcessUse other) {
     Map<String, Long> cpu = new TreeMap<>(cpuNanosByThreads);
     other.cpuNanosByThreads.forEach((threads, nanos) -> cpu.merge(threads, nanos, Long::sum));
-    return new ProcessUse(cpuNanos + other.cpuNanos, cpu, allocatedBytes + other.allocatedBytes);
+    return new ProcessUse(
+        cpuNanos + other.cpuNanos,
+        cpu,
+        allocatedBytes + other.allocatedBytes,
+        jitNanos + other.jitNanos);
   }
 }

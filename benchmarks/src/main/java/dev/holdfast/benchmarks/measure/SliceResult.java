@@ -52,6 +52,11 @@ public record SliceResult(
     return cycles * 1e9 / elapsedNanos;
   }
 
+  /** JIT compilation time as a share of the elapsed time; near 0 in warm JVMs. */
+  public double jitShare() {
+    return (double) use.jitNanos() / elapsedNanos;
+  }
+
   /**
    * One line that {@link #decode} reads.
    *
@@ -65,6 +70,7 @@ public record SliceResult(
     fields.put("release", release.encode());
     fields.put("cycle", cycle.encode());
     fields.put("process", Long.toString(use.cpuNanos()));
+    fields.put("jit", Long.toString(use.jitNanos()));
     fields.put("allocated", Long.toString(use.allocatedBytes()));
     use.cpuNanosByThreads()
         .forEach((threads, nanos) -> fields.put(CPU_PREFIX + threads, Long.toString(nanos)));
@@ -98,7 +104,8 @@ public record SliceResult(
         Histogram.decode(text(fields, "acquire")),
         Histogram.decode(text(fields, "release")),
         Histogram.decode(text(fields, "cycle")),
-        new ProcessUse(number(fields, "process"), cpu, number(fields, "allocated")));
+        new ProcessUse(
+            number(fields, "process"), cpu, number(fields, "allocated"), number(fields, "jit")));
   }
 
   private static long number(Map<String, String> fields, String key) {

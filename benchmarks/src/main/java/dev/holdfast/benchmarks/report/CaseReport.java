@@ -1,8 +1,8 @@
 package dev.holdfast.benchmarks.report;
 
 import dev.holdfast.benchmarks.BenchCase;
-import dev.holdfast.benchmarks.Metric;
-import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.Comparison;
+import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.measure.Handoffs;
 import dev.holdfast.benchmarks.measure.Histogram;
 import dev.holdfast.benchmarks.measure.Round;
@@ -10,7 +10,6 @@ import dev.holdfast.benchmarks.run.LaneResult;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
-import java.util.Optional;
 
 /** The figures of one case as text. */
 public final class CaseReport {
@@ -28,7 +27,8 @@ public final class CaseReport {
           "p99",
           "server us",
           "commands",
-          "client us");
+          "client us",
+          "JIT %");
   private static final List<String> HANDOFF_HEAD =
       List.of(
           "", "handoffs/s", "begin-entry p50", "p99", "mean", "end-entry p50", "p99", "overlaps");
@@ -55,9 +55,9 @@ public final class CaseReport {
    */
   public List<String> lines(boolean details) {
     List<String> lines = new ArrayList<>();
-    lines.add("%s: %s".formatted(bench, bench.title()));
+
     lines.addAll(cycles().lines());
-    if (bench.hasHandoffs()) {
+    if (bench.scenario() instanceof Scenario.Cycles load && load.hasHandoffs()) {
       lines.add("");
       lines.addAll(handoffs().lines());
     }
@@ -65,29 +65,22 @@ public final class CaseReport {
     results.stream()
         .filter(result -> result.failure().isPresent())
         .forEach(result -> lines.add(result.kind() + " failed: " + result.failure().orElseThrow()));
-    bench.targets().forEach(target -> lines.add(Ratio.line(target, results)));
-    bench.handoffMicrosMax().ifPresent(most -> ours().ifPresent(us -> lines.add(bound(us, most))));
+    bench.comparisons().forEach(comparison -> lines.add(line(comparison)));
     if (details) {
       succeeded().forEach(result -> lines.addAll(Details.lines(result)));
     }
     return lines;
   }
 
-  private Optional<LaneResult> ours() {
-    return succeeded().stream()
-        .filter(result -> result.kind() == ContestantKind.HOLDFAST)
-        .findFirst();
-  }
-
-  private static String bound(LaneResult ours, int microsMax) {
-    double nanos = ours.total().handoffs().fromReleaseBegin().percentileNanos(0.5);
-    return "%s, %s: %s, wanted at most %s: %s"
-        .formatted(
-            ours.kind(),
-            Metric.HANDOFF.title(),
-            Numbers.micros(nanos),
-            Numbers.text(microsMax),
-            nanos <= microsMax * 1_000.0 ? "met" : "missed");
+  private String line(Comparison comparison) {
+    String figure =
+        Ratio.of(bench, comparison, results)
+            .map(
+                ratio ->
+                    ratio.spread().text()
+                        + ratio.verdict().map(text -> ", target " + text).orElse(""))
+            .orElse("not measured");
+    return "%s / %s, cycles/s: %s".formatted(comparison.ours(), comparison.peer(), figure);
   }
 
   private List<LaneResult> succeeded() {
@@ -110,6 +103,7 @@ public final class CaseReport {
       row.add(Numbers.text(total.serverMicrosPerCycle()));
       row.add(Numbers.text(sent));
       row.add(Numbers.text(total.clientMicrosPerCycle()));
+      row.add(Numbers.whole(total.clients().jitShare() * 100));
       table.add(row);
     }
     return table;

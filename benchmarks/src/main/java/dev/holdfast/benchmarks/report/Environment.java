@@ -1,6 +1,8 @@
 package dev.holdfast.benchmarks.report;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.benchmarks.Settings;
+import dev.holdfast.benchmarks.run.Testbed;
 import io.etcd.jetcd.Client;
 import io.lettuce.core.RedisClient;
 import java.io.IOException;
@@ -28,11 +30,11 @@ public final class Environment {
    * Writes it.
    *
    * @param command what was called
-   * @param servers the server programs
+   * @param settings how the run measures
    * @return lines
    * @throws IOException if a server program can't be asked for its version
    */
-  public static List<String> lines(String command, List<String> servers) throws IOException {
+  public static List<String> lines(String command, Settings settings) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add("command   " + command);
     lines.add("date      " + ZonedDateTime.now(ZoneOffset.UTC).format(MINUTES));
@@ -43,7 +45,7 @@ public final class Environment {
             + System.getProperty("java.vm.name")
             + " "
             + System.getProperty("java.runtime.version"));
-    for (String server : servers) {
+    for (String server : settings.programs()) {
       lines.add("server    " + version(server));
     }
     lines.add(
@@ -54,6 +56,17 @@ public final class Environment {
                 version(RedisClient.class),
                 version(RedisLockRegistry.class),
                 version(Client.class)));
+    lines.add(
+        "JVMs      %s; with several JVMs also %s"
+            .formatted(String.join(" ", Testbed.HEAP), Testbed.C1_ONLY));
+    String warmUp =
+        settings
+            .warmUp()
+            .map(time -> "for " + time.toMillis() + " ms")
+            .orElse("until the JIT is idle");
+    lines.add(
+        "turns     %d of %d ms for each, after warming up %s"
+            .formatted(settings.rounds(), settings.slice().toMillis(), warmUp));
     return lines;
   }
 

@@ -1,11 +1,11 @@
 package dev.holdfast.benchmarks.run;
 
 import dev.holdfast.benchmarks.BenchCase;
+import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.measure.Round;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Measures the contestants of one case beside each other.
@@ -24,11 +25,12 @@ import java.util.function.Consumer;
  */
 public final class CaseRun {
 
-  private static final Duration TAP_MAX = Duration.ofSeconds(1);
+  private static final Duration TAP_MAX = Duration.ofMillis(250);
 
   private final BenchCase bench;
   private final Settings settings;
-  private final Path folder;
+  private final Scenario.Cycles cycles;
+  private final Testbed testbed;
   private final Consumer<String> progress;
   private final List<Lane> lanes = new ArrayList<>();
   private final Map<ContestantKind, List<Round>> rounds = new EnumMap<>(ContestantKind.class);
@@ -39,14 +41,16 @@ public final class CaseRun {
    * Prepares a run.
    *
    * @param bench the case
-   * @param settings how to measure
-   * @param folder for files that are of no use afterwards
+   * @param cycles its scenario
+   * @param testbed provides the server and the processes
    * @param progress is told what goes on, a line each time
    */
-  public CaseRun(BenchCase bench, Settings settings, Path folder, Consumer<String> progress) {
+  public CaseRun(
+      BenchCase bench, Scenario.Cycles cycles, Testbed testbed, Consumer<String> progress) {
     this.bench = bench;
-    this.settings = settings;
-    this.folder = folder;
+    this.cycles = cycles;
+    this.settings = testbed.settings();
+    this.testbed = testbed;
     this.progress = progress;
   }
 
@@ -59,31 +63,41 @@ public final class CaseRun {
    */
   public List<LaneResult> run() throws IOException, InterruptedException {
     List<ContestantKind> kinds = settings.contestantsOf(bench);
-    try {
-      progress.accept(bench + ": starting and warming up");
-      for (ContestantKind kind : kinds) {
-        Lane lane = Lane.open(kind, bench, settings, folder);
-        lanes.add(lane);
-        inTurn(List.of(lane), Lane::awaitReady);
-      }
-      inTurn(lanes, lane -> lane.warmUp(settings.warmUp()));
-      for (int round = 0; round < settings.rounds(); round++) {
-        progress.accept(bench + ": round " + (round + 1) + " of " + settings.rounds());
-        List<Lane> order = new ArrayList<>(lanes);
-        Collections.rotate(order, -round);
-        inTurn(
-            order,
-            lane ->
-                rounds
-                    .computeIfAbsent(lane.kind(), kind -> new ArrayList<>())
-                    .add(lane.turn(settings.slice())));
-      }
-      Duration tap = settings.slice().compareTo(TAP_MAX) < 0 ? settings.slice() : TAP_MAX;
-      inTurn(lanes, lane -> sent.put(lane.kind(), lane.sentPerCycle(tap)));
-    } finally {
-      lanes.forEach(Lane::close);
+
+    for (ContestantKind kind : kinds) {
+      Lane lane = new Lane(kind, bench, cycles, testbed);
+      lanes.add(lane);
+      inTurn(List.of(lane), Lane::prepare);
     }
+    inTurn(lanes, this::warmUp);
+    for (int round = 0; round < settings.rounds(); round++) {
+
+      List<Lane> order = new ArrayList<>(lanes);
+      Collections.rotate(order, -round);
+      inTurn(
+          order,
+          lane ->
+              rounds
+                  .computeIfAbsent(lane.kind(), kind -> new ArrayList<>())
+                  .add(lane.turn(settings.slice())));
+    }
+    Duration tap = settings.slice().compareTo(TAP_MAX) < 0 ? settings.slice() : TAP_MAX;
+    inTurn(lanes, lane -> sent.put(lane.kind(), lane.sentPerCycle(tap)));
+
     return kinds.stream().map(this::result).toList();
+  }
+
+  private void warmUp(Lane lane) throws IOException, InterruptedException {
+    String steps =
+        lane.warmUp(settings.warmUp()).stream()
+            .map(
+                step ->
+                    Math.round(step.cyclesPerSecond())
+                        + " ("
+                        + Math.round(step.jitShare() * 100)
+                        + ")")
+            .collect(Collectors.joining(" "));
+    progress.accept(bench + ": " + lane.kind() + " warm-up, cycles/s (JIT %): " + steps);
   }
 
   private LaneResult result(ContestantKind kind) {
@@ -101,6 +115,7 @@ public final class CaseRun {
           turn.take(lane);
         } catch (DriverFailedException e) {
           progress.accept(bench + ": " + e.getMessage());
+          testbed.discard(lane.kind(), cycles);
           failures.put(lane.kind(), String.valueOf(e.getMessage()));
         }
       }

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,7 +26,8 @@ final class CommandTap implements Site.Tap {
   private static final Pattern LINE =
       Pattern.compile("\\+[0-9.]+ \\[[0-9]+ (?<client>[^]]+)\\] \"(?<command>[^\"]*)\".*");
 
-  private static final String OWN_COMMAND = "info";
+  /** Sent by the benchmark itself, and by the idle connections of other contestants. */
+  private static final Set<String> IGNORED = Set.of("info", "ping");
 
   /** A text whose sight in a command ends the counting. */
   private static final String END = "end-of-the-counted-turn";
@@ -73,7 +75,7 @@ final class CommandTap implements Site.Tap {
         Matcher matcher = LINE.matcher(line);
         if (matcher.matches() && !matcher.group("client").equals("lua")) {
           String command = matcher.group("command").toLowerCase(Locale.ROOT);
-          if (!command.equals(OWN_COMMAND)) {
+          if (!IGNORED.contains(command)) {
             sent.merge(command, 1L, Long::sum);
           }
         }
@@ -88,7 +90,8 @@ final class CommandTap implements Site.Tap {
     other.command("ECHO", END);
     reader.join(END_WAIT_MAX.toMillis());
     if (reader.isAlive()) {
-      throw new DriverFailedException("MONITOR has not shown all within " + END_WAIT_MAX);
+      throw new DriverFailedException(
+          "MONITOR has not shown all within " + END_WAIT_MAX.toSeconds() + "s");
     }
     return Map.copyOf(sent);
   }

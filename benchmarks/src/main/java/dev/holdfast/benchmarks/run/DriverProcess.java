@@ -15,6 +15,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A measured process, spoken to in lines as {@link Driver} says. For one thread.
@@ -24,10 +26,12 @@ import java.util.regex.Pattern;
 final class DriverProcess implements AutoCloseable {
 
   private static final Duration END_WAIT_MAX = Duration.ofSeconds(20);
+  private static final Duration ANSWER_WAIT_MAX = Duration.ofMinutes(2);
+  private static final String DONE = "done ";
   private static final String END_OF_OUTPUT = "";
 
   /** The JVM itself may write other lines, as it does when a recording begins. */
-  private static final Pattern ANSWER = Pattern.compile("(ready|done|failed)( .*)?");
+  private static final Pattern ANSWER = Pattern.compile("(done|failed)( .*)?");
 
   private final String name;
   private final Process process;
@@ -45,16 +49,14 @@ final class DriverProcess implements AutoCloseable {
     reader.start();
   }
 
-  static DriverProcess start(
-      String name, List<String> jvmOptions, List<String> arguments, Path folder)
-      throws IOException {
+  static DriverProcess start(String name, List<String> jvmOptions, Path folder) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(jvmOptions);
     command.add("-cp");
     command.add(System.getProperty("java.class.path"));
     command.add(Driver.class.getName());
-    command.addAll(arguments);
+
     Path log = folder.resolve(name + ".log");
     ProcessBuilder builder = new ProcessBuilder(command).redirectError(log.toFile());
     return new DriverProcess(name, builder.start(), log);
@@ -75,24 +77,40 @@ final class DriverProcess implements AutoCloseable {
     answers.add(END_OF_OUTPUT);
   }
 
-  void send(String order) throws IOException {
-    orders.write(order + "\n");
-    orders.flush();
+  void send(Object... words) {
+    try {
+      orders.write(
+          Stream.of(words).map(String::valueOf).collect(Collectors.joining(" ", "", "\n")));
+      orders.flush();
+    } catch (IOException e) {
+      throw new DriverFailedException(name + " accepts no commands: " + e + logTail());
+    }
+  }
+
+  /** Sends a command and returns its result. */
+  String call(Object... words) throws InterruptedException {
+    send(words);
+    return await();
+  }
+
+  String await() throws InterruptedException {
+    return await(ANSWER_WAIT_MAX);
   }
 
   /**
-   * Awaits the next answer, which has to begin with a word.
+   * Awaits the next answer.
    *
-   * @return the rest of the line
+   * @return the result
    * @throws DriverFailedException if another answer comes, or none in time
    */
-  String await(String word, Duration max) throws InterruptedException {
+  String await(Duration max) throws InterruptedException {
     String answer = answers.poll(max.toMillis(), TimeUnit.MILLISECONDS);
     if (answer == null) {
-      throw new DriverFailedException(name + " has not answered within " + max + logTail());
+      throw new DriverFailedException(
+          name + " has not answered within " + max.toSeconds() + "s" + logTail());
     }
-    if (answer.equals(word) || answer.startsWith(word + " ")) {
-      return answer.substring(word.length()).strip();
+    if (answer.startsWith(DONE)) {
+      return answer.substring(DONE.length());
     }
     throw new DriverFailedException(
         answer.equals(END_OF_OUTPUT) ? name + " has ended" + logTail() : name + ": " + answer);
@@ -108,16 +126,29 @@ final class DriverProcess implements AutoCloseable {
     }
   }
 
+  /** Sends SIGKILL. */
+  void kill() {
+    process.destroyForcibly();
+  }
+
+  /** Asks the process to end, without waiting for it. */
+  void endInput() {
+    try {
+      orders.close();
+    } catch (IOException e) {
+      kill();
+    }
+  }
+
   /** Lets the process end, and kills it if it does not. */
   @Override
   public void close() {
+    endInput();
     try {
-      orders.close();
       if (!process.waitFor(END_WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)) {
         process.destroyForcibly();
       }
-    } catch (IOException e) {
-      process.destroyForcibly();
+
     } catch (InterruptedException e) {
       process.destroyForcibly();
       Thread.currentThread().interrupt();

@@ -1,7 +1,7 @@
 package dev.holdfast.benchmarks.run;
 
 import dev.holdfast.benchmarks.BenchCase;
-import dev.holdfast.benchmarks.Settings;
+import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.measure.Handoffs;
 import dev.holdfast.benchmarks.measure.Holds;
@@ -13,74 +13,84 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
-/** One contestant in one case, with a server and processes of its own. For one thread. */
-final class Lane implements AutoCloseable {
-
-  private static final Duration START_WAIT_MAX = Duration.ofMinutes(2);
+/** One contestant in one case. For one thread. */
+final class Lane {
 
   /** A slice ends when every thread has had its last lock, which may take a lost message's time. */
-  private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(90);
+  private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(45);
 
   private static final Duration LEAD = Duration.ofMillis(30);
-  private static final List<String> JVM_OPTIONS = List.of("-Xms128m", "-Xmx512m");
-  private static final String COMMON_KEY = "one";
   private static final String OWN_KEYS = "-";
+
+  private static final Duration WARM_UP_STEP = Duration.ofSeconds(1);
+  private static final int NEW_JVM_STEPS_MAX = 30;
+  private static final int REUSED_JVM_STEPS_MAX = 10;
+  private static final int IDLE_STEPS = 2;
+  private static final double IDLE_JIT_SHARE = 0.05;
 
   private final ContestantKind kind;
   private final BenchCase bench;
+  private final Scenario.Cycles cycles;
   private final Path folder;
   private final Site site;
-  private final List<DriverProcess> drivers = new ArrayList<>();
+  private final boolean reused;
+  private final List<DriverProcess> drivers;
 
-  private Lane(ContestantKind kind, BenchCase bench, Settings settings, Path folder)
+  Lane(ContestantKind kind, BenchCase bench, Scenario.Cycles cycles, Testbed testbed)
       throws IOException {
-    this.site = Site.start(bench.store(), settings);
     this.kind = kind;
     this.bench = bench;
-    this.folder = folder;
-    List<String> options = new ArrayList<>(JVM_OPTIONS);
-    options.addAll(settings.jvmOptions());
-    List<String> arguments =
-        List.of(
-            kind.id(),
-            site.uri(),
-            Integer.toString(bench.threads()),
-            bench.isContended() ? COMMON_KEY : OWN_KEYS,
-            Long.toString(bench.holdMicros()),
-            Long.toString(bench.pauseMicros()));
-    for (int jvm = 0; jvm < settings.jvmsOf(bench); jvm++) {
-      String name = bench.id() + "-" + kind.id() + "-" + jvm;
-      drivers.add(DriverProcess.start(name, options, arguments, folder));
-    }
-  }
-
-  /** Starts server and processes; {@link #awaitReady} has to follow. */
-  static Lane open(ContestantKind kind, BenchCase bench, Settings settings, Path folder)
-      throws IOException {
-    return new Lane(kind, bench, settings, folder);
+    this.cycles = cycles;
+    this.folder = testbed.folder();
+    this.site = testbed.site(bench.store());
+    this.reused = testbed.hasDrivers(kind, cycles);
+    this.drivers = testbed.drivers(kind, cycles);
   }
 
   ContestantKind kind() {
     return kind;
   }
 
-  void awaitReady() throws InterruptedException {
+  /** Connects the processes, and sets their workload for this case. */
+  void prepare() throws InterruptedException {
+    String key = cycles.contended() ? bench + ":" + kind : OWN_KEYS;
+    long hold = TimeUnit.MILLISECONDS.toNanos(cycles.holdMillis());
+    long pause = TimeUnit.MILLISECONDS.toNanos(cycles.pauseMillis());
     for (DriverProcess driver : drivers) {
-      driver.await("ready", START_WAIT_MAX);
+      driver.send(
+          "prepare", kind, site.uri(), cycles.primitive(), cycles.threads(), key, hold, pause);
+    }
+    for (DriverProcess driver : drivers) {
+      driver.await();
     }
   }
 
   /**
-   * Has all processes do as many cycles as they can, so that their code is compiled: a lock that is
-   * held for long would be measured in a JVM that has hardly ever done it.
+   * Runs cycles without holding or pausing, for the given time or else until the JIT compilers are
+   * idle. It runs in steps because the start and end of a turn also trigger compilation.
+   *
+   * @return the steps
    */
-  void warmUp(Duration length) throws IOException, InterruptedException {
-    turn("warm", length);
+  List<SliceResult> warmUp(Optional<Duration> fixed) throws IOException, InterruptedException {
+    Duration left =
+        fixed.orElse(WARM_UP_STEP.multipliedBy(reused ? REUSED_JVM_STEPS_MAX : NEW_JVM_STEPS_MAX));
+    List<SliceResult> steps = new ArrayList<>();
+    int idle = 0;
+    while (left.toNanos() > 0 && (fixed.isPresent() || idle < IDLE_STEPS)) {
+      SliceResult step = turn("warm", Collections.min(List.of(left, WARM_UP_STEP))).clients();
+      steps.add(step);
+      idle = step.jitShare() < IDLE_JIT_SHARE ? idle + 1 : 0;
+      left = left.minusNanos(step.elapsedNanos());
+    }
+    return steps;
   }
 
   /** Lets all processes run at the same time, and adds up what they and the server did. */
@@ -93,12 +103,12 @@ final class Lane implements AutoCloseable {
     long start = System.nanoTime() + LEAD.toNanos();
     long end = start + length.toNanos();
     for (int jvm = 0; jvm < drivers.size(); jvm++) {
-      String holds = bench.hasHandoffs() ? holdsFile(jvm).toString() : "-";
-      drivers.get(jvm).send(order + " " + start + " " + end + " " + holds);
+      String holds = cycles.hasHandoffs() ? holdsFile(jvm).toString() : "-";
+      drivers.get(jvm).send(order, kind, start, end, holds);
     }
     SliceResult sum = null;
     for (DriverProcess driver : drivers) {
-      String answer = driver.await("done", length.plus(DRAIN_WAIT_MAX));
+      String answer = driver.await(length.plus(DRAIN_WAIT_MAX));
       SliceResult result = SliceResult.decode(answer);
       sum = sum == null ? result : sum.plus(result, /* sameSlice= */ true);
     }
@@ -109,7 +119,7 @@ final class Lane implements AutoCloseable {
 
   private Handoffs handoffs() throws IOException {
     Handoffs handoffs = new Handoffs();
-    if (bench.hasHandoffs()) {
+    if (cycles.hasHandoffs()) {
       List<List<Holds>> processes = new ArrayList<>();
       for (int jvm = 0; jvm < drivers.size(); jvm++) {
         processes.add(Holds.read(holdsFile(jvm)));
@@ -133,11 +143,5 @@ final class Lane implements AutoCloseable {
           .forEach((name, count) -> perCycle.put(name, (double) count / round.clients().cycles()));
       return perCycle;
     }
-  }
-
-  @Override
-  public void close() {
-    drivers.forEach(DriverProcess::close);
-    site.close();
   }
 }

@@ -26,6 +26,19 @@ public record LaneResult(
     sentPerCycle = Map.copyOf(sentPerCycle);
   }
 
+  /** Whether its figures can be published: it did not fail, and no two holds overlapped. */
+  public boolean isValid() {
+    return failure.isEmpty() && total().handoffs().overlaps() == 0;
+  }
+
+  /** Returns a contestant's rounds, or none if it has no valid result. */
+  public static List<Round> validRounds(ContestantKind kind, List<LaneResult> results) {
+    return results.stream()
+        .filter(result -> result.kind == kind && result.isValid())
+        .flatMap(result -> result.rounds.stream())
+        .toList();
+  }
+
   /**
    * All its turns together.
    *

@@ -7,6 +7,7 @@ import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -43,6 +44,10 @@ final class RedisSite implements Site {
               }
             });
     return new ServerUse(raw.usedCpuMicros(), commands);
+  }
+
+  long keys() {
+    return (Long) Objects.requireNonNull(raw.command("DBSIZE"));
   }
 
   @Override

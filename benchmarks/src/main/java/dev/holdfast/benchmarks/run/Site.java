@@ -6,7 +6,7 @@ import dev.holdfast.benchmarks.measure.ServerUse;
 import java.io.IOException;
 import java.util.Map;
 
-/** The server that keeps the locks of one contestant, and what it has used. For one thread. */
+/** The server that keeps the locks of all contestants, and what it has used. For one thread. */
 interface Site extends AutoCloseable {
 
   /** Starts a server of a kind. */

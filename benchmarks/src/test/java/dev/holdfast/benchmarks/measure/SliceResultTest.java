@@ -47,7 +47,7 @@ class SliceResultTest {
   private static SliceResult result(long cycles, long elapsed, long cpu) {
     Histogram histogram = new Histogram();
     histogram.add(100);
-    ProcessUse use = new ProcessUse(cpu, Map.of("worker", cpu), 64);
+    ProcessUse use = new ProcessUse(cpu, Map.of("worker", cpu), 64, 7);
     return new SliceResult(cycles, elapsed, histogram, new Histogram(), histogram, use);
   }
 }

@@ -28,8 +28,8 @@ class CaseReportTest {
 
     assertThat(lines)
         .contains(
-            "holdfast / raw, cycles/s: 0.95 (rounds 0.80 to 0.95), wanted at least 0.90: met",
-            "holdfast / redisson, server CPU per cycle: not measured, wanted at most 0.50");
+            "holdfast / raw, cycles/s: 0.95 (0.80 to 0.95), target 0.9, met",
+            "holdfast / redisson, cycles/s: not measured");
   }
 
   @Test
@@ -42,9 +42,8 @@ class CaseReportTest {
 
     assertThat(lines)
         .contains(
-            "holdfast / raw, cycles/s: 0.89 (rounds 0.89 to 0.89), wanted at least 0.90: missed",
-            "holdfast / redisson, server CPU per cycle: 0.80 (rounds 0.80 to 0.80),"
-                + " wanted at most 0.50: missed");
+            "holdfast / raw, cycles/s: 0.89 (0.89 to 0.89), target 0.9, missed",
+            "holdfast / redisson, cycles/s: 0.89 (0.89 to 0.89)");
   }
 
   @Test
@@ -75,16 +74,16 @@ class CaseReportTest {
     return new CaseReport(BenchCase.OWN_KEY_1, List.of(results)).lines(/* details= */ false);
   }
 
-  private static LaneResult result(ContestantKind kind, Round... rounds) {
+  static LaneResult result(ContestantKind kind, Round... rounds) {
     return new LaneResult(kind, List.of(rounds), Map.of("evalsha", 1.0), Optional.empty());
   }
 
-  private static Round round(long cyclesPerSecond, long serverMicrosPerCycle) {
+  static Round round(long cyclesPerSecond, long serverMicrosPerCycle) {
     Histogram histogram = new Histogram();
     histogram.add(1_000_000_000 / cyclesPerSecond);
     ProcessUse use =
         new ProcessUse(
-            9_000 * cyclesPerSecond, Map.of("worker", 4_000 * cyclesPerSecond), cyclesPerSecond);
+            9_000 * cyclesPerSecond, Map.of("worker", 4_000 * cyclesPerSecond), cyclesPerSecond, 0);
     SliceResult clients =
         new SliceResult(cyclesPerSecond, 1_000_000_000, histogram, histogram, histogram, use);
     ServerUse server =

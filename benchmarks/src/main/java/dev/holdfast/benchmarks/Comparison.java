@@ -1,0 +1,24 @@
+package dev.holdfast.benchmarks;
+
+import dev.holdfast.benchmarks.contestant.ContestantKind;
+import java.util.OptionalDouble;
+
+/**
+ * A reported ratio: Holdfast's cycles per second divided by a peer's.
+ *
+ * @param target the lowest ratio that we aim for, if any
+ */
+public record Comparison(ContestantKind ours, ContestantKind peer, OptionalDouble target) {
+
+  static Comparison with(ContestantKind peer) {
+    return new Comparison(ContestantKind.HOLDFAST, peer, OptionalDouble.empty());
+  }
+
+  static Comparison with(ContestantKind peer, double target) {
+    return new Comparison(ContestantKind.HOLDFAST, peer, OptionalDouble.of(target));
+  }
+
+  Comparison using(ContestantKind variant) {
+    return new Comparison(variant, peer, target);
+  }
+}

@@ -1,0 +1,75 @@
+package dev.holdfast.benchmarks;
+
+import dev.holdfast.benchmarks.contestant.Primitive;
+
+/** What the clients of a case do, whatever the store. */
+public sealed interface Scenario {
+
+  /** A few words for tables. */
+  String title();
+
+  /**
+   * Threads acquire and release in a loop.
+   *
+   * @param threads per JVM
+   * @param contended whether all threads use one name, rather than one each
+   * @param pauseMillis the time between a release and the thread's next acquire
+   */
+  record Cycles(
+      Primitive primitive,
+      int jvms,
+      int threads,
+      boolean contended,
+      int holdMillis,
+      int pauseMillis)
+      implements Scenario {
+
+    /** Leaves the CPUs mostly idle, so that a handoff does not wait for one. */
+    public static final Cycles CALM = oneKey(4, 2).paced(1, 2);
+
+    /** Each thread of one JVM has its own lock. */
+    public static Cycles ownKey(int threads) {
+      return new Cycles(Primitive.LOCK, 1, threads, false, 0, 0);
+    }
+
+    static Cycles oneKey(int jvms, int threads) {
+      return new Cycles(Primitive.LOCK, jvms, threads, true, 0, 0);
+    }
+
+    Cycles of(Primitive other) {
+      return new Cycles(other, jvms, threads, contended, holdMillis, pauseMillis);
+    }
+
+    Cycles paced(int hold, int pause) {
+      return new Cycles(primitive, jvms, threads, contended, hold, pause);
+    }
+
+    /** Whether the lock moves between processes. */
+    public boolean hasHandoffs() {
+      return jvms > 1;
+    }
+
+    @Override
+    public String title() {
+      String clients = jvms > 1 ? jvms + " JVMs" : threads == 1 ? "1 thread" : threads + " threads";
+      String held = holdMillis > 0 ? ", held " + holdMillis + " ms" : "";
+      return (contended ? "one " : "own ") + primitive.title() + ", " + clients + held;
+    }
+  }
+
+  /** One client holds many locks and is then closed. */
+  record ManyLocks() implements Scenario {
+    @Override
+    public String title() {
+      return "heap and close() with many held locks";
+    }
+  }
+
+  /** A holder is killed while another client waits. */
+  record Recovery() implements Scenario {
+    @Override
+    public String title() {
+      return "recovery after kill -9";
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package dev.holdfast.benchmarks;
+
+import dev.holdfast.benchmarks.report.CaseReport;
+import dev.holdfast.benchmarks.report.Environment;
+import dev.holdfast.benchmarks.report.Summary;
+import dev.holdfast.benchmarks.run.CaseRun;
+import dev.holdfast.benchmarks.run.LaneResult;
+import dev.holdfast.benchmarks.run.ManyLocksRun;
+import dev.holdfast.benchmarks.run.RecoveryRun;
+import dev.holdfast.benchmarks.run.Testbed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the cases one after another, and saves the results after each. For one thread. */
+final class Suite {
+
+  private final Settings settings;
+  private final @Nullable Path out;
+  private final Summary summary;
+  private final List<String> report = new ArrayList<>();
+  private boolean failed;
+
+  Suite(Settings settings, @Nullable Path out) {
+    this.settings = settings;
+    this.out = out;
+    this.summary = new Summary(settings.recoveryTtl());
+  }
+
+  /** Returns whether every case succeeded. A failed case does not stop the others. */
+  boolean run(String command) throws IOException, InterruptedException {
+    print(Environment.lines(command, settings));
+    Path folder = Files.createTempDirectory("holdfast-bench-");
+    long start = System.nanoTime();
+    try (Testbed testbed = new Testbed(settings, folder)) {
+      for (BenchCase bench : settings.cases()) {
+        if (!settings.contestantsOf(bench).isEmpty()) {
+          long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+          print(List.of("", "%s (%s), started at %d s".formatted(bench, bench.title(), seconds)));
+          print(attempt(bench, testbed));
+        }
+      }
+    }
+    if (out != null) {
+      System.err.println("Written to " + out + ", with tables and chart beside it");
+    }
+    if (failed) {
+      System.err.println("Some cases failed; the logs of their processes are in " + folder);
+    } else {
+      delete(folder);
+    }
+    return !failed;
+  }
+
+  private List<String> attempt(BenchCase bench, Testbed testbed) throws InterruptedException {
+    try {
+      return measure(bench, testbed);
+    } catch (IOException | RuntimeException | AssertionError e) {
+      // Server fixtures report timeouts as AssertionError. The next case gets a new server.
+      failed = true;
+      testbed.close();
+      summary.addCycles(bench, List.of());
+      return List.of(bench + " failed: " + e);
+    }
+  }
+
+  private List<String> measure(BenchCase bench, Testbed testbed)
+      throws IOException, InterruptedException {
+    if (bench.scenario() instanceof Scenario.Cycles cycles) {
+      List<LaneResult> results = new CaseRun(bench, cycles, testbed, System.err::println).run();
+      failed |= !results.stream().allMatch(LaneResult::isValid);
+      summary.addCycles(bench, results);
+      return new CaseReport(bench, results).lines(settings.details());
+    }
+    return bench.scenario() instanceof Scenario.Recovery
+        ? summary.addRecovery(bench, RecoveryRun.run(bench.store(), testbed))
+        : summary.addManyLocks(ManyLocksRun.run(testbed));
+  }
+
+  /** Prints the lines, and rewrites the result files. */
+  private void print(List<String> lines) throws IOException {
+    lines.forEach(System.out::println);
+    report.addAll(lines);
+    if (out != null) {
+      Path parent = out.toAbsolutePath().getParent();
+      if (parent != null) {
+        Files.createDirectories(parent);
+      }
+      Files.write(out, report);
+      // Nothing belongs beside a device such as /dev/null.
+      if (Files.isRegularFile(out)) {
+        String stem = out.toString().replaceFirst("\\.txt$", "");
+        Files.write(Path.of(stem + ".md"), summary.markdown());
+        Files.writeString(Path.of(stem + ".svg"), summary.chart());
+      }
+    }
+  }
+
+  private static void delete(Path folder) throws IOException {
+    List<Path> files;
+    try (Stream<Path> list = Files.list(folder)) {
+      files = list.toList();
+    }
+    for (Path file : files) {
+      Files.delete(file);
+    }
+    Files.delete(folder);
+  }
+}

@@ -1,0 +1,169 @@
+package dev.holdfast.benchmarks.report;
+
+import dev.holdfast.benchmarks.BenchCase;
+import dev.holdfast.benchmarks.BenchStore;
+import dev.holdfast.benchmarks.Comparison;
+import dev.holdfast.benchmarks.Scenario;
+import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.measure.Histogram;
+import dev.holdfast.benchmarks.measure.Round;
+import dev.holdfast.benchmarks.run.LaneResult;
+import dev.holdfast.benchmarks.run.ManyLocksRun;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
+
+/** Collects the results of a run into the tables and the chart of docs/performance.md. */
+public final class Summary {
+
+  private static final int BYTES_PER_LOCK_TARGET = 600;
+  private static final int FREE_SECONDS_TARGET = 1;
+  private static final String MISSING = "not measured";
+
+  private enum Column {
+    ACQUIRE,
+    HANDOFF,
+    THROUGHPUT,
+    RECOVERY
+  }
+
+  private record Figure(String title, String value, String verdict) {
+    String line() {
+      return title + ": " + value + (verdict.isEmpty() ? "" : ", target " + verdict);
+    }
+  }
+
+  private final Duration recoveryTtl;
+  private final List<Ratio> ratios = new ArrayList<>();
+  private final List<String> peerRows = new ArrayList<>();
+  private final List<Figure> manyLocks = new ArrayList<>();
+  private final Map<BenchStore, Map<Column, String>> stores = new EnumMap<>(BenchStore.class);
+
+  public Summary(Duration recoveryTtl) {
+    this.recoveryTtl = recoveryTtl;
+  }
+
+  /** Adds a case. A comparison without results keeps its row, so that the gap is visible. */
+  public void addCycles(BenchCase bench, List<LaneResult> results) {
+    for (Comparison comparison : bench.comparisons()) {
+      Optional<Ratio> ratio = Ratio.of(bench, comparison, results);
+      ratio.ifPresent(ratios::add);
+      peerRows.add(
+          ratio
+              .map(Summary::peerRow)
+              .orElse(row(bench.title(), "", comparison.peer().title(), "", MISSING, "")));
+    }
+    Stream<Round> ours = LaneResult.validRounds(ContestantKind.HOLDFAST, results).stream();
+    if (bench.scenario().equals(Scenario.Cycles.ownKey(1))) {
+      put(bench, Column.ACQUIRE, medianMicros(ours.map(round -> round.clients().acquire())));
+    } else if (bench.scenario().equals(Scenario.Cycles.CALM)) {
+      put(
+          bench,
+          Column.HANDOFF,
+          medianMicros(ours.map(round -> round.handoffs().fromReleaseBegin())));
+    } else if (bench.scenario().equals(Scenario.Cycles.ownKey(64))) {
+      put(bench, Column.THROUGHPUT, ours.mapToDouble(round -> round.clients().cyclesPerSecond()));
+    }
+  }
+
+  /** Adds a store's recovery times, and returns them as lines for the text report. */
+  public List<String> addRecovery(BenchCase bench, List<Duration> times) {
+    String cell = put(bench, Column.RECOVERY, times.stream().mapToDouble(Numbers::seconds));
+    return List.of(recoveryTitle() + ": " + cell);
+  }
+
+  /** Adds the many-locks case, and returns it as lines for the text report. */
+  public List<String> addManyLocks(ManyLocksRun.Result result) {
+    String close = "`close()` with " + Numbers.whole(result.locks()) + " locks, ";
+    double free = Numbers.seconds(result.free());
+    List<Figure> figures =
+        List.of(
+            new Figure(
+                "client heap per held lock",
+                Numbers.whole(result.bytesPerLock()) + " bytes",
+                Numbers.verdict(
+                    BYTES_PER_LOCK_TARGET, result.bytesPerLock() <= BYTES_PER_LOCK_TARGET)),
+            new Figure(
+                close + "free for others",
+                seconds(result.free()),
+                Numbers.verdict(FREE_SECONDS_TARGET, free <= FREE_SECONDS_TARGET)),
+            new Figure(close + "returns", seconds(result.closed()), ""),
+            new Figure(
+                close + "keys left",
+                Numbers.whole((double) result.keysLeft()) + " after " + seconds(result.counted()),
+                Numbers.verdict(0, result.keysLeft() == 0)));
+    manyLocks.addAll(figures);
+    return figures.stream().map(Figure::line).toList();
+  }
+
+  /** The comparison with peers, an empty line, and the comparison of stores. */
+  public List<String> markdown() {
+    List<String> lines =
+        new ArrayList<>(head("case", "Holdfast", "peer", "peer's cycles/s", "ratio", "target"));
+    lines.addAll(peerRows);
+    manyLocks.forEach(
+        figure ->
+            lines.add(
+                row("Redis: " + figure.title(), figure.value(), "", "", "", figure.verdict())));
+    lines.add("");
+    lines.addAll(
+        head("store", "acquire, µs", "handoff, µs", "cycles/s, 64 threads", recoveryTitle()));
+    stores.forEach(
+        (store, cells) -> {
+          Stream<String> figures =
+              Stream.of(Column.values()).map(column -> cells.getOrDefault(column, MISSING));
+          lines.add(row(Stream.concat(Stream.of(store.title()), figures).toArray(String[]::new)));
+        });
+    return lines;
+  }
+
+  /** The ratios to peers as an SVG document. */
+  public String chart() {
+    return new RatioChart(ratios).svg();
+  }
+
+  private String put(BenchCase bench, Column column, DoubleStream rounds) {
+    double[] figures = rounds.toArray();
+    String cell = figures.length == 0 ? MISSING : Spread.of(Arrays.stream(figures)).text();
+    stores.computeIfAbsent(bench.store(), store -> new EnumMap<>(Column.class)).put(column, cell);
+    return cell;
+  }
+
+  private String recoveryTitle() {
+    return "recovery at a " + Numbers.exact(Numbers.seconds(recoveryTtl)) + " s TTL, s";
+  }
+
+  private static DoubleStream medianMicros(Stream<Histogram> rounds) {
+    return rounds
+        .filter(times -> times.count() > 0)
+        .mapToDouble(times -> times.percentileNanos(0.5) / 1_000);
+  }
+
+  private static String seconds(Duration time) {
+    return Numbers.text(Numbers.seconds(time)) + " s";
+  }
+
+  private static String peerRow(Ratio ratio) {
+    return row(
+        ratio.bench().title(),
+        Numbers.whole(ratio.ours()) + "/s",
+        ratio.comparison().peer().title(),
+        Numbers.whole(ratio.peer()),
+        ratio.spread().text(),
+        ratio.verdict().orElse(""));
+  }
+
+  private static List<String> head(String... titles) {
+    return List.of(row(titles), "|" + " --- |".repeat(titles.length));
+  }
+
+  private static String row(String... cells) {
+    return "| " + String.join(" | ", cells) + " |";
+  }
+}

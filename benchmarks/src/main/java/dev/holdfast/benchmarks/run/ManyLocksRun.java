@@ -1,0 +1,86 @@
+package dev.holdfast.benchmarks.run;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.contestant.HoldfastContestant;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/** Measures the heap of a client that holds many locks on Redis, and then its {@code close()}. */
+public final class ManyLocksRun {
+
+  private static final String PREFIX = "order:";
+  private static final int SAMPLE = 100;
+  private static final Duration HOLD_WAIT_MAX = Duration.ofMinutes(4);
+  private static final Duration FREE_WAIT_MAX = Duration.ofSeconds(90);
+  private static final Duration SWEEP_WAIT_MAX = Duration.ofSeconds(45);
+  private static final Duration POLL = Duration.ofMillis(100);
+
+  /**
+   * The figures. Times count from the call of {@code close()}.
+   *
+   * @param free until another client had acquired an evenly spread sample of the locks
+   * @param closed until {@code close()} returned
+   * @param keysLeft how many more keys Redis had than before the locks were acquired
+   * @param counted until no keys were left, or the wait for that timed out
+   */
+  public record Result(
+      int locks,
+      double bytesPerLock,
+      Duration free,
+      Duration closed,
+      long keysLeft,
+      Duration counted) {}
+
+  private ManyLocksRun() {}
+
+  /** Measures once, on a new server so that its keys can be counted. */
+  public static Result run(Testbed testbed) throws IOException, InterruptedException {
+    int locks = testbed.settings().locks();
+    try (RedisSite site = new RedisSite(testbed.settings().redis());
+        LockClient other = LockClient.connect(HoldfastContestant.address(site.uri()));
+        DriverProcess holder = testbed.start(ContestantKind.HOLDFAST, List.of("-Xmx3g"))) {
+      List<DistributedLock> sample =
+          IntStream.range(0, SAMPLE)
+              .mapToLong(index -> index * (locks - 1L) / (SAMPLE - 1))
+              .distinct()
+              .mapToObj(index -> other.lock(PREFIX + index))
+              .toList();
+      acquireAll(sample).forEach(Lease::close);
+      holder.call("connect", HoldfastContestant.address(site.uri()));
+      long keysBefore = site.keys();
+      holder.send("hold", PREFIX, locks);
+      double bytes = Long.parseLong(holder.await(HOLD_WAIT_MAX));
+      if (!sample.stream().allMatch(DistributedLock::isLocked)) {
+        throw new DriverFailedException("A lock was free before close()");
+      }
+
+      long start = System.nanoTime();
+      holder.send("close");
+      List<Lease> acquired = acquireAll(sample);
+      Duration free = since(start);
+      acquired.forEach(Lease::close);
+      Duration closed = Duration.ofNanos(Long.parseLong(holder.await()));
+      while (site.keys() > keysBefore && since(start).compareTo(SWEEP_WAIT_MAX) < 0) {
+        Thread.sleep(POLL.toMillis());
+      }
+      long keysLeft = Math.max(0, site.keys() - keysBefore);
+      return new Result(locks, bytes / locks, free, closed, keysLeft, since(start));
+    }
+  }
+
+  private static List<Lease> acquireAll(List<DistributedLock> locks) {
+    List<CompletableFuture<Lease>> pending =
+        locks.stream().map(lock -> lock.acquireAsync(FREE_WAIT_MAX)).toList();
+    return pending.stream().map(CompletableFuture::join).toList();
+  }
+
+  private static Duration since(long start) {
+    return Duration.ofNanos(System.nanoTime() - start);
+  }
+}

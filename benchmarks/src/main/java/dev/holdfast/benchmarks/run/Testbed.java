@@ -1,0 +1,112 @@
+package dev.holdfast.benchmarks.run;
+
+import dev.holdfast.benchmarks.BenchStore;
+import dev.holdfast.benchmarks.Scenario;
+import dev.holdfast.benchmarks.Settings;
+import dev.holdfast.benchmarks.contestant.ContestantKind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The server and client JVMs of the current store, kept warm between cases. For one thread. */
+public final class Testbed implements AutoCloseable {
+
+  /** The options of every JVM that runs cycles. */
+  public static final List<String> HEAP = List.of("-Xms128m", "-Xmx512m");
+
+  /**
+   * Added in cases with several JVMs. Each of them gets so few cycles that C2 would compete with
+   * the benchmark for many minutes, while C1 finishes in seconds.
+   */
+  public static final String C1_ONLY = "-XX:TieredStopAtLevel=1";
+
+  private record Pool(ContestantKind host, boolean severalJvms) {
+    static Pool of(ContestantKind kind, Scenario.Cycles cycles) {
+      return new Pool(kind.host(), cycles.hasHandoffs());
+    }
+  }
+
+  private final Settings settings;
+  private final Path folder;
+  private final Map<Pool, List<DriverProcess>> pools = new HashMap<>();
+  private @Nullable BenchStore store;
+  private @Nullable Site site;
+  private int started;
+
+  /** Creates an empty testbed, which writes logs and temporary files to the folder. */
+  public Testbed(Settings settings, Path folder) {
+    this.settings = settings;
+    this.folder = folder;
+  }
+
+  Settings settings() {
+    return settings;
+  }
+
+  Path folder() {
+    return folder;
+  }
+
+  /** Returns the store's server, after stopping everything that belongs to another store. */
+  Site site(BenchStore wanted) {
+    if (site == null || store != wanted) {
+      close();
+      site = Site.start(wanted, settings);
+      store = wanted;
+    }
+    return site;
+  }
+
+  boolean hasDrivers(ContestantKind kind, Scenario.Cycles cycles) {
+    return pools.containsKey(Pool.of(kind, cycles));
+  }
+
+  /** Returns a contestant's JVMs, starting those that are missing. */
+  List<DriverProcess> drivers(ContestantKind kind, Scenario.Cycles cycles) throws IOException {
+    List<String> options = new ArrayList<>(HEAP);
+    if (cycles.hasHandoffs()) {
+      options.add(C1_ONLY);
+    }
+    List<DriverProcess> pool =
+        pools.computeIfAbsent(Pool.of(kind, cycles), key -> new ArrayList<>());
+    int jvms = Math.min(cycles.jvms(), settings.jvmsMax());
+    while (pool.size() < jvms) {
+      pool.add(start(kind.host(), options));
+    }
+    return List.copyOf(pool.subList(0, jvms));
+  }
+
+  /** Starts a JVM that the caller closes. The user's options come last, so they override ours. */
+  DriverProcess start(ContestantKind kind, List<String> defaults) throws IOException {
+    String name = kind + "-" + ++started;
+    List<String> options = new ArrayList<>(defaults);
+    settings.jvmOptions().forEach(option -> options.add(option.replace("{name}", name)));
+    return DriverProcess.start(name, options, folder);
+  }
+
+  /** Kills the JVMs of a failed contestant, so that they do not disturb the others. */
+  void discard(ContestantKind kind, Scenario.Cycles cycles) {
+    List<DriverProcess> pool = pools.remove(Pool.of(kind, cycles));
+    if (pool != null) {
+      pool.forEach(DriverProcess::kill);
+    }
+  }
+
+  /** Stops all processes. A later case starts new ones. */
+  @Override
+  public void close() {
+    List<DriverProcess> drivers = pools.values().stream().flatMap(List::stream).toList();
+    pools.clear();
+    drivers.forEach(DriverProcess::endInput);
+    drivers.forEach(DriverProcess::close);
+    Site running = site;
+    site = null;
+    if (running != null) {
+      running.close();
+    }
+  }
+}
