@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * One request: waits in the native queue, then for Redisson's hash, and is granted once it has
  * both.
  *
- * <p>Confined to the session's serial. Attempts and releases run one after the other, so a release
- * never overtakes an attempt that a message has started.
+ * <p>Confined to the session's dispatcher. Attempts and releases run one after the other, so a
+ * release never overtakes an attempt that a message has started.
  */
 final class Claim {
 
@@ -89,7 +89,7 @@ final class Claim {
     enqueue(
         () -> {
           waking = false;
-          return granted || withdrawn || parts.ended
+          return granted || withdrawn || parts.events.hasEnded()
               ? completedFuture(true)
               : attempt()
                   .whenComplete((answer, failure) -> report(answer))
@@ -102,10 +102,11 @@ final class Claim {
       return;
     }
     if (answer instanceof RequestAnswer.Granted both) {
-      parts.emit(engine -> engine.onGrant(request.id(), request.resource(), both.grant()));
+      parts.events.deliverNow(
+          engine -> engine.onGrant(request.id(), request.resource(), both.grant()));
     } else {
       // The engine asks again, and retries or reports the failure.
-      parts.emit(engine -> engine.onRefused(request.id()));
+      parts.events.deliverNow(engine -> engine.onRefused(request.id()));
     }
   }
 
@@ -245,7 +246,7 @@ final class Claim {
   }
 
   private void reportLoss() {
-    parts.emit(engine -> engine.onMissing(Set.of(request.id())));
+    parts.events.deliverNow(engine -> engine.onMissing(Set.of(request.id())));
   }
 
   CompletionStage<SettleAnswer> settle(Duration leaseTime) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hash of one native grant. A new grant gets a new instance, so that delayed commands and
- * answers of the old one cannot affect it. Confined to the session's serial.
+ * answers of the old one cannot affect it. Confined to the session's dispatcher.
  */
 final class HashLease {
 

@@ -21,9 +21,9 @@ import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -31,8 +31,8 @@ import java.util.function.Function;
  * A native session whose grants also hold Redisson's hash.
  *
  * <p>A renewal succeeds only if it has extended the session and every hash, so no lease outlives
- * its hash. All state, including that of the claims, is confined to one {@link Serial}; answers and
- * events pass through it in the order of their arrival.
+ * its hash. All state, including that of the claims, is confined to the event dispatcher; answers
+ * and events pass through it in the order of their arrival.
  */
 public final class RedissonSession implements StoreSession {
 
@@ -52,7 +52,7 @@ public final class RedissonSession implements StoreSession {
       Function<SessionListener, CompletionStage<StoreSession>> openNative) {
     SessionParts parts = new SessionParts(hashes, context, listener);
     return openNative
-        .apply(new NativeEvents(parts, listener::known))
+        .apply(new NativeEvents(parts))
         .thenApply(inner -> new RedissonSession(inner, parts));
   }
 
@@ -168,7 +168,7 @@ public final class RedissonSession implements StoreSession {
   public CompletionStage<Void> close() {
     return parts.call(
         () -> {
-          parts.ended = true;
+          parts.events.close();
           CompletionStage<Void> hashes = onEachClaim(Claim::close);
           parts.claims.clear();
           // Releases under way still need the session. A hash that cannot be released expires.
@@ -177,10 +177,7 @@ public final class RedissonSession implements StoreSession {
   }
 
   private CompletionStage<Void> onEachClaim(Function<Claim, CompletionStage<?>> call) {
-    return CompletableFuture.allOf(
-        List.copyOf(parts.claims.values()).stream()
-            .map(claim -> call.apply(claim).toCompletableFuture())
-            .toArray(CompletableFuture<?>[]::new));
+    return Futures.forEach(parts.claims.values(), call);
   }
 
   private <T> CompletionStage<T> unsupported() {

@@ -5,7 +5,7 @@ import dev.holdfast.spi.Scheduler;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes a claim when Redisson may have deleted the hash. Confined to the session's serial. */
+/** Wakes a claim when Redisson may have deleted the hash. Confined to the session's dispatcher. */
 final class ReleaseWatch {
 
   /** Messages can be lost or forbidden, and a deleted key sends none. */
@@ -20,7 +20,7 @@ final class ReleaseWatch {
   ReleaseWatch(SessionParts parts, String name, Runnable wake) {
     this.parts = parts;
     this.channel = Hashes.channel(name);
-    this.wake = () -> parts.serial.run(wake);
+    this.wake = () -> parts.events.execute(wake);
   }
 
   void listen(Link current) {

@@ -7,11 +7,11 @@ import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.connection.RedisDoctor;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreCheck;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Checks each node, and whether the nodes are independent and can vote. */
@@ -74,12 +74,9 @@ final class RedlockDoctor {
   /** Deletes the lock's token counters. On an unreachable node, the counter expires instead. */
   CompletionStage<Void> cleanUp(ResourceId scratch) {
     String counter = parts.counter(parts.key(scratch.name()));
-    return CompletableFuture.allOf(
-            parts.nodes().stream()
-                .map(
-                    node ->
-                        node.freed().thenCompose(freed -> servers.delete(node.index(), counter)))
-                .toArray(CompletableFuture<?>[]::new))
+    return Futures.forEach(
+            parts.nodes(),
+            node -> node.freed().thenCompose(freed -> servers.delete(node.index(), counter)))
         .exceptionally(failure -> null);
   }
 }

@@ -13,22 +13,21 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -42,21 +41,18 @@ final class RedlockSession implements StoreSession {
   private final RedlockParts parts;
   private final String id;
   private final Duration ttl;
-  private final SessionListener listener;
-  private final Serial events = new Serial();
+  private final SessionEventDispatcher events;
   private final Map<RequestId, Claim> claims = new ConcurrentHashMap<>();
   private final AtomicLong renewalSentNanos;
 
   /** When the last renewal was sent that is confirmed. */
   private final AtomicLong renewedNanos;
 
-  private final AtomicBoolean ended = new AtomicBoolean();
-
   RedlockSession(RedlockParts parts, String id, Duration ttl, SessionListener listener) {
     this.parts = parts;
     this.id = id;
     this.ttl = ttl;
-    this.listener = listener;
+    this.events = new SessionEventDispatcher(listener);
     this.renewalSentNanos = new AtomicLong(parts.now());
     this.renewedNanos = new AtomicLong(parts.now());
   }
@@ -78,13 +74,14 @@ final class RedlockSession implements StoreSession {
 
   /** Whether it is over: closed, or not renewed for its whole time, and then it stays so. */
   private boolean over() {
-    boolean late = parts.now() - renewedNanos.get() > ttl.toNanos();
-    if (late && ended.compareAndSet(false, true)) {
-      // What can't be released expires by itself.
-      var unused = releaseAll();
-      events.run(listener::onGone);
+    if (parts.now() - renewedNanos.get() > ttl.toNanos()) {
+      // Keys that cannot be released expire.
+      events.expire(
+          () -> {
+            var unused = releaseAll();
+          });
     }
-    return ended.get();
+    return events.hasEnded();
   }
 
   private static void raise(AtomicLong nanos, long to) {
@@ -115,7 +112,7 @@ final class RedlockSession implements StoreSession {
     var unused =
         CompletableFuture.allOf(renewals.toArray(CompletableFuture<?>[]::new))
             .whenComplete(
-                (done, failure) -> events.run(() -> renewed(sentNanos, answer, lost, failure)));
+                (done, failure) -> events.execute(() -> renewed(sentNanos, answer, lost, failure)));
     return answer;
   }
 
@@ -124,8 +121,8 @@ final class RedlockSession implements StoreSession {
       CompletableFuture<RenewAnswer> answer,
       Set<RequestId> lost,
       @Nullable Throwable failure) {
-    if (!lost.isEmpty() && !ended.get()) {
-      listener.onMissing(new HashSet<>(lost));
+    if (!lost.isEmpty()) {
+      events.deliverNow(listener -> listener.onMissing(Set.copyOf(lost)));
     }
     if (failure == null) {
       raise(renewedNanos, sentNanos);
@@ -150,7 +147,7 @@ final class RedlockSession implements StoreSession {
     parts.key(name);
     Claim claim = claims.computeIfAbsent(request.id(), same -> new Claim(parts, this, request));
     CompletableFuture<RequestAnswer> answer = claim.ask();
-    if (ended.get()) {
+    if (events.hasEnded()) {
       // It was closed meanwhile and may not have seen this one.
       var unused = claim.release();
     }
@@ -173,7 +170,7 @@ final class RedlockSession implements StoreSession {
     if (claim != null) {
       return claim.release();
     }
-    Outcome outcome = ended.get() ? Outcome.GONE : Outcome.NOT_HOLDING;
+    Outcome outcome = events.hasEnded() ? Outcome.GONE : Outcome.NOT_HOLDING;
     return new Looking(parts, resource.name())
         .begin()
         .handle(
@@ -218,40 +215,27 @@ final class RedlockSession implements StoreSession {
 
   @Override
   public CompletionStage<Void> close() {
-    ended.set(true);
+    events.close();
     return releaseAll();
   }
 
   private CompletableFuture<Void> releaseAll() {
-    List<CompletableFuture<?>> releases = new ArrayList<>();
-    claims.values().forEach(claim -> releases.add(claim.release()));
-    return CompletableFuture.allOf(releases.toArray(CompletableFuture<?>[]::new));
+    return Futures.forEach(claims.values(), Claim::release);
   }
 
-  // ---- what claims tell ------------------------------------------------------------------------
-
   void granted(Request request, Grant grant) {
-    tell(() -> listener.onGrant(request.id(), request.resource(), grant));
+    events.onGrant(request.id(), request.resource(), grant);
   }
 
   void askAgain(RequestId request) {
-    tell(() -> listener.onRefused(request));
-  }
-
-  private void tell(Runnable event) {
-    events.run(
-        () -> {
-          if (!ended.get()) {
-            event.run();
-          }
-        });
+    events.onRefused(request);
   }
 
   /**
    * The answer about a request that was taken back: by its caller, or because the session ended.
    */
   RequestAnswer noMore() {
-    return ended.get() ? new RequestAnswer.Gone() : new RequestAnswer.Refused();
+    return events.hasEnded() ? new RequestAnswer.Gone() : new RequestAnswer.Refused();
   }
 
   void forget(Claim claim) {
