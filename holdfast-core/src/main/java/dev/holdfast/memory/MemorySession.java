@@ -1,9 +1,7 @@
 package dev.holdfast.memory;
 
-import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
-import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsChange;
@@ -13,12 +11,12 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -31,22 +29,13 @@ final class MemorySession implements StoreSession {
   private final MemoryStore store;
   private final String id;
   private final Duration ttl;
-  private final SessionListener listener;
-
-  /**
-   * Whether the listener is to be left alone, because the session was closed or its end was told.
-   * Set inside a command or by the letter that tells; read by letters.
-   */
-  private volatile boolean silent;
-
-  /** Whether the end was posted already. Touched inside commands only. */
-  private boolean endPosted;
+  private final SessionEventDispatcher events;
 
   MemorySession(MemoryStore store, String id, Duration ttl, SessionListener listener) {
     this.store = store;
     this.id = id;
     this.ttl = ttl;
-    this.listener = listener;
+    this.events = new SessionEventDispatcher(listener, store::post);
   }
 
   @Override
@@ -67,16 +56,10 @@ final class MemorySession implements StoreSession {
           RenewAnswer answer = turn.model().renew(turn.now(), id);
           Set<RequestId> missing = turn.model().missing(turn.now(), held);
           if (answer == RenewAnswer.RENEWED && !missing.isEmpty()) {
-            store.post(() -> tellMissing(missing));
+            events.onMissing(missing);
           }
           return answer;
         });
-  }
-
-  private void tellMissing(Set<RequestId> missing) {
-    if (!silent) {
-      listener.onMissing(missing);
-    }
   }
 
   @Override
@@ -177,7 +160,7 @@ final class MemorySession implements StoreSession {
         .call(
             "",
             turn -> {
-              silent = true;
+              events.close();
               turn.model().close(turn.now(), id);
               store.ended(turn, id);
               return id;
@@ -185,76 +168,25 @@ final class MemorySession implements StoreSession {
         .thenAccept(closed -> {});
   }
 
-  /** Carries out a call; when it found the session ended, tells that before the answer. */
+  /** Executes a call. If the session has expired, onGone precedes the response. */
   private <T> CompletionStage<T> call(String lockName, Function<Turn, T> call) {
     return store.call(
         lockName,
         turn -> {
           T answer = call.apply(turn);
-          if (!endPosted && !turn.model().isAlive(turn.now(), id)) {
-            endPosted = true;
-            store.ended(turn, id);
-            store.post(this::end);
+          if (!turn.model().isAlive(turn.now(), id)) {
+            events.expire(() -> store.ended(turn, id));
           }
           return answer;
         });
   }
 
-  private void end() {
-    if (!silent) {
-      silent = true;
-      listener.onGone();
-    }
+  SessionListener events() {
+    return events;
   }
 
-  /** Called inside a command. */
-  void postGrant(RequestId request, ResourceId resource, Grant grant) {
-    store.post(
-        () -> {
-          store.saw(grant.sequence());
-          if (!silent) {
-            listener.onGrant(request, resource, grant);
-          }
-        });
-  }
-
-  /** Called inside a command. */
-  void postOthersWait(RequestId request) {
-    store.post(
-        () -> {
-          if (!silent) {
-            listener.onOthersWait(request);
-          }
-        });
-  }
-
-  /** Called inside a command. */
-  void postRefused(RequestId request) {
-    store.post(
-        () -> {
-          if (!silent) {
-            listener.onRefused(request);
-          }
-        });
-  }
-
-  /** Called inside a command. */
-  void postLatchEnded(RequestId request, long round, LatchEnd end) {
-    store.post(
-        () -> {
-          store.saw(round);
-          if (!silent) {
-            listener.onLatchEnded(request, round, end);
-          }
-        });
-  }
-
-  void postRevoked(Revocation revocation) {
-    store.post(
-        () -> {
-          if (!silent) {
-            listener.onRevoked(revocation);
-          }
-        });
+  /** Raises the client's sequence floor. */
+  void saw(long sequence) {
+    store.saw(sequence);
   }
 }

@@ -82,7 +82,8 @@ final class MemorySpace {
     public void grant(String session, RequestId id, ResourceId resource, Grant grant) {
       MemorySession receiver = receivers.get(session);
       if (receiver != null) {
-        receiver.postGrant(id, resource, grant);
+        receiver.saw(grant.sequence());
+        receiver.events().onGrant(id, resource, grant);
       }
     }
 
@@ -90,7 +91,7 @@ final class MemorySpace {
     public void othersWait(String session, RequestId id) {
       MemorySession receiver = receivers.get(session);
       if (receiver != null) {
-        receiver.postOthersWait(id);
+        receiver.events().onOthersWait(id);
       }
     }
 
@@ -98,7 +99,7 @@ final class MemorySpace {
     public void refused(String session, RequestId id) {
       MemorySession receiver = receivers.get(session);
       if (receiver != null) {
-        receiver.postRefused(id);
+        receiver.events().onRefused(id);
       }
     }
 
@@ -106,7 +107,8 @@ final class MemorySpace {
     public void latchEnded(String session, RequestId id, long round, LatchEnd end) {
       MemorySession receiver = receivers.get(session);
       if (receiver != null) {
-        receiver.postLatchEnded(id, round, end);
+        receiver.saw(round);
+        receiver.events().onLatchEnded(id, round, end);
       }
     }
 
@@ -114,7 +116,7 @@ final class MemorySpace {
     public void revoked(String session, Revocation revocation) {
       MemorySession receiver = receivers.get(session);
       if (receiver != null) {
-        receiver.postRevoked(revocation);
+        receiver.events().onRevoked(revocation);
       }
     }
   }

@@ -14,8 +14,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lock or semaphore: how many units it has, who holds them and who waits. Touched by {@link
- * LockSpace} and {@link HandOn} only.
+ * One lock or semaphore: how many units it has, who holds them and who waits. Confined to its
+ * {@link LockSpace}.
  *
  * <p>Requests of ended sessions are taken out where the end is noticed, so everything here is alive
  * or within its minimum hold time; a lock without a holder but with a queue is one whose holder has

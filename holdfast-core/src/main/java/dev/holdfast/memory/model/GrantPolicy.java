@@ -7,19 +7,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who gets what is free: the one rule of granting, and the numbers of the grants.
+ * Decides which waiters are granted, and assigns sequences.
  *
- * <p>Waiters are served in order of arrival while units are free for them. One whose client does
- * not listen is passed over and keeps its place, unless it is in strict order, so that a killed
- * client's waiters hold nobody up; if nobody listens, what is free waits for whoever asks next.
- * Nobody overtakes a waiter that listens and must wait on.
+ * <p>Waiters are served in FIFO order while their units are free. A non-fair waiter whose client is
+ * disconnected is skipped but keeps its position, so a killed client delays nobody. A connected
+ * waiter is never overtaken.
  */
-final class HandOn {
+final class GrantPolicy {
 
   private final Messages messages;
   private long lastSequence;
 
-  HandOn(Messages messages) {
+  GrantPolicy(Messages messages) {
     this.messages = messages;
   }
 
