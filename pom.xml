@@ -25,6 +25,7 @@
     <module>holdfast-core</module>
     <module>holdfast-redis</module>
     <module>holdfast-etcd</module>
+    <module>holdfast-zookeeper</module>
     <module>holdfast-tck</module>
     <module>holdfast-embedded</module>
     <module>holdfast-guard</module>
@@ -55,6 +56,7 @@
     <!-- The lowest Lettuce we support, so that no newer API slips in; see docs/decisions. -->
     <lettuce.version>6.6.0.RELEASE</lettuce.version>
     <grpc.version>1.82.0</grpc.version>
+    <zookeeper.version>3.9.6</zookeeper.version>
     <picocli.version>4.7.7</picocli.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <redisson.version>4.7.0</redisson.version>
@@ -90,6 +92,7 @@
     <awaitility.version>4.3.0</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>
     <jackson.version>2.21.0</jackson.version>
+    <curator.version>5.9.0</curator.version>
     <archunit.version>1.5.1</archunit.version>
 
     <!-- Static checks. -->
@@ -144,6 +147,45 @@
         <groupId>io.lettuce</groupId>
         <artifactId>lettuce-core</artifactId>
         <version>${lettuce.version}</version>
+      </dependency>
+      <dependency>
+        <!-- holdfast-zookeeper declares what the client needs: no native libraries. -->
+        <groupId>org.apache.zookeeper</groupId>
+        <artifactId>zookeeper</artifactId>
+        <version>${zookeeper.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.slf4j</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>commons-io</groupId>
+            <artifactId>commons-io</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.apache.yetus</groupId>
+            <artifactId>audience-annotations</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.curator</groupId>
+        <artifactId>curator-recipes</artifactId>
+        <version>${curator.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.apache.zookeeper</groupId>
+            <artifactId>zookeeper</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.slf4j</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -648,7 +690,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <excludePackageNames>*.engine:*.engine.*:*.memory:dev.holdfast.redis.*:*.etcd.*:*.cli.*:*.demo.*</excludePackageNames>
+              <excludePackageNames>*.engine:*.engine.*:*.memory:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:*.cli.*:*.demo.*</excludePackageNames>
               <!-- The compiler checks the comments. -->
               <doclint>none</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>

@@ -29,7 +29,7 @@
       <artifactId>holdfast-redis</artifactId>
       <exclusions>
         <exclusion>
-          <!-- Without it the driver logs to java.util.logging, which DriverLog has set up. -->
+          <!-- Older than the one that slf4j-jdk14 needs. -->
           <groupId>org.slf4j</groupId>
           <artifactId>slf4j-api</artifactId>
         </exclusion>
@@ -38,6 +38,18 @@
     <dependency>
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-etcd</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>holdfast-zookeeper</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <!-- Sends the drivers' logs to java.util.logging, which DriverLog sets up. -->
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk14</artifactId>
+      <version>${slf4j.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>

@@ -43,6 +43,10 @@
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-etcd</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>holdfast-zookeeper</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

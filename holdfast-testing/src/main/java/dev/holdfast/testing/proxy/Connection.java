@@ -146,11 +146,11 @@ final class Connection {
     };
   }
 
-  private static Lane.Source chunks(InputStream in) {
+  private Lane.Source chunks(InputStream in) {
     byte[] chunk = new byte[CHUNK_BYTES];
     return () -> {
       int length = in.read(chunk);
-      return length < 0 ? null : Packet.of(Arrays.copyOf(chunk, length));
+      return length < 0 ? null : Packet.of(faults.rewrittenChunk(Arrays.copyOf(chunk, length)));
     };
   }
 

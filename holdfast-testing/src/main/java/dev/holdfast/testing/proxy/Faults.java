@@ -14,6 +14,7 @@ final class Faults {
   private final Traffic traffic = new Traffic();
   private final AtomicReference<@Nullable IOException> problem = new AtomicReference<>();
   private volatile UnaryOperator<byte[]> rewriter = UnaryOperator.identity();
+  private volatile UnaryOperator<byte[]> chunkRewriter = UnaryOperator.identity();
 
   Faults(boolean framed) {
     this.framed = framed;
@@ -21,6 +22,14 @@ final class Faults {
 
   void rewriteReplies(UnaryOperator<byte[]> rewriter) {
     this.rewriter = rewriter;
+  }
+
+  void rewriteChunks(UnaryOperator<byte[]> rewriter) {
+    chunkRewriter = rewriter;
+  }
+
+  byte[] rewrittenChunk(byte[] chunk) {
+    return chunkRewriter.apply(chunk);
   }
 
   byte[] rewritten(byte[] reply) {

@@ -130,6 +130,15 @@ public final class TcpProxy implements AutoCloseable {
     faults.rewriteReplies(rewriter);
   }
 
+  /**
+   * Edits what a proxy {@link #ofBytes} reads, in both directions.
+   *
+   * @param rewriter maps the bytes of one read; called by the threads of all connections
+   */
+  public void rewriteChunks(UnaryOperator<byte[]> rewriter) {
+    faults.rewriteChunks(rewriter);
+  }
+
   // Faults of the whole network.
 
   /**
