@@ -206,7 +206,7 @@ public final class LockClientBuilder {
    * @throws IllegalArgumentException if one of them is negative
    */
   public LockClientBuilder minReplicas(int replicas, Duration timeout) {
-    notNegative("Time-out of replicas", timeout);
+    notNegative("Replica timeout", timeout);
     if (replicas < 0) {
       throw new IllegalArgumentException("Replicas must not be negative: " + replicas);
     }

@@ -52,8 +52,9 @@ record CommandWords(List<String> ours, List<String> command, boolean separated) 
     throw new UsageMessages.Redacted(
         run,
         (separated
-                ? "there is no command behind '--'. Try:\n  "
-                : "the command must stand behind '--', so that its options stay its own. Try:\n  ")
+                ? "there is no command after '--'. Try:\n  "
+                : "the command must follow '--', which separates its options from"
+                    + " holdfast's. Try:\n  ")
             + corrected(run.getCommandSpec()));
   }
 

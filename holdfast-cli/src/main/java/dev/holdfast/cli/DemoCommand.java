@@ -28,8 +28,8 @@ import picocli.CommandLine.Spec;
     descriptionHeading = "%n",
     description = {
       "Shows what can go wrong with a lock.",
-      "With real processes and real servers: first with the few lines that one finds",
-      "everywhere (SET NX PX, DEL), then with Holdfast.",
+      "Uses real processes and servers: first with a naive lock (SET NX PX, DEL),",
+      "then with Holdfast.",
       "",
     },
     footer = {
@@ -37,25 +37,25 @@ import picocli.CommandLine.Spec;
       "NAME:",
       "  crash     a worker is killed while it holds the lock",
       "  overrun   the work takes three times the TTL",
-      "  failover  the primary dies before its replica has heard of the lock",
-      "  pause     the holder is stopped in the middle of its write, past its lease",
-      "  queue     20 waiters in 4 processes: what they cost the store",
+      "  failover  the primary dies before the lock is replicated",
+      "  pause     the holder is paused in mid-write until its lease has expired",
+      "  queue     20 waiters in 4 processes: store load and handoff latency",
       "  all       all of them",
       "",
-      "Each tells what happens as it happens, draws it in the end, writes the",
-      "picture into a file, and ends by itself in less than a minute. $HOLDFAST_URL",
-      "is not used: a demo should not happen to run on a store that matters.",
+      "Each demo prints its events, draws a timeline, saves it to a file, and takes",
+      "less than a minute. $HOLDFAST_URL is ignored, so that a demo cannot run on a",
+      "production store by accident.",
       "",
       "Exit code:",
-      "    0  Holdfast's half kept its promise: no update was lost, and all arrived",
-      "   64  the command line is wrong",
-      "   69  the store can't be reached, or refuses",
-      "   70  a fault of holdfast, or the demo did not come to its end",
-      "   80  Holdfast's half broke its promise",
+      "    0  with Holdfast, all work finished and no update was lost",
+      "   64  invalid command line",
+      "   69  the store is unreachable or refused the request",
+      "   70  internal error, or the demo did not finish",
+      "   80  with Holdfast, an update was lost or is missing",
       "",
       "Examples:",
       "  holdfast demo pause",
-      "  holdfast demo pause --no-guard   (a lock alone can't do it: exit code 80)",
+      "  holdfast demo pause --no-guard   (a lock alone is not enough: exit code 80)",
       "  holdfast demo all --out pictures",
     })
 final class DemoCommand implements Callable<Integer> {
@@ -72,8 +72,8 @@ final class DemoCommand implements Callable<Integer> {
       names = "--url",
       paramLabel = "URL",
       description =
-          "A Redis of yours, redis://host:6379. Default: servers of the demo's own. Not for"
-              + " failover, which has to kill servers.")
+          "Your own Redis, as redis://host:6379. Default: temporary servers. Not for"
+              + " failover, which kills servers.")
   private @Nullable String url;
 
   @Mixin private final PasswordOption password = new PasswordOption();
@@ -81,13 +81,12 @@ final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--out",
       paramLabel = "FOLDER",
-      description = "Where to write the pictures. Default: a new folder for temporary files.")
+      description = "Where to write the pictures. Default: a new temporary directory.")
   private @Nullable Path out;
 
   @Option(
       names = "--no-guard",
-      description =
-          "Holdfast's half writes without showing its tokens: to see what a lock alone can't do.")
+      description = "Omit the fencing check, to show what a lock alone cannot prevent.")
   private boolean noGuard;
 
   @Override

@@ -21,7 +21,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     mixinStandardHelpOptions = true,
     versionProvider = Holdfast.Version.class,
     description = {"", "Distributed locks for the command line.", ""},
-    footer = {"", "'holdfast COMMAND --help' tells more."})
+    footer = {"", "See 'holdfast COMMAND --help' for details."})
 public final class Holdfast implements Runnable {
 
   static final String RUN = "run";
@@ -86,7 +86,7 @@ public final class Holdfast implements Runnable {
       if (argument.indexOf(REPLACEMENT) >= 0) {
         throw new ParameterException(
             line,
-            "an argument has bytes that are no text in %s and could not be passed on unchanged: %s"
+            "an argument is not valid %s text and cannot be passed on unchanged: %s"
                 .formatted(System.getProperty("sun.jnu.encoding"), argument));
       }
     }
@@ -105,7 +105,7 @@ public final class Holdfast implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "say what to do. Try:\n  holdfast run NAME -- COMMAND [ARG...]");
+        spec.commandLine(), "a command is required. Try:\n  holdfast run NAME -- COMMAND [ARG...]");
   }
 
   private static int usageError(ParameterException e) {
@@ -117,7 +117,7 @@ public final class Holdfast implements Runnable {
   }
 
   private static int internalError(Exception e) {
-    System.err.println("holdfast: this is a fault of holdfast, please report it: " + e);
+    System.err.println("holdfast: internal error, please report it: " + e);
     for (StackTraceElement element : e.getStackTrace()) {
       System.err.println("  at " + element);
     }

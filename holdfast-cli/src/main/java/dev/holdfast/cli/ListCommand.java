@@ -22,13 +22,13 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     customSynopsis = "holdfast ls [PATTERN] [OPTION...]",
     descriptionHeading = "%n",
-    description = {"Lists the locks that are held or waited for.", ""},
+    description = {"Lists the locks that have holders or waiters.", ""},
     footer = {
       "",
       "Exit code:",
-      "    0  there are some                 69  the store can't be reached, or refuses",
-      "    1  there is none                  70  a fault of holdfast",
-      "   64  the command line is wrong",
+      "    0  locks were found               69  store unreachable or request refused",
+      "    1  no lock was found              70  internal error",
+      "   64  invalid command line",
       "",
       "Examples:",
       "  holdfast ls",
@@ -51,15 +51,15 @@ final class ListCommand implements Callable<Integer> {
       arity = "0..1",
       defaultValue = "*",
       description =
-          "Which names: * is any text, ? any one character, and what follows a \\ is itself."
-              + " Default: all.")
+          "The names to list: * matches any string, ? one character, and \\ escapes"
+              + " the next character. Default: all.")
   @SuppressWarnings("NullAway.Init")
   private String pattern;
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "List at most so many. Default: 1000; with --json all.")
+      description = "The most locks to list. Default: 1000; all with --json.")
   private @Nullable Integer limit;
 
   @Option(

@@ -23,24 +23,24 @@ import picocli.CommandLine.Spec;
     customSynopsis = "holdfast release NAME (--token N | --any-holder) [OPTION...]",
     descriptionHeading = "%n",
     description = {
-      "Takes the lock NAME away from its holder, who is told that it is lost.",
+      "Revokes the lock NAME and notifies its holder.",
       "",
     },
     footer = {
       "",
-      "The holder's process gives the lock up, and only then it passes on; a command",
-      "under 'holdfast run' is sent TERM then, and KILL after its --kill-after, before",
-      "that. A process that does not answer keeps the lock until its session ends:",
-      "better end it than use --force. A minimum hold time ends with the lease.",
+      "The lock is handed off only after the holder's process has released it. Under",
+      "'holdfast run', the command first receives TERM, and KILL after --kill-after.",
+      "An unresponsive process keeps the lock until its session ends: stopping it is",
+      "safer than --force. Revoking also ends a minimum hold time.",
       "",
       "Exit code:",
-      "    0  it was taken away, and has passed on",
-      "    1  it is not held with that token, or by nobody",
-      "   64  the command line is wrong",
-      "   69  the store can't be reached, or refuses",
-      "   70  a fault of holdfast",
-      "   75  the holder keeps it: it has been told, and has not given it up within",
-      "       --wait, or it is another program, which can't be told",
+      "    0  the lease was revoked and released",
+      "    1  the lock is not held, or not with that token",
+      "   64  invalid command line",
+      "   69  the store is unreachable or refused the request",
+      "   70  internal error",
+      "   75  the holder was notified but did not release within --wait, or is not a",
+      "       Holdfast client and cannot be notified",
       "",
       "Examples:",
       "  holdfast show backup",
@@ -55,7 +55,7 @@ final class ReleaseCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
   private CommandSpec spec;
 
-  @Parameters(paramLabel = "NAME", description = "The lock.")
+  @Parameters(paramLabel = "NAME", description = "The lock's name.")
   @SuppressWarnings("NullAway.Init")
   private String name;
 
@@ -63,23 +63,22 @@ final class ReleaseCommand implements Callable<Integer> {
       names = "--token",
       paramLabel = "N",
       description =
-          "The lease with this fencing token, and no other: who has come since is left alone.")
+          "Revoke only the lease with this fencing token; a later holder is not affected.")
   private @Nullable Long token;
 
-  @Option(names = "--any-holder", description = "Whoever holds it now.")
+  @Option(names = "--any-holder", description = "Revoke the current holder's lease.")
   private boolean anyHolder;
 
   @Option(
       names = "--force",
       description =
-          "Don't wait for the holder: the lock passes on at once, though the holder may still"
-              + " believe to have it until it hears of it.")
+          "Free the lock at once. The old holder may keep working until it notices the loss.")
   private boolean force;
 
   @Option(
       names = {"-w", "--wait"},
       paramLabel = "D",
-      description = "Wait so long for the holder to give it up; 0 = only tell it. Default: 10s.")
+      description = "How long to wait for the holder to release; 0 only notifies it. Default: 10s.")
   private @Nullable Duration wait;
 
   @Mixin
@@ -94,9 +93,9 @@ final class ReleaseCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    check(token == null || !anyHolder, "--token and --any-holder exclude each other");
+    check(token == null || !anyHolder, "--token and --any-holder are mutually exclusive");
     check(token != null || anyHolder, "specify --token N, from 'holdfast show', or --any-holder");
-    check(token == null || token > 0, "a token is positive, not " + token);
+    check(token == null || token > 0, "--token must be positive, not " + token);
     OptionalLong lease = token == null ? OptionalLong.empty() : OptionalLong.of(token);
     return store.run(environment, new ReleaseTask(name, lease, force, wait == null ? WAIT : wait));
   }

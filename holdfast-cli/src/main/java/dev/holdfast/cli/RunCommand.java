@@ -44,22 +44,22 @@ import picocli.CommandLine.Spec;
       "",
       "COMMAND runs without a shell and inherits all file descriptors and the",
       "environment, plus HOLDFAST_LOCK, HOLDFAST_TOKEN (the fencing token),",
-      "HOLDFAST_LEASE, HOLDFAST_STORE, HOLDFAST_LOCKS (all that enclose it) and, with",
+      "HOLDFAST_LEASE, HOLDFAST_STORE, HOLDFAST_LOCKS (of enclosing runs) and, with",
       "--lease, HOLDFAST_EXPIRES_IN (milliseconds). Signals are forwarded to it unless",
       "it has received them directly; a second TERM kills it.",
       "",
       "Environment:",
-      "  HOLDFAST_URL        the store, when there is no --url. The place for a",
-      "                      password: lists of processes don't show it",
-      "  HOLDFAST_STATE_DIR  the folder in which the commands that share the embedded",
-      "                      Redis meet. Default, with the name of the machine:",
+      "  HOLDFAST_URL        the store, if there is no --url. Unlike --url, it",
+      "                      does not show a password in process lists",
+      "  HOLDFAST_STATE_DIR  the state directory of the embedded Redis. The default",
+      "                      includes the host name:",
       "                      ~/.cache/holdfast/shared-redis-MACHINE",
       "",
       "Exit code: that of COMMAND (128+n when signal n ended it), or",
-      "   64  the command line is wrong",
-      "   69  the store can't be reached, also within --wait, or refuses",
-      "   70  a fault of holdfast",
-      "   75  the lock was not granted within --wait (-E changes this)",
+      "   64  invalid command line",
+      "   69  the store is unreachable (even with --wait) or refused the request",
+      "   70  internal error",
+      "   75  the lock was not acquired within --wait (-E changes this)",
       "   79  the lock was lost while COMMAND ran: it was sent TERM, then KILL",
       "  126  COMMAND can't be executed        127  COMMAND was not found",
       "  130  stopped by Ctrl-C while waiting  143  stopped by TERM while waiting",
@@ -82,7 +82,7 @@ final class RunCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
   private CommandSpec spec;
 
-  @Parameters(paramLabel = "NAME", description = "The lock. Any text of 1 to 1,024 bytes.")
+  @Parameters(paramLabel = "NAME", description = "The lock's name, 1 to 1,024 bytes.")
   @SuppressWarnings("NullAway.Init")
   private String name;
 
@@ -90,8 +90,8 @@ final class RunCommand implements Callable<Integer> {
       names = {"-w", "--wait"},
       paramLabel = "D",
       description =
-          "Wait at most so long for the lock; 0 = don't wait. Also bounds connecting, which may take"
-              + " 2s at least. Default: without limit.")
+          "The longest wait for the lock; 0 = don't wait. Also limits connecting,"
+              + " but to no less than 15s. Default: unlimited.")
   private @Nullable Duration wait;
 
   @Option(
@@ -103,8 +103,9 @@ final class RunCommand implements Callable<Integer> {
       names = "--lease",
       paramLabel = "D",
       description =
-          "Hold the lock at most so long: COMMAND is told to end before that, at most --kill-after"
-              + " and at most a third of D, and killed in time. Default: renewed until it ends.")
+          "The longest time to hold the lock. COMMAND receives TERM shortly before (by"
+              + " --kill-after, at most a third of D), then KILL. Default: renewed until"
+              + " COMMAND exits.")
   private @Nullable Duration lease;
 
   @Option(
@@ -119,25 +120,26 @@ final class RunCommand implements Callable<Integer> {
       names = "--ttl",
       paramLabel = "D",
       description =
-          "How long others wait for our lock after a crash of ours. A longer pause, such as a"
+          "How long the lock outlives a crash of holdfast. A longer pause, such as a"
               + " system suspend, ends COMMAND. Default: 30s.")
   private @Nullable Duration ttl;
 
-  @Option(names = "--fair", description = "Strictly first come, first served.")
+  @Option(names = "--fair", description = "Strict FIFO order.")
   private boolean fair;
 
   @Option(
       names = "--note",
       paramLabel = "TEXT",
-      description = "What it is for; others see it while they wait.")
+      description = "A note shown to waiters and operators.")
   private @Nullable String note;
 
   @Option(
       names = "--url",
       paramLabel = "URL",
       description =
-          "The store, such as redis://host:6379. Default: $HOLDFAST_URL, else an embedded Redis,"
-              + " which all your commands on this machine share while any of them runs.")
+          "The store, such as redis://host:6379, etcd://host:2379 or"
+              + " zookeeper://h1:2181,h2:2181/chroot. Default: $HOLDFAST_URL, else an"
+              + " embedded Redis shared by your commands on this machine.")
   private @Nullable String url;
 
   @Mixin private final PasswordOption password = new PasswordOption();
@@ -146,7 +148,7 @@ final class RunCommand implements Callable<Integer> {
       names = {"-E", "--busy-exit-code"},
       paramLabel = "N",
       converter = ExitCodeConverter.class,
-      description = "Exit code when the lock was not granted. Default: 75.")
+      description = "Exit code when the lock was not acquired. Default: 75.")
   private @Nullable Integer busyExitCode;
 
   @Option(
@@ -159,20 +161,20 @@ final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = "--no-pdeathsig",
-      description = "Let COMMAND and its children live on when holdfast itself is killed.")
+      description = "Let COMMAND and its children survive if holdfast itself is killed.")
   private boolean noPdeathsig;
 
   @Option(
       names = {"-q", "--quiet"},
-      description = "Only errors.")
+      description = "Print only errors.")
   private boolean quiet;
 
   @Option(
       names = {"-v", "--verbose"},
-      description = "Every step.")
+      description = "Print every step.")
   private boolean verbose;
 
-  @Option(names = "--json", description = "Notices on standard error as lines of JSON.")
+  @Option(names = "--json", description = "Print notices on standard error as JSON lines.")
   private boolean json;
 
   private final CommandWords words;
@@ -194,8 +196,8 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private RunOptions options(Notices notices) {
-    check(!(noWait && wait != null), "--no-wait and --wait exclude each other");
-    check(!(quiet && verbose), "--quiet and --verbose exclude each other");
+    check(!(noWait && wait != null), "--no-wait and --wait are mutually exclusive");
+    check(!(quiet && verbose), "--quiet and --verbose are mutually exclusive");
     checkLimits();
     Optional<String> store = StoreOptions.address(url, environment, notices);
     if (!Printable.masked(name).equals(name)) {

@@ -19,9 +19,9 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Exit code:",
-      "    0  it is held or waited for       69  the store can't be reached, or refuses",
-      "    1  it is neither                  70  a fault of holdfast",
-      "   64  the command line is wrong",
+      "    0  it has holders or waiters      69  store unreachable or request refused",
+      "    1  it has neither                 70  internal error",
+      "   64  invalid command line",
       "",
       "Examples:",
       "  holdfast show backup",
@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     })
 final class ShowCommand implements Callable<Integer> {
 
-  @Parameters(paramLabel = "NAME", description = "The lock.")
+  @Parameters(paramLabel = "NAME", description = "The lock's name.")
   @SuppressWarnings("NullAway.Init") // Set by picocli, as the field below is.
   private String name;
 

@@ -18,13 +18,14 @@ final class StoreOptions {
       names = "--url",
       paramLabel = "URL",
       description =
-          "The store, such as redis://host:6379. Default: $HOLDFAST_URL, else the embedded Redis of"
-              + " your commands on this machine, if one runs.")
+          "The store, such as redis://host:6379, etcd://host:2379 or"
+              + " zookeeper://h1:2181,h2:2181/chroot. Default: $HOLDFAST_URL, else your"
+              + " embedded Redis, if it is running.")
   private @Nullable String url;
 
   @Mixin private final PasswordOption password = new PasswordOption();
 
-  @Option(names = "--json", description = "An object on a line for each; tokens are texts.")
+  @Option(names = "--json", description = "Print one JSON object per line; tokens are strings.")
   private boolean json;
 
   int run(Map<String, String> environment, Look.Task task) throws InterruptedException {

@@ -57,11 +57,11 @@ final class UsageMessages {
       return "there is no command '%s'; there are: %s"
           .formatted(word, String.join(", ", spec.subcommands().keySet()));
     } else if (spec.name().equals(Holdfast.RUN)) {
-      return ("'%s' is one word too many: only NAME and options go before '--'. A name with spaces"
-              + " needs quotes")
+      return ("unexpected argument '%s': only NAME and options go before '--'. A name with"
+              + " spaces needs quotes")
           .formatted(word);
     }
-    return "'" + word + "' is one word too many";
+    return "unexpected argument '" + word + "'";
   }
 
   private static String didYouMean(List<String> suggestions) {
@@ -82,12 +82,12 @@ final class UsageMessages {
 
   private static String ofWrongValue(ArgSpec argument, ParameterException e) {
     if (argument instanceof OptionSpec option && option.arity().max() == 0) {
-      return option.longestName() + " takes no value, so not '" + e.getValue() + "'";
+      return option.longestName() + " takes no value, but got '" + e.getValue() + "'";
     } else if (argument.completionCandidates() != null) {
       String candidates =
           StreamSupport.stream(argument.completionCandidates().spliterator(), false)
               .collect(Collectors.joining(" or "));
-      return "%s is %s, not '%s'".formatted(name(argument), candidates, e.getValue());
+      return "%s must be %s, not '%s'".formatted(name(argument), candidates, e.getValue());
     }
     String text = BEFORE_CONVERTER.matcher(String.valueOf(e.getMessage())).replaceFirst("");
     return name(argument) + ": " + text;

@@ -36,13 +36,13 @@ class UsageMessagesTest {
           """
           x --bogus            | there is no option --bogus
           x --waitt 3s         | there is no option --waitt; did you mean --wait?
-          my lock              | 'lock' is one word too many: only NAME and options go before \
+          my lock              | unexpected argument 'lock': only NAME and options go before \
           '--'. A name with spaces needs quotes
           x --wait             | --wait needs a value: --wait D
           x --wait --fair      | --wait needs a value: --wait D
           x -w                 | --wait needs a value: --wait D
           x -E                 | --busy-exit-code needs a value: --busy-exit-code N
-          x --fair=yes         | --fair takes no value, so not 'yes'
+          x --fair=yes         | --fair takes no value, but got 'yes'
           x -n -n              | --no-wait is given more than once
           x -w 1s --wait 2s    | --wait is given more than once
           x -E many            | --busy-exit-code: 'many' is not an exit code; write 0 to 255

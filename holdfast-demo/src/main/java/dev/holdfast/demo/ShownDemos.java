@@ -62,7 +62,7 @@ public final class ShownDemos implements Demos {
       if (e.interrupted()) {
         return ExitCode.ofSignal(CTRL_C);
       }
-      return failed(ExitCode.INTERNAL, "the demo did not come to its end: " + e.getMessage());
+      return failed(ExitCode.INTERNAL, "the demo did not finish: " + e.getMessage());
     } catch (StoreUnavailableException | StoreRefusedException | EmbeddedRedisException e) {
       return failed(ExitCode.UNAVAILABLE, String.valueOf(e.getMessage()));
     } catch (InterruptedException | RuntimeException e) {
@@ -71,7 +71,7 @@ public final class ShownDemos implements Demos {
       }
       throw e;
     } catch (Exception e) {
-      return failed(ExitCode.INTERNAL, "the demo did not come to its end: " + e);
+      return failed(ExitCode.INTERNAL, "the demo did not finish: " + e);
     }
   }
 
@@ -105,14 +105,13 @@ public final class ShownDemos implements Demos {
     }
     if (plays.stream().noneMatch(Play::takesStore)) {
       throw new DemoRefusedException(
-          "%s has to kill servers, so it uses only servers of its own: leave --url out"
-              .formatted(request.name()));
+          "%s kills servers, so it starts its own: omit --url".formatted(request.name()));
     }
     try {
       RedisAddress.parse(request.store().get());
     } catch (IllegalArgumentException e) {
       throw new DemoRefusedException(
-          "--url must be redis://HOST:PORT here: the naive half speaks to one Redis without TLS");
+          "--url must be redis://HOST:PORT here: the naive lock needs a single Redis without TLS");
     }
   }
 
@@ -126,7 +125,7 @@ public final class ShownDemos implements Demos {
     for (Play play : plays) {
       out.printf("%s%s: %s%n", play == plays.get(0) ? "" : "\n", play.name(), play.title());
       if (request.store().isPresent() && !play.takesStore()) {
-        out.println("(on servers of its own, which it has to kill)");
+        out.println("(on temporary servers, because it kills them)");
       }
       Outcome outcome =
           play.run(request.store().filter(any -> play.takesStore()), request.guarded(), out);
@@ -149,10 +148,10 @@ public final class ShownDemos implements Demos {
 
   private static String verdict(boolean kept, String name, boolean guarded) {
     if (kept) {
-      return name + ": Holdfast's half kept its promise.";
+      return name + ": passed with Holdfast.";
     }
     return name
-        + ": Holdfast's half BROKE ITS PROMISE"
+        + ": FAILED with Holdfast"
         + (guarded ? "." : ": without the guard nothing stops a late write.");
   }
 

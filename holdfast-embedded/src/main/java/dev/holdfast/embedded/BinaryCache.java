@@ -51,8 +51,7 @@ final class BinaryCache {
       String digest = copy(resource, part);
       if (!digest.equals(resource.sha256())) {
         throw new EmbeddedRedisException(
-            ("The embedded Redis %s has the digest %s instead of %s:"
-                    + " the jar that it is in was changed. %s")
+            "The embedded Redis %s has the digest %s instead of %s: its jar was modified. %s"
                 .formatted(resource.path(), digest, resource.sha256(), BinaryResource.INSTEAD),
             null);
       }

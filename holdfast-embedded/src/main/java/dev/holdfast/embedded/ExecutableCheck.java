@@ -29,7 +29,7 @@ final class ExecutableCheck {
       boolean ended = process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS);
       if (!ended) {
         process.destroyForcibly();
-        throw failure(executable, "no end within " + RUN_SECONDS_MAX + " s", null);
+        throw failure(executable, "timed out after " + RUN_SECONDS_MAX + "s", null);
       }
       if (process.exitValue() != 0) {
         String output =

@@ -131,7 +131,7 @@ final class Joining {
   private Presence startSupervisor() throws IOException, InterruptedException {
     try (Supervisor supervisor = Supervisor.start(folder, redisServer)) {
       return Presence.open(folder.presence(), SUPERVISOR_WAIT)
-          .orElseThrow(() -> new IOException("Nobody reads " + folder.presence()));
+          .orElseThrow(() -> new IOException("No process is reading " + folder.presence()));
     }
   }
 
@@ -173,7 +173,7 @@ final class Joining {
       }
     }
     throw new EmbeddedRedisException(
-        "The embedded Redis does not come up. Its last words in %s: %s"
+        "The embedded Redis failed to start. End of the log in %s: %s"
             .formatted(folder.log(), folder.logTail()),
         null);
   }

@@ -51,8 +51,8 @@ public final class RedisBinary {
       return binaries.find(resource);
     } catch (IOException e) {
       throw new EmbeddedRedisException(
-          ("The embedded Redis could not be unpacked into %s (%s)."
-                  + " Set XDG_CACHE_HOME to a folder that can be written. Or: %s")
+          ("The embedded Redis could not be unpacked into %s (%s). Set XDG_CACHE_HOME"
+                  + " to a writable directory. Or: %s")
               .formatted(cache, e, BinaryResource.INSTEAD),
           e);
     }
@@ -67,7 +67,7 @@ public final class RedisBinary {
     String base = StateFolder.home(environment, home);
     if (base.isEmpty()) {
       throw new EmbeddedRedisException(
-          "This user has no home folder to unpack the embedded Redis into. Set XDG_CACHE_HOME.",
+          "This user has no home directory to unpack the embedded Redis into. Set XDG_CACHE_HOME.",
           null);
     }
     return Path.of(base, ".cache", "holdfast").toAbsolutePath();

@@ -62,8 +62,8 @@ public final class SharedRedis implements AutoCloseable {
       return new Joining(stateFolder, RedisBinary.locate(stateFolder)).join();
     } catch (IOException e) {
       throw new EmbeddedRedisException(
-          ("The embedded Redis could not be started with its state in %s (%s)."
-                  + " Set %s to another folder of this user, or use a Redis of your own.")
+          ("The embedded Redis could not be started with its state in %s (%s). Set %s"
+                  + " to another directory that you own, or use a Redis of your own.")
               .formatted(stateFolder, e, StateFolder.OVERRIDE),
           e);
     }
@@ -163,7 +163,7 @@ public final class SharedRedis implements AutoCloseable {
       Files.deleteIfExists(user);
       presence.close();
     } catch (IOException e) {
-      throw new EmbeddedRedisException("The use of the embedded Redis could not be ended: " + e, e);
+      throw new EmbeddedRedisException("Cannot detach from the embedded Redis: " + e, e);
     }
   }
 }

@@ -72,12 +72,12 @@ final class StartLock implements AutoCloseable {
 
   private static EmbeddedRedisException busy(Path file, Duration atMost) {
     return new EmbeddedRedisException(
-        "The embedded Redis is being started by another process of this user, which has not ended"
-            + " that for "
+        "Timed out after "
             + atMost.toSeconds()
-            + " s and holds the lock on "
+            + "s waiting for another process to start the embedded Redis; it holds the lock"
+            + " on "
             + file
-            + ". If it is stopped, continue or end it.",
+            + ". If that process is suspended, resume or terminate it.",
         null);
   }
 

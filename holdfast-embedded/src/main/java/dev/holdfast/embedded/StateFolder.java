@@ -39,10 +39,10 @@ final class StateFolder {
     String base = home(environment, home);
     if (base.isEmpty()) {
       throw new EmbeddedRedisException(
-          "The embedded Redis needs a folder for its state, but this user has no home folder."
-              + " Set "
+          "The embedded Redis needs a state directory, but this user has no home"
+              + " directory. Set "
               + OVERRIDE
-              + " to a folder of this user.",
+              + " to a directory that you own.",
           null);
     }
     return Path.of(base, ".cache", "holdfast", "shared-redis-" + machineName(environment));

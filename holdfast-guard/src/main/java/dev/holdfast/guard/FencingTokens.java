@@ -32,9 +32,9 @@ public final class FencingTokens {
     }
     String shown = text.length() > 40 ? text.substring(0, 40) + "…" : text;
     throw new IllegalArgumentException(
-        "A fencing token is a decimal number from 1 to "
+        "A fencing token must be a decimal number from 1 to "
             + Long.MAX_VALUE
-            + "; this is '"
+            + ", not '"
             + shown
             + "'");
   }
@@ -48,7 +48,7 @@ public final class FencingTokens {
    */
   public static long requireToken(long token) {
     if (token <= 0) {
-      throw new IllegalArgumentException("A fencing token is positive; this is " + token);
+      throw new IllegalArgumentException("A fencing token must be positive, not " + token);
     }
     return token;
   }

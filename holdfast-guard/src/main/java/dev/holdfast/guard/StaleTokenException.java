@@ -25,7 +25,7 @@ public final class StaleTokenException extends HoldfastException {
    */
   public StaleTokenException(String resource, String guard, long token, long acceptedToken) {
     super(
-        ("Stale token %d for '%s': %s has accepted %d, so a later lease was here. Nothing was"
+        ("Stale token %d for '%s': %s has accepted %d from a later lease. Nothing was"
                 + " written; stop this work.")
             .formatted(token, resource, guard, acceptedToken),
         resource,

@@ -105,7 +105,7 @@ public final class LockMetrics {
           status -> status.held().stream().filter(one -> one.kind() == kind).count());
       gauge(
           "holdfast.lock.waiting",
-          "Threads and futures of this process that wait",
+          "Waiting threads and futures in this process",
           tags,
           snapshot,
           status ->
@@ -121,7 +121,7 @@ public final class LockMetrics {
         status -> millis(status.held().stream().map(ClientStatus.Held::since), true));
     timeGauge(
         "holdfast.session.validity",
-        "How long all sessions are valid without another renewal; not a number without a session",
+        "Shortest remaining session validity without renewal; NaN if there is no session",
         snapshot,
         status ->
             status.sessions().isEmpty()
@@ -161,7 +161,7 @@ public final class LockMetrics {
 
   private Timer acquire(LockKind kind, String group, AcquireOutcome outcome) {
     return Timer.builder("holdfast.lock.acquire")
-        .description("How long requests waited for their answer")
+        .description("Time spent waiting to acquire")
         .tags(store)
         .tags("kind", word(kind), "lock", group, "outcome", word(outcome), "via", via(outcome))
         .register(registry);
@@ -194,7 +194,7 @@ public final class LockMetrics {
 
   private Counter handoffs(boolean local) {
     return Counter.builder("holdfast.lock.handoffs")
-        .description("Releases, to the next waiter of this process or to the store")
+        .description("Releases, by local handoff or to the store")
         .tags(store)
         .tag("via", local ? "local" : "store")
         .register(registry);
@@ -202,7 +202,7 @@ public final class LockMetrics {
 
   private Timer renewals(boolean success) {
     return Timer.builder("holdfast.session.renewals")
-        .description("How long attempts to renew a session took")
+        .description("Duration of session renewal attempts")
         .tags(store)
         .tag("outcome", success ? "success" : "failure")
         .register(registry);
@@ -210,7 +210,7 @@ public final class LockMetrics {
 
   private Counter sessionLosses(LossReason reason) {
     return Counter.builder("holdfast.session.losses")
-        .description("Sessions that were lost, each with all its leases")
+        .description("Lost sessions; each loses all its leases")
         .tags(store)
         .tag("reason", word(reason))
         .register(registry);

@@ -57,7 +57,7 @@ class RefusalTest {
       assertThatThrownBy(() -> Peer.connect(uri.formatted(address), "a"))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("Redis at " + address + " refused: ")
-          .hasMessageContaining("check user and password of the address")
+          .hasMessageContaining("check the user and password in the address")
           .satisfies(failure -> assertThat(everything(failure)).doesNotContain("wrong-secret"));
     }
   }

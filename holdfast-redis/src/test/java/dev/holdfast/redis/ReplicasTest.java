@@ -319,7 +319,7 @@ class ReplicasTest {
                     .formatted(primary.host(), primary.port())));
     assertThatThrownBy(() -> client.lock("k").tryLock())
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContaining("give the user the rights");
+        .hasMessageContaining("grant the user the permissions");
     await().atMost(LONG).untilAsserted(() -> assertThat(lockKeys()).isEmpty());
   }
 

@@ -59,7 +59,7 @@ class TlsTest {
   private static void assertRefused(String uri, String why) {
     assertThatThrownBy(() -> Peer.connect(uri, "a"))
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContaining("has no trusted TLS connection for us")
+        .hasMessageContaining("failed the TLS handshake")
         .hasMessageContaining(why)
         .hasMessageContaining("?ca=FILE");
   }

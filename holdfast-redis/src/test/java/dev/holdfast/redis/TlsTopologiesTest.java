@@ -74,7 +74,7 @@ class TlsTopologiesTest {
   private static void assertRefused(String uri) {
     assertThatThrownBy(() -> Peer.connect(uri, "a"))
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContaining("has no trusted TLS connection for us");
+        .hasMessageContaining("failed the TLS handshake");
   }
 
   @Test

@@ -40,7 +40,7 @@ class UnreachableServerTest {
         scheme + "://127.0.0.1:" + port,
         "Redis at 127.0.0.1:"
             + port
-            + " can't be reached: connection refused; check the address, and that it runs");
+            + " can't be reached: connection refused;" + " check the address and that the server is running");
   }
 
   @Test
@@ -73,7 +73,7 @@ class UnreachableServerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"redis,", "rediss,and that TLS is spoken there"})
+  @CsvSource({"redis,", "rediss,and that TLS is enabled on that port"})
   void noAnswer(String scheme, @Nullable String hint) throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 50, LOOPBACK)) {
       String at = "127.0.0.1:" + silent.getLocalPort();
@@ -105,8 +105,7 @@ class UnreachableServerTest {
           "rediss://" + at + "?connectTimeout=1s",
           "Redis at "
               + at
-              + " can't be reached: no answer in 1s; check the address, the network, and that TLS is"
-              + " spoken there");
+              + " can't be reached: no answer in 1s;" + " check the address, the network, and that TLS is enabled on that port");
     }
   }
 

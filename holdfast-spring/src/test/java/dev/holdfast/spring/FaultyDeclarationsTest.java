@@ -98,19 +98,19 @@ class FaultyDeclarationsTest {
       delimiter = '|',
       value = {
         "Typo | uses #oderId, and there is no such parameter; the parameters are [orderId]",
-        "Unreadable | can't be read",
+        "Unreadable | cannot be parsed",
         "Forgotten | write #{#orderId}",
         "ForgottenInside | write #{#orderId}",
         "Braces | write #{#orderId}",
         "Nameless | has no name",
-        "Primitive | a call that is skipped has no int to return",
+        "Primitive | a skipped call has no int to return",
         "PlainFuture | return a CompletableFuture",
         "NoUnit | has no unit; write 5s",
         "NoDuration | is not a duration",
         "NoFallback | there is no fallback 'missing'",
         "NoClient | there is no bean 'missing'",
-        "TooShort | can't be held for at least 5s",
-        "TwoLeases | one parameter for it",
+        "TooShort | is shorter than atLeast 5s",
+        "TwoLeases | only one Lease parameter",
         "Uninterruptible | no thread to interrupt",
       })
   void faultyDeclaration_stopsTheStart(String bean, String message) throws Exception {

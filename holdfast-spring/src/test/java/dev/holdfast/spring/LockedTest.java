@@ -285,7 +285,7 @@ class LockedTest {
         .untilAsserted(
             () ->
                 assertThatThrownBy(() -> guarded.token("j", null))
-                    .hasMessageContaining("the application stops"));
+                    .hasMessageContaining("the application is shutting down"));
     assertThat(free("i")).isFalse();
     work.complete("in order");
     assertThat(result.get()).isEqualTo("in order");

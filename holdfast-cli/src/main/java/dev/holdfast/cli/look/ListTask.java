@@ -40,8 +40,7 @@ public final class ListTask implements Look.Task {
     int count = look.json() ? printAll(found, look) : printTable(found, look);
     if (count == limit && found.hasNext()) {
       look.say(
-          "there are more than these %d; name a narrower PATTERN or a higher --limit"
-              .formatted(limit));
+          "the list is limited to %d; use a narrower PATTERN or a higher --limit".formatted(limit));
     }
     return count == 0 ? ExitCode.NOTHING : ExitCode.DONE;
   }

@@ -45,7 +45,7 @@ enum LockColumn {
           case KIND -> Optional.of(lock.kind().name().toLowerCase(Locale.ROOT));
           case HOLDER ->
               lock.kind() == LockKind.LATCH
-                  ? Optional.of(lock.capacity() + " to count")
+                  ? Optional.of("count " + lock.capacity())
                   : holder.map(it -> who(it.party(), lock.holders()));
           case PID ->
               holder.map(it -> it.party().pid()).filter(pid -> pid != 0).map(Object::toString);

@@ -43,7 +43,7 @@ public final class Look {
   }
 
   private static final String NONE_RUNS =
-      "no --url, and no embedded Redis runs: none of your commands on this machine uses one";
+      "no --url, and no embedded Redis is running for this user";
 
   private static final int S_IFMT = 0xF000;
   private static final int S_IFIFO = 0x1000;

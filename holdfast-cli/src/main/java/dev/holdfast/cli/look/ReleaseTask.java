@@ -52,16 +52,17 @@ public final class ReleaseTask implements Look.Task {
     }
     if (tokens.contains(NO_TOKEN)) {
       look.say(
-          "'%s' is held by another program, in a format without tokens, and is left alone."
+          "'%s' is held by another program, in a format without tokens, and cannot be revoked."
                   .formatted(Printable.text(name))
-              + " If that has surely ended, delete the key with a client of the store");
+              + " If you are sure that it has stopped, delete the key with a client of the"
+              + " store");
       return ExitCode.BUSY;
     }
     if (!force && holders.stream().anyMatch(holder -> isForeign(holder, tokens))) {
       look.say(
-          "%s is held by another program, which can't be asked to give it up. To take it away all"
+          "%s is held by another program, which cannot be notified."
                   .formatted("'" + Printable.text(name) + "'")
-              + " the same, though that program does not hear of it:\n  "
+              + " To revoke the lock anyway:\n  "
               + byForce());
       return ExitCode.BUSY;
     }
@@ -124,16 +125,16 @@ public final class ReleaseTask implements Look.Task {
       case NOT_HELD -> look.say(lock + " is not held with the token " + lease + ". See: " + show);
       case HANDED_ON ->
           look.say(
-              "the lease of %s with the token %d has ended: its process has handed the lock on to"
+              "the lease of %s with the token %d has ended: its process has handed the lock off to"
                       .formatted(lock, lease)
-                  + " another of its threads. To take it from that one too: --any-holder");
+                  + " another of its threads. To revoke that lease too, use --any-holder");
       case PENDING ->
           look.say(
               "the holder of "
                   + lock
-                  + " has been told"
-                  + (wait.isZero() ? "" : ", and has not given it up within " + seconds(wait))
-                  + ". It is told again as long as it lives. See: "
+                  + " has been notified"
+                  + (wait.isZero() ? "" : ", but has not released it within " + seconds(wait))
+                  + ". The notification repeats until its session ends. See: "
                   + show);
     }
     if (outcome == RevokeOutcome.RELEASED && force) {

@@ -43,7 +43,9 @@ public final class ShowTask implements Look.Task {
             + " '"
             + Printable.text(name)
             + "'"
-            + (view.kind() == LockKind.SEMAPHORE ? " of " + view.capacity() + " permits: " : ": ")
+            + (view.kind() == LockKind.SEMAPHORE
+                ? " of " + view.capacity() + (view.capacity() == 1 ? " permit: " : " permits: ")
+                : ": ")
             + state(view));
     view.holders().forEach(holder -> print(view.kind(), holder, now, look));
     for (int i = 0; i < view.queue().size(); i++) {
@@ -60,7 +62,7 @@ public final class ShowTask implements Look.Task {
 
   private static String state(LockView view) {
     if (view.kind() == LockKind.LATCH) {
-      return view.capacity() + " to be counted down";
+      return "count " + view.capacity();
     }
     return view.holders().isEmpty() ? "waited for" : "held";
   }
@@ -71,7 +73,7 @@ public final class ShowTask implements Look.Task {
     look.print(
         "  remaining "
             + Printable.duration(holder.remaining())
-            + (holder.minimumHoldOnly() ? " of its minimum hold time" : ", if nobody renews it"));
+            + (holder.minimumHoldOnly() ? " of its minimum hold time" : " without renewal"));
     look.print("  token     " + holder.fencingToken());
   }
 

@@ -40,7 +40,7 @@ final class Command {
               try {
                 exitCode.accept(process.waitFor());
               } catch (InterruptedException e) {
-                throw new IllegalStateException("Nobody interrupts this thread", e);
+                throw new IllegalStateException("Unexpected interrupt", e);
               }
             },
             "holdfast-command-end");

@@ -90,7 +90,7 @@ final class CommandCheck {
       return Optional.of(notFound("no such file: ", command));
     }
     if (Files.isDirectory(file)) {
-      return cantBeExecuted(command, "it is a folder");
+      return cantBeExecuted(command, "it is a directory");
     }
     if (!Files.isExecutable(file)) {
       // A command without a slash is found in the search path, so it is said where.

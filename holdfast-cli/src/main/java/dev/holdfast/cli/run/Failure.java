@@ -23,6 +23,6 @@ public record Failure(ExitCode code, String message) {
         || cause instanceof EmbeddedRedisException) {
       return new Failure(ExitCode.UNAVAILABLE, message);
     }
-    return new Failure(ExitCode.INTERNAL, "this is a fault of holdfast: " + cause);
+    return new Failure(ExitCode.INTERNAL, "internal error: " + cause);
   }
 }

@@ -148,7 +148,7 @@ final class Guarding {
     try {
       commandEnd.await();
     } catch (InterruptedException e) {
-      throw new IllegalStateException("Nobody interrupts this thread", e);
+      throw new IllegalStateException("Unexpected interrupt", e);
     }
   }
 

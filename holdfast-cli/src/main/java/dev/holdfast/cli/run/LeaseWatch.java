@@ -149,16 +149,16 @@ final class LeaseWatch {
 
   /** Why, for people. */
   String reason() {
-    return lease.lossReason().map(LeaseWatch::words).orElse("its validity is nearly over");
+    return lease.lossReason().map(LeaseWatch::words).orElse("its lease is about to expire");
   }
 
   private static String words(LossReason reason) {
     return switch (reason) {
-      case EXPIRED -> "its validity ran out";
-      case STORE_SAID -> "the store knows nothing of it any more";
+      case EXPIRED -> "its lease expired";
+      case STORE_SAID -> "the store has no record of its lease";
       case TAKEN -> "another client holds it";
-      case REVOKED -> "an operator has taken it away";
-      case REVOKED_BY_FORCE -> "an operator has taken it away by force";
+      case REVOKED -> "an operator revoked it";
+      case REVOKED_BY_FORCE -> "an operator revoked it by force";
     };
   }
 }

@@ -74,7 +74,7 @@ final class Signals {
         System.getLogger(Signals.class.getName())
             .log(
                 System.Logger.Level.DEBUG,
-                "Signal {0} is left alone: {1}",
+                "Cannot handle signal {0}: {1}",
                 signal,
                 Objects.requireNonNull(e.getCause()));
       }

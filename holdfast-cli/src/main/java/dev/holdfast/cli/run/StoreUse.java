@@ -15,9 +15,9 @@ final class StoreUse implements AutoCloseable {
   private static final String PRIVATE = "memory";
 
   private static final String EXCLUDES_NOBODY =
-      "the store memory: is inside of this one command, so the lock excludes nobody else. Leave out"
-          + " --url and HOLDFAST_URL to share an embedded Redis with all your commands on this"
-          + " machine, or name a Redis: --url redis://HOST:6379";
+      "the store memory: is local to this process, so the lock excludes nobody else."
+          + " Omit --url and HOLDFAST_URL to share an embedded Redis with your other"
+          + " commands on this machine, or use --url redis://HOST:6379";
 
   private static final Duration RETENTION_MAX = Duration.ofDays(36_500);
 

@@ -138,7 +138,7 @@ class CommandFidelityTest {
             .environment("LC_ALL", "C")
             .run()
             .expect(64);
-    assertThat(ended.err()).contains("could not be passed on unchanged");
+    assertThat(ended.err()).contains("cannot be passed on unchanged");
   }
 
   @Test

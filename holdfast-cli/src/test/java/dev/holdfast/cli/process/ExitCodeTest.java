@@ -89,7 +89,7 @@ class ExitCodeTest {
   @Test
   void memory_warnsThatItExcludesNobody() throws IOException {
     assertThat(run("run", "x", "--url", "memory:", "--", "true").expect(0).err())
-        .startsWith("holdfast: warning: the store memory: is inside of this one command")
+        .startsWith("holdfast: warning: the store memory: is local to this process")
         .contains("--url redis://HOST:6379");
     assertThat(run("run", "x", "--url", "Memory://a", "--quiet", "--", "true").expect(0).err())
         .isEmpty();
@@ -123,7 +123,7 @@ class ExitCodeTest {
         .isEqualTo(
             "holdfast: Redis at "
                 + nobody
-                + " can't be reached: connection refused; check the address, and that it runs\n");
+                + " can't be reached: connection refused;" + " check the address and that the server is running\n");
   }
 
   @Test

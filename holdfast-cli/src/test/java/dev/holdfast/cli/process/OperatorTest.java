@@ -155,7 +155,7 @@ class OperatorTest {
     assertThat(holder.isAlive()).isTrue();
     assertThat(command("release", "demo", "--token", token).run().expect(0).out())
         .isEqualTo("released 'demo', token " + token + "\n");
-    assertThat(holder.awaitEnd().expect(79).err()).contains("an operator has taken it away");
+    assertThat(holder.awaitEnd().expect(79).err()).contains("an operator revoked it");
     assertThat(waiter.awaitEnd().expect(0).out()).isEqualTo("in\n");
     assertThat(command("release", "demo", "--token", token).run().expect(1).out()).isEmpty();
   }
@@ -191,13 +191,13 @@ class OperatorTest {
     Holdfast holder = startHolder("demo");
     holder.pause();
     assertThat(command("release", "demo", "--any-holder", "--wait", "300ms").run().expect(75).err())
-        .contains("has not given it up within 300ms");
+        .contains("has not released it within 300ms");
     command("run", "demo", "--wait", "0", "--", "true").run().expect(75);
     assertThat(command("release", "demo", "--any-holder", "--force").run().expect(0).err())
         .contains("by force");
     command("run", "demo", "--wait", "0", "--", "true").run().expect(0);
     holder.resume();
-    assertThat(holder.awaitEnd().expect(79).err()).contains("an operator has taken it away");
+    assertThat(holder.awaitEnd().expect(79).err()).contains("an operator revoked it");
   }
 
   @Test
@@ -243,7 +243,7 @@ class OperatorTest {
             new String[] {"release", "demo", "--any-holder"})) {
       Holdfast.Ended ended = command(words).run().expect(1);
       assertThat(ended.out()).isEmpty();
-      assertThat(ended.err()).contains("no embedded Redis runs");
+      assertThat(ended.err()).contains("no embedded Redis is running");
     }
     assertThat(Files.exists(folder.resolve("state"))).isFalse();
   }
@@ -254,7 +254,7 @@ class OperatorTest {
     assertThat(command("release", "demo", "--token", "0").run().expect(64).err())
         .contains("positive");
     assertThat(command("release", "demo", "--token", "7", "--any-holder").run().expect(64).err())
-        .contains("exclude each other");
+        .contains("are mutually exclusive");
     assertThat(command("show").run().expect(64).err()).contains("NAME");
     for (String next : List.of("demo", "run", "other")) {
       assertThat(command("lock", next).run().expect(64).err())

@@ -66,7 +66,7 @@ public final class EventLog {
       long leftMillis = (endNanos - System.nanoTime()) / 1_000_000;
       if (leftMillis <= 0) {
         throw new DemoFailedException(
-            "waited for %d s for %s: %s".formatted(max.toSeconds(), lane, wanted));
+            "timed out after %ds waiting for %s: %s".formatted(max.toSeconds(), lane, wanted));
       }
       wait(leftMillis);
     }
@@ -88,7 +88,7 @@ public final class EventLog {
       long leftMillis = (endNanos - System.nanoTime()) / 1_000_000;
       if (leftMillis <= 0) {
         throw new DemoFailedException(
-            "waited for %d s: %d of %d times %s"
+            "timed out after %ds with %d of %d events %s"
                 .formatted(max.toSeconds(), count(what), count, what));
       }
       wait(leftMillis);

@@ -59,7 +59,7 @@ public record QueuePicture(String title, List<Half> halves) {
   /** For the terminal. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
-    lines.add("Commands each second while all wait:");
+    lines.add("Commands per second while all wait:");
     for (Half half : halves) {
       int length = (int) Math.round(half.commandsPerSecond() / most() * COLUMNS);
       lines.add(
@@ -70,7 +70,7 @@ public record QueuePicture(String title, List<Half> halves) {
               half.commandsPerSecond(),
               "#".repeat(Math.max(1, length))));
     }
-    lines.add("From a release to the next entry (ms):  median  longest");
+    lines.add("Handoff, release to acquisition (ms):   median  longest");
     for (Half half : halves) {
       lines.add(
           String.format(
@@ -85,7 +85,7 @@ public record QueuePicture(String title, List<Half> halves) {
     double height = 130 + 2 * ROW * halves.size() + 40;
     svg.rect(0, 0, WIDTH, height, "ground");
     svg.text(10, 25, "title", title);
-    svg.text(10, 56, "half", "Commands that the server carries out each second while all wait");
+    svg.text(10, 56, "half", "Server commands per second while all wait");
     double y = 72;
     for (Half half : halves) {
       double length = Math.max(2, half.commandsPerSecond() / most() * PLOT);
@@ -103,7 +103,7 @@ public record QueuePicture(String title, List<Half> halves) {
   }
 
   private void gaps(Svg svg, double top) {
-    svg.text(10, top, "half", "From each release to the next entry");
+    svg.text(10, top, "half", "Handoff latency, from release to acquisition");
     double rows = top + 16;
     double end = rows + ROW * halves.size();
     for (int decade = 0; decade <= DECADES; decade++) {

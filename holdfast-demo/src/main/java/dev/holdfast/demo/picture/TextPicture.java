@@ -34,8 +34,8 @@ public final class TextPicture {
   public static List<String> legend() {
     return List.of(
         "  . waits   = believes that it has the lock   z stopped   (server) A: A has the lock",
-        "  W writes   D writes over what it has not seen   R refused   L told that it is lost",
-        "  N not granted   C removes the lock   X killed   P takes the primary's place",
+        "  W writes   D overwrites an unseen update   R refused   L notified of the loss",
+        "  N not granted   C removes the lock   X killed   P promoted to primary",
         "  ! two believe that they have it   (server) a: A again has the lock");
   }
 

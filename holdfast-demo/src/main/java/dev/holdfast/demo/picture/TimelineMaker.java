@@ -124,7 +124,7 @@ public final class TimelineMaker {
               now,
               "writes " + event.number(2));
       case REFUSED -> new Mark(Mark.Kind.REFUSED, now, "refused");
-      case LOST -> new Mark(Mark.Kind.LOST, now, "told: lost");
+      case LOST -> new Mark(Mark.Kind.LOST, now, "lease lost");
       case TURNED_DOWN -> new Mark(Mark.Kind.TURNED_DOWN, now, "not granted");
       case CLEARS -> new Mark(Mark.Kind.CLEARS, now, "DEL");
       case PROMOTED -> new Mark(Mark.Kind.PROMOTED, now, "takes over");

@@ -33,7 +33,7 @@ final class Failover implements Plot {
 
   @Override
   public String title() {
-    return "the primary dies before its replica has heard of the lock";
+    return "the primary dies before the lock is replicated";
   }
 
   /** Long enough for the whole fail-over to happen within one lease. */
@@ -74,7 +74,7 @@ final class Failover implements Plot {
     scene.watch(PRIMARY, primary.uri());
     opening.run();
 
-    scene.note(REPLICA, "has lost its connection to the primary: hears of no lock any more");
+    scene.note(REPLICA, "is disconnected from the primary: locks are no longer replicated");
     replication.cut();
     primary.awaitReplicas(0);
     a.send("round 2000 wait");

@@ -99,7 +99,7 @@ final class PlotRun implements Play {
     text.append(count(history.writes().size(), "update")).append(" written, ");
     text.append(lost == 0 ? "none lost" : lost + " of them LOST");
     text.append(refused == 0 ? "" : "; " + count(refused, "stale write") + " refused");
-    text.append(turnedDown == 0 ? "" : "; a lock that no replica has was not granted");
+    text.append(turnedDown == 0 ? "" : "; an unreplicated lock was not granted");
     return text.toString();
   }
 

@@ -107,14 +107,14 @@ final class QueueRun implements Play {
       }
       log.awaitCount(ASKS, WAITERS, MAX);
       scene.pass(Duration.ofMillis(500));
-      say(out, "%d wait; the server's commands are counted for %d s", WAITERS, COUNTED.toSeconds());
+      say(out, "%d waiting; counting the server's commands for %ds", WAITERS, COUNTED.toSeconds());
 
       long startNanos = System.nanoTime();
       long before = commands(scene.store());
       scene.pass(COUNTED);
       long commands = commands(scene.store()) - before;
       double seconds = (System.nanoTime() - startNanos) / 1e9;
-      say(out, "%d commands, that is %.0f each second", commands, commands / seconds);
+      say(out, "%d commands, %.0f per second", commands, commands / seconds);
 
       long releasedMicros = Event.nowMicros();
       holder.release();
@@ -122,8 +122,7 @@ final class QueueRun implements Play {
       QueueHalf measured = measured(half, commands, seconds, releasedMicros, log.events());
       say(
           out,
-          "%d got in one after the other; from a release to the next entry: median %.1f ms, at"
-              + " most %.1f ms",
+          "%d acquired the lock in turn; handoff latency: median %.1f ms, at most %.1f ms",
           measured.entries(),
           measured.medianGap(),
           measured.longestGap());

@@ -44,21 +44,21 @@ final class Teller {
 
   private String words(Event event) {
     return switch (event.what()) {
-      case ASKS -> "asks for the lock";
-      case TURNED_DOWN -> "is not given it: " + event.detail();
+      case ASKS -> "requests the lock";
+      case TURNED_DOWN -> "is not granted the lock: " + event.detail();
       case HOLDS -> naive ? "has the lock" : "has the lock, token " + event.detail();
       case READS -> "reads " + event.detail();
       case CHECKS -> naive ? "is about to write" : "is about to write, isHeld() is true";
       case WRITES -> ofWrite(event);
       case REFUSED -> "is refused by the database, which has accepted token " + event.detail();
-      case LOST -> "is told that its lease is lost";
-      case RELEASES -> naive ? "gives the lock back: DEL" : "gives the lock back";
-      case CLEARS -> "clears up after the crash: DEL";
-      case STARTED -> "is started again";
+      case LOST -> "is notified that its lease is lost";
+      case RELEASES -> naive ? "releases the lock: DEL" : "releases the lock";
+      case CLEARS -> "cleans up after the crash: DEL";
+      case STARTED -> "is restarted";
       case STOPPED -> "is stopped (SIGSTOP)";
-      case WOKEN -> "goes on (SIGCONT)";
+      case WOKEN -> "resumes (SIGCONT)";
       case KILLED -> "is killed (SIGKILL)";
-      case PROMOTED -> "takes the place of its primary";
+      case PROMOTED -> "is promoted to primary";
       case HOLDER -> event.detail().isEmpty() ? "nobody holds it" : event.detail() + " holds it";
       case NOTE -> event.detail();
       case READY, DONE -> "";

@@ -89,8 +89,8 @@ public final class PlainRedis implements Closeable {
     return switch (line.charAt(0)) {
       case '+', ':' -> rest;
       case '$' -> rest.startsWith("-") ? null : bulk(Integer.parseInt(rest));
-      case '-' -> throw new IOException("Redis answers to " + command + ": " + rest);
-      default -> throw new IOException("Not understood, as answer to " + command + ": " + line);
+      case '-' -> throw new IOException("Redis rejected " + command + ": " + rest);
+      default -> throw new IOException("Unexpected response to " + command + ": " + line);
     };
   }
 

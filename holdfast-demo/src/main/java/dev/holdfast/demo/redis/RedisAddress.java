@@ -30,7 +30,7 @@ public record RedisAddress(String host, int port, String user, String password, 
         || address.hosts().isEmpty()
         || servers.size() > 1
         || !database.matches("[0-9]{0,5}")) {
-      throw new IllegalArgumentException("no address of one Redis without TLS");
+      throw new IllegalArgumentException("not the address of a single Redis without TLS");
     }
     return new RedisAddress(
         servers.get(0).host(),

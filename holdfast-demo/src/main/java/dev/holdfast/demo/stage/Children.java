@@ -69,7 +69,7 @@ public final class Children implements AutoCloseable {
   /** Starts a program; the process is that of the program itself. */
   synchronized Process start(ProcessBuilder builder) throws IOException {
     if (over) {
-      throw new DemoFailedException("the demo is being ended", true);
+      throw new DemoFailedException("the demo is shutting down", true);
     }
     List<String> command = new ArrayList<>(tether);
     command.addAll(builder.command());

@@ -5,7 +5,7 @@ public enum Half {
   /** What one finds everywhere. */
   NAIVE("the naive way", "SET NX PX, DEL, no renewal, no token", ""),
   /** With Holdfast. */
-  HOLDFAST("with Holdfast", "renewed, told of losses, with tokens", ""),
+  HOLDFAST("with Holdfast", "renewal, loss notification, fencing tokens", ""),
   /** With Holdfast, where a grant counts only when a replica has it. */
   REPLICAS(
       "with Holdfast and minReplicas",

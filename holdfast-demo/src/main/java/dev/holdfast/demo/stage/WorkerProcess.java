@@ -55,7 +55,7 @@ public final class WorkerProcess {
       }
     } catch (IOException | IllegalArgumentException e) {
       if (!mayEnd) {
-        log.fail(new DemoFailedException("worker " + name + " can't be heard: " + e));
+        log.fail(new DemoFailedException("cannot read from worker " + name + ": " + e));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -77,7 +77,7 @@ public final class WorkerProcess {
       process.getOutputStream().write((command + "\n").getBytes(StandardCharsets.UTF_8));
       process.getOutputStream().flush();
     } catch (IOException e) {
-      throw new DemoFailedException("worker " + name + " does not listen: " + e);
+      throw new DemoFailedException("cannot write to worker " + name + ": " + e);
     }
   }
 

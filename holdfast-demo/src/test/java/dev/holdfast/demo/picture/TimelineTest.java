@@ -95,7 +95,7 @@ class TimelineTest {
     at(2.01, "A", What.HOLDS, "8").at(3, "A", What.WRITES, "1 0 1");
 
     Matcher text =
-        Pattern.compile("<text x=\"([0-9.]+)\"[^>]*>told: lost, refused<")
+        Pattern.compile("<text x=\"([0-9.]+)\"[^>]*>lease lost, refused<")
             .matcher(SvgPicture.draw("pause", List.of(timeline())));
     assertThat(text.find()).isTrue();
     // Two thirds of the way from 90 to 860.

@@ -31,7 +31,8 @@ class FailuresTest {
     assertThat(demo.end()).as(demo.output() + demo.errors()).isZero();
 
     assertThat(demo.output())
-        .contains("LOST", "none lost", "OVER A", "kept its promise", "pictures/" + name + ".svg");
+        .contains(
+            "LOST", "none lost", "OVER A", "passed with Holdfast", "pictures/" + name + ".svg");
     assertThat(demo.errors()).isEmpty();
     assertThat(demo.leftovers()).isEmpty();
     Pictures.check(folder.resolve("pictures").resolve(name + ".svg"), name);

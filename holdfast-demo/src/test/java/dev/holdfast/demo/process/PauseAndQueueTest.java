@@ -35,7 +35,7 @@ class PauseAndQueueTest {
       assertThat(guarded.errors()).isEmpty();
       Pictures.check(folder.resolve("pictures/pause.svg"), "pause");
       assertThat(alone.output())
-          .contains("BROKE ITS PROMISE")
+          .contains("FAILED with Holdfast")
           .doesNotContain("secret", "none lost");
     }
   }

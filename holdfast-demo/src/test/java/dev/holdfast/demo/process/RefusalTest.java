@@ -18,7 +18,7 @@ class RefusalTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "64 | failover --url redis://localhost:6379 | has to kill servers",
+        "64 | failover --url redis://localhost:6379 | kills servers",
         "64 | pause --url rediss://localhost:6379 | --url must be redis://HOST:PORT",
         "64 | pause --url redis-cluster://localhost:6379 | --url must be redis://HOST:PORT",
         "64 | stop | NAME is crash or overrun or failover or pause or queue or all, not 'stop'",

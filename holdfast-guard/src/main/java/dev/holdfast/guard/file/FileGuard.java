@@ -68,7 +68,7 @@ public final class FileGuard {
     }
     if (Files.exists(target)) {
       if (!Files.isRegularFile(target)) {
-        throw new IllegalArgumentException("Not a file, but a folder or a device: " + file);
+        throw new IllegalArgumentException("Not a regular file: " + file);
       }
       return new FileGuard(target.toRealPath());
     }
@@ -139,7 +139,7 @@ public final class FileGuard {
     try {
       return OptionalLong.of(FencingTokens.parse(text));
     } catch (IllegalArgumentException damaged) {
-      throw new IOException(fence + " was changed by hand: " + damaged.getMessage(), damaged);
+      throw new IOException(fence + " is corrupt: " + damaged.getMessage(), damaged);
     }
   }
 

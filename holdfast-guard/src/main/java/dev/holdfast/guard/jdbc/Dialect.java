@@ -109,7 +109,7 @@ enum Dialect {
           throw new SQLFeatureNotSupportedException(
               "No guard for "
                   + product
-                  + ": there is one for PostgreSQL, MariaDB, MySQL, H2 and SQLite");
+                  + ": the supported databases are PostgreSQL, MariaDB, MySQL, H2 and SQLite");
     };
   }
 

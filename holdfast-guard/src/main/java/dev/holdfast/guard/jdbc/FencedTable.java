@@ -113,7 +113,7 @@ public final class FencedTable {
   public boolean check(Connection connection, Object key, long token) throws SQLException {
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
-          "The fence of " + row(key) + " was checked outside of a transaction: begin one before");
+          "The fence of " + row(key) + " was checked outside of a transaction: begin one first");
     }
     return write(connection, key, token, "", List.of());
   }
@@ -162,7 +162,8 @@ public final class FencedTable {
     for (int tries = 0; tries < TRIES_MAX; tries++) {
       int rows = execute(connection, sql, parameters);
       if (rows > 1) {
-        throw new IllegalStateException(row(key) + " is not one row but " + rows + "; roll back");
+        throw new IllegalStateException(
+            row(key) + " matches " + rows + " rows instead of one; roll back");
       }
       if (rows == 1) {
         return true;
@@ -180,8 +181,8 @@ public final class FencedTable {
     }
     throw new SQLException(
         row(key)
-            + " was not written though its fence allows it: a trigger or rule of the database leaves"
-            + " it out, or it came and went again and again");
+            + " was not written although its fence allows it: a trigger or rule suppressed"
+            + " the write, or the row was repeatedly deleted and inserted");
   }
 
   private static int execute(Connection connection, String sql, List<@Nullable Object> parameters)

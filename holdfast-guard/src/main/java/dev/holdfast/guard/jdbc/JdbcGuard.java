@@ -93,7 +93,7 @@ public final class JdbcGuard {
   public void createTable(Connection connection) throws SQLException {
     if (!connection.getAutoCommit()) {
       throw new IllegalStateException(
-          "Make the table with auto-commit on: some databases would commit your transaction");
+          "Create the table with auto-commit on: some databases would commit your transaction");
     }
     String sql = Dialect.of(connection).createTable(table);
     try {
@@ -152,8 +152,8 @@ public final class JdbcGuard {
       throw new IllegalStateException(
           "The guard of '"
               + resource
-              + "' was asked outside of a transaction: it protects what is written in the same"
-              + " transaction, so begin one (auto-commit off) before the check");
+              + "' was checked outside of a transaction: it protects what is written in the"
+              + " same transaction, so begin one (auto-commit off) before the check");
     }
     tokens.requireFits(connection, token);
     long accepted = row(connection, resource, raised).raise();

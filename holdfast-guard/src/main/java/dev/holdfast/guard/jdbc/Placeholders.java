@@ -24,7 +24,7 @@ final class Placeholders {
     long marks = OTHER.matcher(sql).replaceAll("").chars().filter(c -> c == '?').count();
     if (marks != values) {
       throw new IllegalArgumentException(
-          "'%s' has %d parameters, but %d values were given".formatted(sql, marks, values));
+          "Wrong number of values for '%s': expected %d, got %d".formatted(sql, marks, values));
     }
   }
 }

@@ -20,7 +20,8 @@ final class ResourceNames {
       ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(name));
       if (bytes.remaining() > BYTES_MAX) {
         throw new IllegalArgumentException(
-            "The name of a resource has at most 1024 bytes in UTF-8; this one has "
+            "The name of a resource must have at most 1024 bytes in UTF-8; this one"
+                + " has "
                 + bytes.remaining());
       }
     } catch (CharacterCodingException malformed) {

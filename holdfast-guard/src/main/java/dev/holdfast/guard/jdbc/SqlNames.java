@@ -21,7 +21,7 @@ final class SqlNames {
   private static String check(Pattern allowed, String what, String name) {
     if (!allowed.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "Not the plain name of a " + what + ", without quotes: '" + name + "'");
+          "Expected the unquoted name of a " + what + ": '" + name + "'");
     }
     return name;
   }

@@ -82,7 +82,7 @@ public final class RedisGuard {
     long millis = ttl.toMillis();
     if (millis < 1) {
       throw new IllegalArgumentException(
-          "A value lives for 1 ms at least, not for " + DurationText.of(ttl));
+          "The TTL of a value must be at least 1ms, not " + DurationText.of(ttl));
     }
     done(call(key, token, "set", value, Long.toString(millis)));
   }
@@ -165,7 +165,7 @@ public final class RedisGuard {
 
   private static IllegalStateException notUnderstood(@Nullable Object answer) {
     return new IllegalStateException(
-        "The script of the guard answers with a list of texts; the client made of it: " + answer);
+        "The guard's script returns a list of strings, but the Redis client returned: " + answer);
   }
 
   private static String script() {

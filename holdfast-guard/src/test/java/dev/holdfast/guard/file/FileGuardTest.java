@@ -312,7 +312,7 @@ class FileGuardTest {
     Files.write(folder.resolve("report.fence"), bytes("none of yours"));
     assertThatThrownBy(() -> guard.write(TOKEN, bytes("x")))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("report.fence was changed by hand");
+        .hasMessageContaining("report.fence is corrupt");
     assertThat(file).doesNotExist();
   }
 
@@ -324,7 +324,7 @@ class FileGuardTest {
     for (String no : List.of("", "/", "/dev/null")) {
       assertThatThrownBy(() -> FileGuard.of(folder.resolve(no)))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("Not a file");
+          .hasMessageContaining("Not a regular file");
     }
     Files.write(folder.resolve("file"), bytes("x"));
     assertThatThrownBy(() -> FileGuard.of(folder.resolve("file/report")))

@@ -189,7 +189,7 @@ class FencedTableTest {
       connection.rollback();
       assertThatThrownBy(() -> reports.update(connection, 45, 33, "body = ?", "z"))
           .isInstanceOf(IllegalStateException.class)
-          .hasMessageContaining("not one row but 2");
+          .hasMessageContaining("matches 2 rows instead of one");
       connection.rollback();
     }
   }

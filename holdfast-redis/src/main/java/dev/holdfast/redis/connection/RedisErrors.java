@@ -37,7 +37,7 @@ public final class RedisErrors {
 
   private static final Set<String> REPLICA = Set.of("READONLY", "MASTERDOWN");
 
-  static final String RIGHTS = "; give the user the rights that docs/protocol/redis.md lists";
+  static final String RIGHTS = "; grant the user the permissions listed in docs/protocol/redis.md";
 
   /** While a slot moves, a key that a script has deleted counts as one that is elsewhere. */
   private static final String NOT_THERE = "attempted to access a non local key";
@@ -111,10 +111,10 @@ public final class RedisErrors {
     Optional<String> refusedTls = refusedTls(cause);
     if (refusedTls.isPresent()) {
       return refused(
-          "has no trusted TLS connection for us ("
+          "failed the TLS handshake ("
               + refusedTls.get()
-              + "); name the issuer of its certificate by ?ca=FILE, ours by ?cert= and ?key=, and"
-              + " see that rediss:// is right for this port",
+              + "); set the CA certificate with ?ca=FILE and the client certificate with"
+              + " ?cert= and ?key=, and check that rediss:// is right for this port",
           lockName,
           cause);
     }
@@ -144,7 +144,7 @@ public final class RedisErrors {
   /** What is stored under our keys has another layout. */
   public StoreRefusedException otherLayout(String key, String stored, String known) {
     return refused(
-        "the layout stored under its key '%s' is '%s' and this library knows '%s'; use the same"
+        "the layout stored under its key '%s' is '%s' and this library supports '%s'; use the same"
                 .formatted(key, stored, known)
             + " version of the library everywhere, or another ?prefix=",
         "",
@@ -184,16 +184,18 @@ public final class RedisErrors {
 
   private String advice(String code, String error, String keys) {
     return switch (code) {
-      case "OOM" -> "; give it more memory, or remove other data. What is held stays held";
+      case "OOM" -> "; give it more memory, or remove other data. Held locks are not affected";
       case "NOPERM" -> RIGHTS;
       case "WRONGPASS", "NOAUTH" ->
           options.credentialsSupplied()
               ? "; check the user, and the password from the credentials supplier or password file"
-              : "; check user and password of the address" + options.loginHint();
-      case "DENIED" -> "; it accepts no connections from elsewhere without a password";
+              : "; check the user and password in the address" + options.loginHint();
+      case "DENIED" -> "; it accepts no remote connections without a password";
       case "MISCONF" -> "; it refuses to write until it can save its data again";
       case "WRONGTYPE" ->
-          "; something else is stored under one of our keys " + keys + ": choose another ?prefix=";
+          "; other data is stored under one of Holdfast's keys "
+              + keys
+              + ": choose another ?prefix=";
       default -> adviceWithoutCode(error);
     };
   }
@@ -204,7 +206,7 @@ public final class RedisErrors {
       return RIGHTS;
     }
     if (error.contains("cluster support disabled")) {
-      return "; a single server is named by redis://";
+      return "; use redis:// for a standalone server";
     }
     if (error.contains("allowed in this context")) {
       return "; it runs no commands on a subscribed connection: add protocol=resp2 to the address";
@@ -238,7 +240,7 @@ public final class RedisErrors {
   HoldfastException unconnected(@Nullable HoldfastException reason) {
     if (reason == null) {
       return unavailable(
-          "can't be reached: no answer yet; check the address, and the network", "", null);
+          "can't be reached: no answer yet; check the address and the network", "", null);
     }
     String message = String.valueOf(reason.getMessage());
     return reason instanceof StoreRefusedException
@@ -273,7 +275,7 @@ public final class RedisErrors {
   private static Optional<String> refusedTls(Throwable failure) {
     for (Throwable t = failure; t != null; t = t.getCause()) {
       if (t instanceof NotSslRecordException) {
-        return Optional.of("what answers there does not speak TLS");
+        return Optional.of("the server does not use TLS");
       }
       if (t instanceof SSLException && !text(t).contains("losed") && !text(t).contains("timed")) {
         return Optional.of(Unreachable.plain(text(t)));

@@ -143,8 +143,7 @@ public final class RedisOptions {
     this.minReplicasTimeout = options.timeout(MIN_REPLICAS_TIMEOUT, REPLICAS_TIMEOUT);
     if (options.text(MIN_REPLICAS).isEmpty() && options.text(MIN_REPLICAS_TIMEOUT).isPresent()) {
       throw new IllegalArgumentException(
-          "minReplicasTimeout is about the replicas that minReplicas asks for: write"
-              + " ?minReplicas=1&minReplicasTimeout=1s");
+          "minReplicasTimeout requires minReplicas, as in ?minReplicas=1&minReplicasTimeout=1s");
     }
     if (!address.user().isEmpty() && address.password().isEmpty() && !credentialsSupplied) {
       // It is not shown: it may be the password.
@@ -176,7 +175,7 @@ public final class RedisOptions {
     for (String name : SENTINEL_ONLY) {
       if (topology != Topology.SENTINEL && options.text(name).isPresent()) {
         throw new IllegalArgumentException(
-            "Option '" + name + "' is about sentinels, as in redis-sentinel://HOSTS/MASTER");
+            "Option '" + name + "' applies only to Sentinel, as in redis-sentinel://HOSTS/MASTER");
       }
     }
   }
@@ -184,9 +183,9 @@ public final class RedisOptions {
   private void checkServers() {
     if (topology == Topology.SINGLE && servers.size() > 1) {
       throw new IllegalArgumentException(
-          "Redis at several addresses (%s) is one of redis-sentinel:// and redis-cluster://; for a"
+          "Several Redis addresses (%s) require redis-sentinel:// or redis-cluster://; for a"
                   .formatted(address.hosts())
-              + " single server name one address");
+              + " standalone server, give one address");
     }
   }
 
@@ -203,7 +202,7 @@ public final class RedisOptions {
   private static String masterName(StoreAddress address) {
     if (address.path().isEmpty()) {
       throw new IllegalArgumentException(
-          "The address names sentinels and not which master they are asked for, as in"
+          "A Sentinel address needs the master name, as in"
               + " redis-sentinel://host1,host2,host3/mymaster");
     }
     return address.path();
@@ -211,7 +210,7 @@ public final class RedisOptions {
 
   private IllegalArgumentException choice(String name, String allowed) {
     return new IllegalArgumentException(
-        name + "=" + options.text(name).orElse("") + " is none of " + allowed);
+        name + "=" + options.text(name).orElse("") + " is not one of " + allowed);
   }
 
   private static int database(StoreAddress address, Topology topology) {
@@ -221,7 +220,7 @@ public final class RedisOptions {
     }
     if (topology == Topology.CLUSTER && !(option == null && address.path().isEmpty())) {
       throw new IllegalArgumentException(
-          "A Cluster has no database numbers: leave out the path and db=");
+          "A Cluster has no database numbers: omit the path and db=");
     }
     if (option != null && !address.path().isEmpty() && !option.equals(address.path())) {
       throw new IllegalArgumentException(
@@ -246,8 +245,8 @@ public final class RedisOptions {
               + text
               + " is not allowed: 1 to "
               + PREFIX_MAX
-              + " printable ASCII characters without spaces and braces, which would decide about"
-              + " the slot of a Cluster");
+              + " printable ASCII characters without spaces or braces (braces would select"
+              + " the Cluster slot)");
     }
     return text;
   }

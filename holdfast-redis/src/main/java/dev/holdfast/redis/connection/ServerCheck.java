@@ -42,16 +42,15 @@ final class ServerCheck {
     if (facts.replica()) {
       throw errors.unavailable(
           options.topology() == Topology.INDEPENDENT
-              ? "is a replica, which has no say of its own; name servers that know nothing of"
-                  + " each other"
-              : "is a replica now, and locks are kept by primaries",
+              ? "is a replica and cannot vote; use independent primaries"
+              : "is a replica now, and locks require a primary",
           "",
           null);
     }
     if (facts.sharded() && !shared) {
       throw errors.refused(
-          "the messages of a Cluster need RESP3 from Redis 7 on: leave out protocol=resp2, and give"
-              + " the user the right to HELLO",
+          "Cluster notifications need RESP3 on Redis 7 and later: remove"
+              + " protocol=resp2, and allow the user to run HELLO",
           "",
           null);
     }
@@ -125,7 +124,6 @@ final class ServerCheck {
           case "sentinel" -> "redis-sentinel://HOSTS/MASTER";
           default -> "redis://";
         };
-    throw errors.refused(
-        "it runs as a " + mode + "; such a server is named by " + scheme, "", null);
+    throw errors.refused("it runs as a " + mode + "; connect to it with " + scheme, "", null);
   }
 }

@@ -27,7 +27,7 @@ final class Unreachable {
   private static final String CLOSED = "the connection was closed";
 
   private static final String OTHER_SCHEME =
-      "; check the port, and whether it speaks redis:// or rediss://";
+      "; check the port, and whether it expects redis:// or rediss://";
 
   private static final Pattern CLASS_NAME =
       Pattern.compile("\\b(?:[a-z]\\w*\\.)+[A-Z][\\w$.]*(?:: )?");
@@ -62,7 +62,7 @@ final class Unreachable {
     if (connecting && innermost.contains("losed")) {
       return CLOSED + OTHER_SCHEME;
     }
-    return innermost.isEmpty() ? "for no known reason" : plain(innermost);
+    return innermost.isEmpty() ? "cause unknown" : plain(innermost);
   }
 
   private Optional<String> known(Throwable failure) {
@@ -77,7 +77,7 @@ final class Unreachable {
         || failure instanceof TimeoutException) {
       return Optional.of(noAnswer());
     } else if (failure instanceof RedisProtocolException) {
-      return Optional.of("what answers there speaks another protocol" + OTHER_SCHEME);
+      return Optional.of("the server uses another protocol" + OTHER_SCHEME);
     } else if (failure instanceof ClosedChannelException) {
       // It has no text.
       return Optional.of(CLOSED);
@@ -91,8 +91,8 @@ final class Unreachable {
   String noAnswer() {
     String check =
         tls
-            ? "; check the address, the network, and that TLS is spoken there"
-            : "; check the address, and the network";
+            ? "; check the address, the network, and that TLS is enabled on that port"
+            : "; check the address and the network";
     return "no answer in " + DurationText.of(attemptMax) + check;
   }
 
@@ -100,9 +100,9 @@ final class Unreachable {
   private static Optional<String> ofSystem(Throwable failure) {
     String text = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
     if (failure instanceof NoRouteToHostException || text.contains("unreachable")) {
-      return Optional.of("no route to that host; check the address, and the network");
+      return Optional.of("no route to that host; check the address and the network");
     } else if (failure instanceof ConnectException && text.contains("refused")) {
-      return Optional.of("connection refused; check the address, and that it runs");
+      return Optional.of("connection refused; check the address and that the server is running");
     } else if (text.contains("closed") || text.contains("reset") || text.contains("broken pipe")) {
       return Optional.of(CLOSED);
     }

@@ -37,7 +37,7 @@ class UnreachableTest {
   void closed_saysWhatToCheck_onlyWhileConnecting() {
     assertThat(why(connecting(new SocketException("Connection reset"))))
         .isEqualTo(
-            "the connection was closed; check the port, and whether it speaks redis:// or"
+            "the connection was closed; check the port, and whether it expects redis:// or"
                 + " rediss://");
     assertThat(why(new IOException("Connection reset by peer")))
         .isEqualTo("the connection was closed");
@@ -58,6 +58,6 @@ class UnreachableTest {
                         "io.netty.channel.AbstractChannel$AnnotatedConnectException: odd:"
                             + " host/<unresolved>:1"))))
         .isEqualTo("odd: host:1");
-    assertThat(why(new IllegalArgumentException())).isEqualTo("for no known reason");
+    assertThat(why(new IllegalArgumentException())).isEqualTo("cause unknown");
   }
 }

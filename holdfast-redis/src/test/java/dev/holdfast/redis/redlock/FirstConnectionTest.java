@@ -53,14 +53,15 @@ class FirstConnectionTest {
   void majorityThatIsDead_isNoQuorum_andNamed() {
     strike(3, RedisServer::kill);
     assertNoQuorum(() -> nodes.connect(""))
-        .hasMessageContaining("connection refused; check the address, and that it runs");
+        .hasMessageContaining(
+            "connection refused;" + " check the address and that the server is running");
   }
 
   @Test
   void majorityThatIsSilent_isNoQuorum_whenTheWaitIsOver() {
     strike(3, RedisServer::pause);
     assertNoQuorum(() -> LockClient.builder(nodes.uri("")).connectWait(SHORT).connect())
-        .hasMessageContaining("no answer yet; check the address, and the network");
+        .hasMessageContaining("no answer yet; check the address and the network");
     strike(3, RedisServer::resume);
   }
 

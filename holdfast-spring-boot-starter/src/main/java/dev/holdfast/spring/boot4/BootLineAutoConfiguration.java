@@ -20,7 +20,7 @@ public class BootLineAutoConfiguration {
           "holdfast-spring-boot-starter is for Spring Boot 4, and this is Spring Boot "
               + version
               + ".",
-          "Replace the dependency by dev.holdfast:holdfast-spring-boot3-starter.");
+          "Replace the dependency with dev.holdfast:holdfast-spring-boot3-starter.");
     }
   }
 }

@@ -54,14 +54,14 @@ public class RedisDetailsAutoConfiguration {
     }
     if (details.getMasterReplica() != null) {
       throw new HoldfastConfigurationException(
-          "The Redis of this application is a list of a primary and its replicas, which does not"
-              + " tell the locks who is the primary after a fail-over.",
+          "The application's Redis is a static list of a primary and its replicas, so"
+              + " Holdfast cannot find the primary after a failover.",
           "Set the property holdfast.url to the sentinels, or to the primary.");
     }
     DataRedisConnectionDetails.Standalone standalone = details.getStandalone();
     if (standalone == null) {
       throw new HoldfastConfigurationException(
-          "The Redis of this application is neither one server, nor Sentinel, nor a Cluster.",
+          "The application's Redis is not configured as standalone, Sentinel or Cluster.",
           "Set the property holdfast.url.");
     }
     return plain(

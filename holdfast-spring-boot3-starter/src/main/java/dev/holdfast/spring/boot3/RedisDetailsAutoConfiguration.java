@@ -58,7 +58,7 @@ public class RedisDetailsAutoConfiguration {
     RedisConnectionDetails.Standalone standalone = details.getStandalone();
     if (standalone == null) {
       throw new HoldfastConfigurationException(
-          "The Redis of this application is neither one server, nor Sentinel, nor a Cluster.",
+          "The application's Redis is not configured as standalone, Sentinel or Cluster.",
           "Set the property holdfast.url.");
     }
     return plain(

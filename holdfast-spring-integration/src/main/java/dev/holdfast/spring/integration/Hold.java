@@ -152,7 +152,7 @@ final class Hold {
               + lease.name()
               + "' has expired before it was unlocked, after "
               + DurationText.of(ttl)
-              + ": others may have changed what it protects. Give it more time, or renew it.");
+              + ": others may have changed what it protects. Use a longer TTL, or renew it.");
     }
   }
 

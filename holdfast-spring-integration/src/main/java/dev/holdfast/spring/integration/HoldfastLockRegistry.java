@@ -93,9 +93,9 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
       return prefix + key;
     }
     throw new IllegalArgumentException(
-        "The key of a lock must be a String, by which other processes know it, and not "
+        "The key of a lock must be a String, not "
             + (lockKey == null ? "null" : "a " + lockKey.getClass().getName())
-            + ". Pass its text.");
+            + ". Convert it to a string that is the same in every process.");
   }
 
   /**

@@ -63,7 +63,7 @@ class RegistryLock implements Lock {
   /** As {@link #lockFor}, but waits at most so long. */
   final boolean tryLockFor(Duration wait, Duration ttl) throws InterruptedException {
     if (Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before asking for '" + lock.name() + "'");
+      throw new InterruptedException("Interrupted before acquiring '" + lock.name() + "'");
     }
     return reentered(ttl) || own(acquire(wait.isNegative() ? Duration.ZERO : wait), ttl);
   }
@@ -84,9 +84,9 @@ class RegistryLock implements Lock {
     throw new CannotAcquireLockException(
         "Thread "
             + Thread.currentThread().getName()
-            + " had the lock '"
+            + " has lost the lock '"
             + lock.name()
-            + "' and has lost it: what it does is no longer protected.");
+            + "': its work is no longer protected.");
   }
 
   private boolean own(Optional<Lease> lease, Duration ttl) {

@@ -124,7 +124,7 @@ public class HoldfastAutoConfiguration {
         return builder.connect();
       } catch (IllegalArgumentException wrong) {
         throw new HoldfastConfigurationException(
-            "The lock client can't be made as it is configured: " + wrong.getMessage(),
+            "Invalid lock client configuration: " + wrong.getMessage(),
             "Correct the properties holdfast.*, or spring.data.redis.* where no holdfast.url is"
                 + " set.");
       }

@@ -20,7 +20,7 @@ public final class HoldfastConfigurationException extends IllegalStateException 
 
   static HoldfastConfigurationException noStore() {
     return new HoldfastConfigurationException(
-        "Nothing says where the locks of this application are kept.",
+        "No lock store is configured.",
         "Set the property holdfast.url, for example\n\n    holdfast.url=redis://localhost:6379\n\n"
             + "or spring.data.redis.host, or declare a bean of type LockClient. To start without"
             + " locks, set holdfast.enabled=false.");

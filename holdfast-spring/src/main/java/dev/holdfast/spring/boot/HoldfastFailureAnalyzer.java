@@ -32,12 +32,13 @@ public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
       return new FailureAnalysis(wrong.getMessage(), wrong.action(), wrong);
     }
     if (cause instanceof LockedDeclarationException wrong) {
-      return new FailureAnalysis(wrong.getMessage(), "Change the annotation as it says.", wrong);
+      return new FailureAnalysis(
+          wrong.getMessage(), "Correct the @Locked method as described above.", wrong);
     }
     if (cause instanceof StoreUnavailableException || cause instanceof StoreRefusedException) {
       String store = ((LockFailure) cause).store();
       return new FailureAnalysis(
-          "The locks of this application can't be reached: " + cause.getMessage(),
+          "The lock store is unavailable: " + cause.getMessage(),
           "Start the store at "
               + store
               + ", or correct holdfast.url or spring.data.redis.*. To let the application start"

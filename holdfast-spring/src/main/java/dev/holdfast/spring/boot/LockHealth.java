@@ -57,11 +57,11 @@ public record LockHealth(boolean up, Map<String, Object> details) {
 
   private static @Nullable String suspicion(ClientStatus status) {
     if (status.sessions().stream().anyMatch(Session::suspect)) {
-      return "no renewal of a session was confirmed for half of its time to live";
+      return "a session has had no confirmed renewal for half of its TTL";
     }
     return status.sessions().stream().allMatch(Session::attached)
         ? null
-        : "the connection of a session is interrupted";
+        : "a session is disconnected";
   }
 
   private static String session(ClientStatus status) {

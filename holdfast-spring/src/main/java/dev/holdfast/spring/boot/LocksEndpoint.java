@@ -155,7 +155,10 @@ public class LocksEndpoint {
   public Map<String, Object> release(String name, String token) throws InterruptedException {
     long number = number(token);
     LOGGER.log(
-        Level.WARNING, "Release of lock ''{0}'' with token {1} by the endpoint", name, token);
+        Level.WARNING,
+        "Revoking lock ''{0}'' with token {1} through the Actuator endpoint",
+        name,
+        token);
     RevokeOutcome outcome = client.revoke(name, number, RevokeMode.LEASE, RELEASE_WAIT);
     return Map.of(
         "released",
@@ -171,7 +174,7 @@ public class LocksEndpoint {
       return Long.parseLong(token.strip());
     } catch (NumberFormatException other) {
       throw new IllegalArgumentException(
-          "'" + token + "' is no token: give the number that is shown with the holder", other);
+          "'" + token + "' is not a fencing token: use the number shown for the holder", other);
     }
   }
 }

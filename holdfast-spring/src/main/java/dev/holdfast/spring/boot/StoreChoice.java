@@ -105,8 +105,8 @@ final class StoreChoice {
     StoreAddress address = parse(url);
     if (!address.user().isEmpty() || address.password().isPresent()) {
       throw new HoldfastConfigurationException(
-          "holdfast.password is set, and holdfast.url has a login of its own.",
-          "Write holdfast.url=redis://HOST:PORT, without a login, or leave holdfast.password out.");
+          "holdfast.password is set, but holdfast.url also contains credentials.",
+          "Use holdfast.url=redis://HOST:PORT without credentials, or remove holdfast.password.");
     }
     return address
         .withLogin(Objects.requireNonNullElse(properties.username(), ""), password)

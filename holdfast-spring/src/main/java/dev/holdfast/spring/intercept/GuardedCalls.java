@@ -74,7 +74,7 @@ public final class GuardedCalls implements SmartLifecycle {
     try {
       if (stopping) {
         throw new ClientClosedException(
-            "Lock '" + lockName + "' is not taken any more: the application stops",
+            "Cannot acquire lock '" + lockName + "': the application is shutting down",
             lockName,
             store,
             null);
@@ -154,8 +154,9 @@ public final class GuardedCalls implements SmartLifecycle {
       if (nanos <= 0 && !underWay.isEmpty()) {
         LOGGER.log(
             Level.WARNING,
-            "The application stops with {0} guarded calls under way, after {1}; their locks are"
-                + " left to expire unless they finish before the client shuts down",
+            "The application is shutting down with @Locked calls still running ({0})"
+                + " after {1}; their locks are left to expire unless they finish before the"
+                + " client shuts down",
             underWay.size(),
             DurationText.of(shutdownTimeout.get()));
       }

@@ -54,8 +54,8 @@ public final class HeldLocks {
       throw new dev.holdfast.ReentrantWaitException(
           "Lock '"
               + name
-              + "': this thread holds it to read and would wait for itself to hold it alone; take"
-              + " it with mode WRITE in the outer method",
+              + "': this thread holds the read lock and would wait for itself to acquire the"
+              + " write lock; use mode WRITE in the outer method",
           name,
           client.store(),
           null);

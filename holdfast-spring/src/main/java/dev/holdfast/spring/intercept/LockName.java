@@ -70,14 +70,14 @@ final class LockName {
   private List<Expression> parse() {
     if (template.isBlank()) {
       throw new LockedDeclarationException(
-          where + ": @Locked has no name; write @Locked(\"order:#{#orderId}\") or the like");
+          where + ": @Locked has no name; add one, such as @Locked(\"order:#{#orderId}\")");
     }
     Expression whole;
     try {
       whole = PARSER.parseExpression(template, new TemplateParserContext());
     } catch (ParseException unreadable) {
       throw new LockedDeclarationException(
-          where + ": the name '" + template + "' can't be read: " + unreadable.getMessage());
+          where + ": the name '" + template + "' cannot be parsed: " + unreadable.getMessage());
     }
     List<Expression> found =
         whole instanceof CompositeStringExpression composite
@@ -103,9 +103,9 @@ final class LockName {
             where
                 + ": the name '"
                 + template
-                + "' would be the text '"
+                + "' contains the literal text '"
                 + variable.group()
-                + "' itself; write #{"
+                + "'; write #{"
                 + variable.group()
                 + "}");
       }
@@ -116,9 +116,9 @@ final class LockName {
             where
                 + ": the name '"
                 + template
-                + "' would be the text '{"
+                + "' contains the literal text '{"
                 + name
-                + "}' itself; write #{#"
+                + "}'; write #{#"
                 + name
                 + "}");
       }
@@ -150,8 +150,8 @@ final class LockName {
             + name
             + ", and there is no such parameter; "
             + (known == null
-                ? "the names of parameters are not in the class, so compile with -parameters, or"
-                    + " write #p0 for the first one"
+                ? "the class file has no parameter names, so compile with -parameters,"
+                    + " or write #p0 for the first one"
                 : "the parameters are " + Arrays.toString(known)));
   }
 

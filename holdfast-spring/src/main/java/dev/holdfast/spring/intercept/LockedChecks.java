@@ -156,8 +156,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
     for (String call : SelfCalls.in(type, guarded)) {
       report(
           fenced,
-          ("In %s, %s on an object of the same class: if that is itself, the call passes"
-                  + " its proxy by and takes no lock. Move the method to another bean")
+          ("In %s, %s on an object of the same class: self-invocation bypasses the"
+                  + " proxy and takes no lock. Move the method to another bean")
               .formatted(type.getName(), call));
     }
   }
@@ -173,7 +173,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     if (!why.isEmpty()) {
       report(
           fenced,
-          "%s is @Locked and %s, so it can't be guarded: calls take no lock"
+          "%s is @Locked and %s, so it cannot be proxied: calls take no lock"
               .formatted(LockedMethods.where(method, type), why));
     }
   }
@@ -207,17 +207,18 @@ public final class LockedChecks implements SmartInitializingSingleton {
           report(
               fenced,
               type.getName()
-                  + ": its transactions begin before their locks, and are committed after the release,"
-                  + " so the next holder may not see what they wrote. Give the lock the smaller"
-                  + " order");
+                  + ": its transactions begin before their locks, and are committed after"
+                  + " the release, so the next holder may not see what they wrote. Give the"
+                  + " lock advice a lower order than the transaction advice");
         }
       }
     }
     if (!locked) {
       report(
           fenced,
-          ("Bean '%s' of %s has @Locked methods and no proxy: calls take no lock. It was made"
-                  + " too early, as a need of a BeanPostProcessor, or it is final or no Spring proxy")
+          ("Bean '%s' of %s has @Locked methods and no proxy: calls take no lock. It"
+                  + " was created too early, as a dependency of a BeanPostProcessor, or it is"
+                  + " final or not a Spring proxy")
               .formatted(bean, type.getName()));
     }
   }

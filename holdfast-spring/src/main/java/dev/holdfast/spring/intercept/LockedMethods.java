@@ -99,13 +99,15 @@ public final class LockedMethods {
     if (skip && type.isPrimitive() && type != void.class) {
       throw new LockedDeclarationException(
           where
-              + ": a call that is skipped has no "
+              + ": a skipped call has no "
               + type
               + " to return; return an object or void, or use ifBusy = THROW");
     }
     if (locked.onLost() == OnLost.INTERRUPT && result != Result.VALUE) {
       throw new LockedDeclarationException(
-          where + ": onLost = INTERRUPT has no thread to interrupt, since the work goes on later");
+          where
+              + ": onLost = INTERRUPT has no thread to interrupt, because the method is"
+              + " asynchronous");
     }
     if (!locked.client().isEmpty() && !beans.containsBean(locked.client())) {
       throw new LockedDeclarationException(
@@ -118,9 +120,9 @@ public final class LockedMethods {
     if (lease.isPresent() && atLeast.isPresent() && atLeast.get().compareTo(lease.get()) > 0) {
       throw new LockedDeclarationException(
           where
-              + ": a lease of "
+              + ": the lease time "
               + DurationText.of(lease.get())
-              + " can't be held for at least "
+              + " is shorter than atLeast "
               + DurationText.of(atLeast.get()));
     }
     return new LockedMethod(
@@ -171,8 +173,8 @@ public final class LockedMethods {
         .anyMatch(it -> it.getName().equals("kotlin.coroutines.Continuation"))) {
       throw new LockedDeclarationException(
           where
-              + ": the work of a suspend function goes on after the method has returned, which"
-              + " @Locked can't follow; use acquireAsync of the lock in it");
+              + ": @Locked does not support a suspend function, whose work continues after"
+              + " it returns; call the lock's acquireAsync inside it");
     }
     if (CompletionStage.class.isAssignableFrom(type)) {
       if (!type.isAssignableFrom(CompletableFuture.class)) {
@@ -187,9 +189,9 @@ public final class LockedMethods {
       }
       throw new LockedDeclarationException(
           where
-              + ": nobody tells when a "
+              + ": a "
               + type.getSimpleName()
-              + " has ended; return a CompletableFuture");
+              + " has no completion callback; return a CompletableFuture");
     }
     if (type.getName().equals("reactor.core.publisher.Mono")) {
       return Result.MONO;
@@ -200,7 +202,7 @@ public final class LockedMethods {
     if (type != Object.class
         && ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null) {
       throw new LockedDeclarationException(
-          where + ": return a Mono or a Flux; the end of a " + type.getName() + " is not followed");
+          where + ": return a Mono or a Flux; " + type.getName() + " is not supported");
     }
     return Result.VALUE;
   }
@@ -211,8 +213,7 @@ public final class LockedMethods {
     for (int i = 0; i < types.length; i++) {
       if (types[i] == Lease.class) {
         if (found >= 0) {
-          throw new LockedDeclarationException(
-              where + ": it has one lease, and so one parameter for it");
+          throw new LockedDeclarationException(where + ": only one Lease parameter is allowed");
         }
         found = i;
       }
@@ -238,8 +239,8 @@ public final class LockedMethods {
           where(method, targetClass)
               + ": there is no fallback '"
               + name
-              + "' with the same parameters, with or without a LockNotAcquiredException behind"
-              + " them, that returns a "
+              + "' with the same parameters, optionally followed by a"
+              + " LockNotAcquiredException, that returns a "
               + method.getReturnType().getSimpleName());
     }
     found.trySetAccessible();
@@ -270,7 +271,7 @@ public final class LockedMethods {
   private static Duration positive(Duration lease, String where) {
     if (lease.toMillis() < 1) {
       throw new LockedDeclarationException(
-          where + ": a lease of " + DurationText.of(lease) + " would be over before it begins");
+          where + ": the lease time " + DurationText.of(lease) + " is too short");
     }
     return lease;
   }

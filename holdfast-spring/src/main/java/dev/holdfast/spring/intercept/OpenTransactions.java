@@ -35,9 +35,9 @@ final class OpenTransactions {
         && warned.add(call.method().where())) {
       LOGGER.log(
           Level.WARNING,
-          "{0} is called within a transaction, and its lock is released before that is committed:"
-              + " the next holder may not see what was written. Take the lock around the"
-              + " transaction, or give the method its own by REQUIRES_NEW",
+          "{0} is called within a transaction, and its lock is released before that is"
+              + " committed: the next holder may not see what was written. Acquire the lock"
+              + " outside the transaction, or give the method its own with REQUIRES_NEW",
           call.method().where());
     }
   }

@@ -77,14 +77,14 @@ final class Releases {
     try {
       view = client.lock(name).inspect();
     } catch (RuntimeException silent) {
-      LOGGER.log(Level.DEBUG, "Who holds the lock is not known", silent);
+      LOGGER.log(Level.DEBUG, "Cannot determine the lock's holder", silent);
     }
     String holders =
         view == null || view.holders().isEmpty()
-            ? "its holder is not known any more"
+            ? "its holder is unknown"
             : view.holders().size() == 1
                 ? "it is held by " + view.holders().get(0).party()
-                : "it is held by " + view.holders().size();
+                : "it has " + view.holders().size() + " holders";
     int waiting = view == null ? 0 : view.queue().size();
     return new LockNotAcquiredException(
         "Lock '"
@@ -93,8 +93,8 @@ final class Releases {
             + DurationText.of(wait)
             + ": "
             + holders
-            + (waiting == 0 ? "" : ", " + waiting + " more wait")
-            + ". Wait longer, skip, or look at the holder",
+            + (waiting == 0 ? "" : ", " + waiting + " waiting")
+            + ". Wait longer, skip the call, or inspect the holder",
         name,
         client.store(),
         view);

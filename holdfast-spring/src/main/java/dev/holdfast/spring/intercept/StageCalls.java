@@ -20,7 +20,8 @@ final class StageCalls {
           call.method().where()
               + ": this thread holds '"
               + call.name()
-              + "' already, for a time that ends before the work of this method does",
+              + "' already, and would release it before this method's asynchronous work"
+              + " completes",
           call.name(),
           call.client().store(),
           null);

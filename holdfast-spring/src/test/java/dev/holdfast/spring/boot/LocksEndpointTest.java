@@ -50,7 +50,7 @@ class LocksEndpointTest {
       waiting.cancel(true);
       assertThatThrownBy(() -> endpoint.release("a/b {c}", "no number"))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("'no number' is no token");
+          .hasMessageContaining("'no number' is not a fencing token");
       assertThat(endpoint.release("a/b {c}", "1"))
           .containsEntry("released", false)
           .containsEntry("outcome", "NOT_HELD");

@@ -107,7 +107,7 @@ class C137_loginsOfTheirOwnTest {
       String wrong = group.uri().replace(":secret@", ":guessed@") + options("another", false);
       assertThatThrownBy(() -> LockClient.connect(wrong).close())
           .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("check user and password of the address")
+          .hasMessageContaining("check the user and password in the address")
           .hasMessageNotContaining("guessed");
       try (LockClient client =
           LockClient.builder(group.uri() + options("another", false)).sessionTtl(TTL).connect()) {

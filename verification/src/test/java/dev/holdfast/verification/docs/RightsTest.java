@@ -235,7 +235,7 @@ class RightsTest {
         assertThatThrownBy(() -> other.lock("a").acquire(Duration.ofSeconds(1)))
             .isInstanceOf(StoreRefusedException.class)
             .hasMessageContaining("request-lock-5.lua")
-            .hasMessageContaining("rights that " + PAGE);
+            .hasMessageContaining("permissions listed in " + PAGE);
         held.close();
       }
     }
