@@ -7,12 +7,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The options of an address whose store is reached over the network. Those that mean the same for
- * each such store are read here: {@code timeout} and {@code connectTimeout}, and the files of TLS,
- * {@code ca}, {@code cert} and {@code key}.
+ * Parses the address options common to network stores: {@code timeout}, {@code connectTimeout}, and
+ * the TLS files {@code ca}, {@code cert} and {@code key}.
  *
- * <p>Immutable. Messages repeat names, durations and paths; never another text, which may be a
- * secret.
+ * <p>Immutable. Error messages quote only names, durations and paths, since other values may be
+ * secrets.
  */
 public final class AddressOptions {
 
@@ -40,15 +39,15 @@ public final class AddressOptions {
   }
 
   /**
-   * Checks which options there are, and reads those that mean the same for each store.
+   * Validates the option names and parses the common options.
    *
    * @param address the address
-   * @param encrypted whether its scheme asks for TLS, without which some options have no meaning
-   * @param store what messages call the store
-   * @param known the names that the store knows
+   * @param encrypted whether the scheme enables TLS
+   * @param store the store's name in messages
+   * @param known the option names that the store supports
    * @return the options
-   * @throws IllegalArgumentException if one is unknown or has no meaning here, if a time-out is not
-   *     allowed, if one of {@code cert} and {@code key} is missing, or a file can't be used
+   * @throws IllegalArgumentException if an option is unknown or requires TLS, a timeout is out of
+   *     range, only one of {@code cert} and {@code key} is set, or a file is unusable
    */
   public static AddressOptions of(
       StoreAddress address, boolean encrypted, String store, List<String> known) {
@@ -98,10 +97,10 @@ public final class AddressOptions {
   }
 
   /**
-   * What an option is set to.
+   * Returns an option's value.
    *
    * @param name its name
-   * @return the text, decoded; empty if the address does not have the option
+   * @return the decoded value; empty if not set
    */
   public Optional<String> text(String name) {
     return Optional.ofNullable(texts.get(name));
@@ -118,7 +117,7 @@ public final class AddressOptions {
   }
 
   /**
-   * How long a command may stay without an answer.
+   * Returns the command timeout.
    *
    * @return {@code timeout}, or 2 seconds
    */
@@ -127,7 +126,7 @@ public final class AddressOptions {
   }
 
   /**
-   * How long an attempt to connect may take, its checks included.
+   * Returns the timeout of one connection attempt, including its checks.
    *
    * @return {@code connectTimeout}, or 5 seconds
    */
@@ -136,10 +135,10 @@ public final class AddressOptions {
   }
 
   /**
-   * A bound for how long something may take.
+   * Parses a timeout option.
    *
-   * @param name the option that sets it
-   * @param otherwise what holds without that option
+   * @param name the option
+   * @param otherwise the default
    * @return the duration
    * @throws IllegalArgumentException if the option is not a duration from 50 milliseconds to 5
    *     minutes

@@ -54,7 +54,7 @@ public final class DurationText {
   /**
    * Parses a duration, ignoring surrounding whitespace.
    *
-   * @param what what it is for, as a message would name it: {@code ttl}
+   * @param what the setting's name in messages, such as {@code ttl}
    * @param text the duration
    * @return the duration, which may be zero but not negative
    * @throws IllegalArgumentException if the text is not a duration; the message names what, text
@@ -115,15 +115,14 @@ public final class DurationText {
   }
 
   /**
-   * Reads a duration that has to be within a range.
+   * Parses a duration and checks its range.
    *
-   * @param what what it is for, as a message would name it: {@code ttl}
+   * @param what the setting's name in messages, such as {@code ttl}
    * @param text as for {@link #parse(String, String)}
-   * @param min the shortest that is allowed
-   * @param max the longest that is allowed
+   * @param min the minimum, inclusive
+   * @param max the maximum, inclusive
    * @return the duration
-   * @throws IllegalArgumentException if the text has another form, or the duration is outside of
-   *     the range; the message names what, text and range
+   * @throws IllegalArgumentException if the text is malformed or out of range
    */
   public static Duration parse(String what, String text, Duration min, Duration max) {
     Duration value = parse(what, text);

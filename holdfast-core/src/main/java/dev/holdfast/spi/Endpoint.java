@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Where a server is reached.
+ * A server's host and port.
  *
- * @param host its name or address, one of IPv6 without brackets
+ * @param host a host name or IP address; IPv6 without brackets
  * @param port its port
  */
 public record Endpoint(String host, int port) {
@@ -53,7 +53,7 @@ public record Endpoint(String host, int port) {
     return port;
   }
 
-  /** Host and port as an address has them: {@code cache:6379} or {@code [::1]:6379}. */
+  /** Returns {@code cache:6379} or {@code [::1]:6379}. */
   @Override
   public String toString() {
     return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;

@@ -1,11 +1,9 @@
 package dev.holdfast.spi;
 
 /**
- * The store's yes: the request holds its units from now on.
+ * Confirms that a request holds its units.
  *
- * @param sequence the store's order: positive, at most 2^53 - 1, greater than that of every earlier
- *     grant of the resource
- * @param othersWait whether requests of other clients or sessions wait in the queue; a store that
- *     does not know says true
+ * @param sequence from 1 to 2^53 - 1, and greater than that of every earlier grant of the resource
+ * @param othersWait whether other sessions are waiting; true if the store does not know
  */
 public record Grant(long sequence, boolean othersWait) {}

@@ -1,20 +1,19 @@
 package dev.holdfast.spi;
 
-/** What a store answers about a latch, which it may be asked any number of times. */
+/** The result of {@link StoreSession#latch}. */
 public sealed interface LatchAnswer {
 
   /**
-   * What was asked for is so, by this call or by an earlier one of the same id.
+   * The request was applied, by this call or an earlier one with the same id.
    *
-   * @param state the latch after it
+   * @param state the resulting state
    */
   record Applied(LatchState state) implements LatchAnswer {}
 
   /**
-   * This call changed nothing, because the round that it names is not the last one, or because the
-   * count can't be set while a round is open.
+   * Nothing changed: the request names an outdated round, or sets the count while a round is open.
    *
-   * @param state the latch as it is
+   * @param state the current state
    */
   record Other(LatchState state) implements LatchAnswer {}
 

@@ -3,16 +3,15 @@ package dev.holdfast.spi;
 import dev.holdfast.DistributedCountDownLatch;
 
 /**
- * What a client asks of a count-down latch.
+ * An operation on a count-down latch.
  *
- * <p>Whatever changes the latch names the round to which it belongs, which the client has learnt
- * before by looking. If that is not the last round any more, nothing is changed: so a command that
- * is sent again, or arrives late, can't hit the next round.
+ * <p>Every update names a round that the client has read before, and has no effect unless that is
+ * still the latest round. A retried or delayed command therefore cannot affect the next round.
  */
 public sealed interface LatchRequest {
 
   /**
-   * The request's own id, never used for another one.
+   * Returns the unique request id.
    *
    * @return the id
    */
@@ -26,17 +25,17 @@ public sealed interface LatchRequest {
   ResourceId latch();
 
   /**
-   * Look. Changes nothing.
+   * Reads the latch.
    *
-   * @param id the request's own id
+   * @param id the unique request id
    * @param latch the latch
    */
   record Look(RequestId id, ResourceId latch) implements LatchRequest {
 
     /**
-     * Refuses what is not a latch.
+     * Validates the arguments.
      *
-     * @param id the request's own id
+     * @param id the unique request id
      * @param latch the latch
      */
     public Look {
@@ -45,19 +44,19 @@ public sealed interface LatchRequest {
   }
 
   /**
-   * Look, and be told once by {@link SessionListener#onLatchEnded} when the present round is over,
-   * if there is one. The store remembers the last session that has asked so under this id, until it
-   * has told it, the request is taken back by {@link StoreSession#release}, or the session ends.
+   * Reads the latch and, if a round is open, subscribes to {@link SessionListener#onLatchEnded}.
+   * The subscription belongs to the last session that used this id, and ends with the notification,
+   * with {@link StoreSession#release} or with the session.
    *
-   * @param id the request's own id
+   * @param id the unique request id
    * @param latch the latch
    */
   record Await(RequestId id, ResourceId latch) implements LatchRequest {
 
     /**
-     * Refuses what is not a latch.
+     * Validates the arguments.
      *
-     * @param id the request's own id
+     * @param id the unique request id
      * @param latch the latch
      */
     public Await {
@@ -66,21 +65,21 @@ public sealed interface LatchRequest {
   }
 
   /**
-   * Begin a round, unless the present one has not ended. A store knows its last round by the id of
-   * the request that began it, and does not begin another one for that.
+   * Starts a round unless one is open. The store records the id that started the latest round, so a
+   * retry does not start another.
    *
-   * @param id the request's own id
+   * @param id the unique request id
    * @param latch the latch
-   * @param round the last round, over; 0 if there is none
+   * @param round the latest round, which has ended; 0 if there is none
    * @param count from 0, for a round that ends at once, to {@link
    *     DistributedCountDownLatch#COUNT_MAX}
    */
   record SetCount(RequestId id, ResourceId latch, long round, long count) implements LatchRequest {
 
     /**
-     * Refuses what is not a latch or not a count.
+     * Validates the arguments.
      *
-     * @param id the request's own id
+     * @param id the unique request id
      * @param latch the latch
      * @param round the last round
      * @param count the count
@@ -94,19 +93,18 @@ public sealed interface LatchRequest {
   }
 
   /**
-   * Count down once, and never again for the same id in the same round. At zero, who awaits is
-   * told.
+   * Decrements the count, at most once per id and round. Waiters are notified at zero.
    *
-   * @param id the request's own id
+   * @param id the unique request id
    * @param latch the latch
-   * @param round the round, over or not
+   * @param round the round, open or ended
    */
   record CountDown(RequestId id, ResourceId latch, long round) implements LatchRequest {
 
     /**
-     * Refuses what is not a latch or not a round.
+     * Validates the arguments.
      *
-     * @param id the request's own id
+     * @param id the unique request id
      * @param latch the latch
      * @param round the round
      */
@@ -117,18 +115,18 @@ public sealed interface LatchRequest {
   }
 
   /**
-   * Forget the latch. Who awaits is told.
+   * Deletes the latch and notifies its waiters.
    *
-   * @param id the request's own id
+   * @param id the unique request id
    * @param latch the latch
-   * @param round the last round, over or not
+   * @param round the latest round, open or ended
    */
   record Delete(RequestId id, ResourceId latch, long round) implements LatchRequest {
 
     /**
-     * Refuses what is not a latch or not a round.
+     * Validates the arguments.
      *
-     * @param id the request's own id
+     * @param id the unique request id
      * @param latch the latch
      * @param round the round
      */

@@ -1,23 +1,22 @@
 package dev.holdfast.spi;
 
 /**
- * A count-down latch at one moment.
+ * A snapshot of a count-down latch.
  *
- * <p>A round begins when the count is set, and ends when it has reached zero. Rounds are numbered,
- * and no number is used again for the same name, whatever was lost or deleted in between.
+ * <p>A round starts when the count is set and ends at zero. Round numbers are never reused for a
+ * name, even after deletion or data loss.
  *
- * @param round the last round that the store knows, and the present one while its count is not
- *     zero; 0 when the store knows nothing of the latch
- * @param unbrokenFrom the first of those rounds of which the store knows that each but the last has
- *     ended by reaching zero; 0 when it knows nothing
- * @param count how often is still to be counted down
+ * @param round the latest round, open while the count is positive; 0 if the latch does not exist
+ * @param unbrokenFrom the earliest round from which all rounds before the latest are known to have
+ *     reached zero; 0 if the latch does not exist
+ * @param count the remaining count
  */
 public record LatchState(long round, long unbrokenFrom, long count) {
 
-  /** What a store says of a latch that was never set, was deleted, or is forgotten. */
+  /** The state of a latch that was never set, was deleted or has expired. */
   public static final LatchState NONE = new LatchState(0, 0, 0);
 
-  /** What has become of a round. */
+  /** The status of a round. */
   public enum Standing {
     /** Its count is not zero yet. */
     OPEN,
@@ -28,10 +27,10 @@ public record LatchState(long round, long unbrokenFrom, long count) {
   }
 
   /**
-   * What has become of a round that was seen open.
+   * Returns the status of a round that was previously seen open.
    *
    * @param seen the round's number
-   * @return its standing in this state
+   * @return its status in this snapshot
    */
   public Standing standingOf(long seen) {
     if (seen == round && count > 0) {

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A part of a list of what is held or waited for.
+ * One page of {@link LockStore#list}.
  *
- * @param found what is in it; may be empty although others follow
- * @param next where to go on; empty at the end
+ * @param found the entries; may be empty even if more pages follow
+ * @param next the cursor of the next page; empty on the last page
  */
 public record ListPage(List<LockSummary> found, Optional<String> next) {
 
   /**
    * Copies the list.
    *
-   * @param found what is in it
-   * @param next where to go on
+   * @param found the entries
+   * @param next the cursor of the next page
    */
   public ListPage {
     found = List.copyOf(found);

@@ -13,10 +13,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A system that keeps the truth about sessions, resources and queues.
+ * A client's connection to the system that stores sessions, resources and queues.
  *
- * <p>A store knows nothing of threads, reentrancy or Java locks. All its methods are asynchronous
- * and thread-safe; stages complete as those of {@link StoreSession} do.
+ * <p>The engine handles threads, reentrancy and Java locks. All methods are thread-safe and
+ * non-blocking; stages complete as described in {@link StoreSession}.
  */
 public interface LockStore {
 
@@ -28,32 +28,34 @@ public interface LockStore {
   String kind();
 
   /**
-   * Where the store is, for people.
+   * Returns the address for display.
    *
    * @return the address without secrets
    */
   String address();
 
   /**
-   * What messages call the store.
+   * Returns the store's name in messages.
    *
-   * @return for example {@code Redis at cache:6379}, without secrets; fit to begin a sentence
+   * @return for example {@code Redis at cache:6379}: no secrets, and usable at the start of a
+   *     sentence
    */
   default String description() {
     return "The store " + address();
   }
 
   /**
-   * How many independent parts the store has, each with sessions of its own.
+   * Returns the number of shards, each of which has its own sessions.
    *
-   * @return at least 1, constant; 1 unless the store says otherwise
+   * @return a constant of at least 1
    */
   default int shards() {
     return 1;
   }
 
   /**
-   * The part to which a resource belongs, for good. Whoever has several says it for each.
+   * Returns a resource's shard, which must never change. Override this together with {@link
+   * #shards}.
    *
    * @param resource the resource
    * @return from 0 to {@code shards() - 1}
@@ -72,67 +74,64 @@ public interface LockStore {
   default void checkName(String name) {}
 
   /**
-   * How long a call may stay without an answer before it fails.
+   * Returns how long a call waits for a response before it fails.
    *
-   * @return the command time-out
+   * @return the command timeout
    */
   Duration commandTimeout();
 
   /**
-   * How long the record of a resource outlives the last call about a request that holds it or waits
-   * for it, independent of the session. The engine asks again about every held request at a quarter
-   * of it, and counts it into the validity of a lease.
+   * Returns how long a resource's record survives the last call by a holder or waiter,
+   * independently of the session. The engine repeats each held request after a quarter of this
+   * time, and limits lease validity by it.
    *
-   * @return the time; empty when records end only with their session
+   * @return the TTL; empty if records expire only with their session
    */
   Optional<Duration> recordTtl();
 
   /**
-   * Whether several requests may hold a resource beside each other, a part of its units each. If
-   * not, only requests for all units of a lock are served, and every other call about units or
-   * latches fails with {@link dev.holdfast.StoreRefusedException}.
+   * Whether several requests can hold units of one resource at once. If not, the store supports
+   * only exclusive locks, and other calls fail with {@link dev.holdfast.StoreRefusedException}.
    *
-   * @return whether there are shared locks, semaphores and latches; constant
+   * @return whether shared locks, semaphores and latches are supported; constant
    */
   boolean sharesUnits();
 
   /**
-   * Whether who waits is served in order of arrival, if it asks for that. If not, a request that is
-   * {@link Request#fair} fails with {@link dev.holdfast.StoreRefusedException}.
+   * Whether waiters can be served in FIFO order. If not, a {@link Request#fair} request fails with
+   * {@link dev.holdfast.StoreRefusedException}.
    *
-   * @return whether there is an order; constant
+   * @return whether fair locks are supported; constant
    */
   default boolean keepsOrder() {
     return true;
   }
 
   /**
-   * Where to find what this store has not, for messages.
+   * Suggests an alternative in messages about unsupported features.
    *
-   * @return a half sentence such as {@code a store of redis:// has them}; empty when nothing is
-   *     known
+   * @return a clause such as {@code use a redis:// address}; empty if there is none
    */
   default String elsewhere() {
     return "";
   }
 
   /**
-   * Whether {@link StoreSession#requestTogether} is served. If not, several locks are asked for one
-   * after the other.
+   * Whether {@link StoreSession#requestTogether} is supported. If not, the engine acquires several
+   * locks one at a time.
    *
-   * @return whether there is one step for several requests; constant
+   * @return whether batch acquisition is supported; constant
    */
   default boolean takesTogether() {
     return false;
   }
 
   /**
-   * Whether a failure shows that the store is there, and only can't serve one of its parts for as
-   * long as that is being moved. Callers without a limit go on waiting then, which they don't for
-   * long when a store gives no sign of life.
+   * Whether a failure means that the store is reachable but a shard is migrating. Callers without a
+   * timeout then keep waiting, whereas they eventually give up on an unreachable store.
    *
-   * @param failure what a call of this store failed with
-   * @return whether to wait on, however long it takes
+   * @param failure the failure of a call to this store
+   * @return whether to keep waiting indefinitely
    */
   default boolean isMoving(HoldfastException failure) {
     return false;
@@ -178,11 +177,10 @@ public interface LockStore {
   CompletionStage<Void> connect();
 
   /**
-   * Why the store can't be used yet. Asked when whoever connects waits no longer for {@link
-   * #connect}.
+   * Explains why the store is not usable yet. Called when the wait for {@link #connect} times out.
    *
-   * @param waited how long it was waited for
-   * @return what to tell; empty if it can be used all the same
+   * @param waited how long the caller waited
+   * @return the exception to report; empty if the store is usable nonetheless
    */
   default Optional<HoldfastException> missing(Duration waited) {
     return Optional.of(
@@ -195,63 +193,61 @@ public interface LockStore {
   }
 
   /**
-   * Opens a fresh session. An opening whose outcome is unknown is abandoned, never sent again.
+   * Opens a new session. An attempt with an unknown outcome is abandoned, never resent.
    *
-   * @param shard the part of the store
-   * @param ttl the time to live asked for
-   * @param listener told of the session's events from then on
+   * @param shard the shard
+   * @param ttl the requested time to live
+   * @param listener receives the session's events
    * @return the session
    */
   CompletionStage<StoreSession> openSession(int shard, Duration ttl, SessionListener listener);
 
   /**
-   * Asks who holds and who waits, or for the count of a latch. Changes nothing.
+   * Reads a resource's holders and waiters, or a latch's count.
    *
    * @param resource the resource
-   * @return the view; without holders and waiters when the store knows nothing of it
+   * @return the view; without holders and waiters if the resource does not exist
    */
   CompletionStage<LockView> inspect(ResourceId resource);
 
   /**
-   * Asks for the permits of a semaphore. Changes nothing.
+   * Reads a semaphore's permits.
    *
    * @param semaphore the semaphore
-   * @return how many it has and how many are free; empty when none are set
+   * @return the total and available permits; empty if none are set
    */
   CompletionStage<Optional<Permits>> permits(ResourceId semaphore);
 
   /**
-   * Lists what is held or waited for, and open latches, page by page, so that no call is long
-   * however much there is. Whatever is held from the first page to the last is in one of them,
-   * perhaps in several. Changes nothing.
+   * Lists resources with holders or waiters, and open latches, in pages of bounded cost. A resource
+   * that is held throughout the listing appears at least once. Read-only.
    *
-   * @param pattern which names
-   * @param cursor where to go on, as the page before said; empty for the first page
+   * @param pattern the names to include
+   * @param cursor the previous page's cursor; empty for the first page
    * @return a page; it may take several calls to the store
    */
   CompletionStage<ListPage> list(NamePattern pattern, String cursor);
 
   /**
-   * Has the client that holds a resource give a lease up. The note of it is kept with the holder's
-   * session until the client acknowledges; the resource passes on when the client releases it, or
-   * with the session's end. Asking again tells the client again and changes nothing more. The
-   * grant's minimum hold, if it has one, is removed at once.
+   * Revokes a lease. The revocation is stored with the holder's session until acknowledged, and the
+   * resource is handed off when the holder releases it or its session ends. Repeating the call only
+   * notifies the holder again. Any minimum hold of the grant is removed immediately.
    *
-   * @param resource what is held
+   * @param resource the held resource
    * @param sequence the sequence of the grant; no other grant is affected
-   * @param token the one lease of the grant that is meant; empty for whichever is present
-   * @param force whether the resource will be released for the client, without waiting for it; the
-   *     client is told, and nothing else is done here
-   * @return whether the holder was told
+   * @param token the fencing token of the lease to revoke; empty for the grant's current lease
+   * @param force whether the caller will release the resource without waiting for the holder; the
+   *     store only passes this flag on
+   * @return whether the revocation was recorded
    */
   CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force);
 
   /**
-   * Disconnects and frees everything that the store uses here. Sessions that were not closed end by
-   * their time to live. Later calls do nothing.
+   * Disconnects and frees local resources. Sessions that are still open expire by their TTL.
+   * Idempotent.
    *
-   * @return completes when all is freed
+   * @return completes when the resources are freed
    */
   CompletionStage<Void> close();
 }

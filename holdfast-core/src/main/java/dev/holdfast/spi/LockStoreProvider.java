@@ -2,7 +2,7 @@ package dev.holdfast.spi;
 
 import java.util.Set;
 
-/** Makes stores for URI schemes; found by {@link java.util.ServiceLoader}. */
+/** Creates stores for URI schemes. Discovered through {@link java.util.ServiceLoader}. */
 public interface LockStoreProvider {
 
   /**
@@ -13,10 +13,10 @@ public interface LockStoreProvider {
   Set<String> schemes();
 
   /**
-   * Makes a store. Does not connect.
+   * Creates a store without connecting.
    *
    * @param address the store's address; its scheme is one of {@link #schemes}
-   * @param context what the store shares with its client
+   * @param context the client's identity and services
    * @return the store
    * @throws IllegalArgumentException if the address is malformed or has an unknown option; the
    *     message never repeats a password

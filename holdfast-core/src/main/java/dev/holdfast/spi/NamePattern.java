@@ -3,8 +3,8 @@ package dev.holdfast.spi;
 import java.util.Arrays;
 
 /**
- * A pattern of names: {@code *} stands for any text, {@code ?} for any one character, and whatever
- * follows a {@code \} for itself. The whole name must match. Immutable.
+ * An immutable glob that must match the whole name: {@code *} matches any string, {@code ?} matches
+ * one character, and {@code \} escapes the next character.
  */
 public final class NamePattern {
 
@@ -21,9 +21,9 @@ public final class NamePattern {
   }
 
   /**
-   * Reads a pattern.
+   * Parses a pattern.
    *
-   * @param text the pattern; there is none that is malformed
+   * @param text the pattern; every string is valid
    * @return the pattern
    */
   public static NamePattern of(String text) {
@@ -47,9 +47,8 @@ public final class NamePattern {
   }
 
   /**
-   * Compares a name. However many {@code *} there are, it takes no more steps than the lengths of
-   * both multiplied: when the rest behind one of them does not fit, only the last of them is made
-   * longer.
+   * Matches a name in O(pattern length × name length) steps, by backtracking only to the last
+   * {@code *}.
    *
    * @param name the name
    * @return whether it matches

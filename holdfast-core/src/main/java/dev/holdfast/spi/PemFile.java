@@ -9,19 +9,19 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 
 /**
- * Checks the files of certificates and keys that an address names, before anything is connected:
- * drivers read them late, and say then that the server can't be reached.
+ * Validates certificate and key files before connecting. Drivers read them late and report a bad
+ * file as an unreachable server.
  */
 public final class PemFile {
 
   private PemFile() {}
 
   /**
-   * Checks that a file has certificates.
+   * Checks that a file contains a certificate.
    *
    * @param option the option that names it, for messages
    * @param path the file
-   * @throws IllegalArgumentException if it can't be read, or has none
+   * @throws IllegalArgumentException if the file is unreadable or has no certificate
    */
   public static void checkCertificates(String option, Path path) {
     byte[] content = read(option, path);
@@ -39,12 +39,11 @@ public final class PemFile {
   }
 
   /**
-   * Checks that a file has a private key that can be used as it is.
+   * Checks that a file contains an unencrypted PKCS #8 private key.
    *
    * @param option the option that names it, for messages
    * @param path the file
-   * @throws IllegalArgumentException if it can't be read, has none, or the key is encrypted or in a
-   *     form that only some programs read
+   * @throws IllegalArgumentException if the file is unreadable or has no such key
    */
   public static void checkKey(String option, Path path) {
     String text = new String(read(option, path), StandardCharsets.ISO_8859_1);

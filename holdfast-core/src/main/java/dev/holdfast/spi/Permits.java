@@ -1,10 +1,9 @@
 package dev.holdfast.spi;
 
 /**
- * The permits of a semaphore at one moment.
+ * A snapshot of a semaphore's permits.
  *
- * @param capacity how many were set
- * @param available how many of them nobody holds; negative when more are held than are left after a
- *     reduction
+ * @param capacity the total
+ * @param available the total minus the permits held; can be negative after a reduction
  */
 public record Permits(int capacity, int available) {}

@@ -1,26 +1,25 @@
 package dev.holdfast.spi;
 
 /**
- * What a store answers to a change of permits, which it may be asked any number of times.
+ * The result of {@link StoreSession#changePermits}.
  *
  * @param outcome what the store did
  * @param permits how many permits the semaphore has now; 0 when none are set or the session is gone
  */
 public record PermitsAnswer(Outcome outcome, int permits) {
 
-  /** What became of the change. */
+  /** The outcome of the change. */
   public enum Outcome {
-    /** It was made, now or by an earlier call about it. */
+    /** Applied, by this call or an earlier one with the same id. */
     CHANGED,
-    /** Permits were set before, and stay. */
+    /** The permits were already set; nothing changed. */
     ALREADY_SET,
-    /** There would be fewer than none, or more than {@link Integer#MAX_VALUE}; nothing changed. */
+    /** The total would be negative or exceed {@link Integer#MAX_VALUE}; nothing changed. */
     OUT_OF_RANGE,
-    /** No permits are set, so that there is nothing to add to or to delete. */
+    /** No permits are set, so there is nothing to add to or delete. */
     NOT_SET,
     /**
-     * It was sent before, so long ago or before so many others that it can't be known any more
-     * whether it was made. Nothing changed now.
+     * The retry is too old to determine whether the change was applied. This call changed nothing.
      */
     UNKNOWN,
     /** The session has ended. */

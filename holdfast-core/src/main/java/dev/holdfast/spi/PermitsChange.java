@@ -3,43 +3,43 @@ package dev.holdfast.spi;
 import java.time.Duration;
 
 /**
- * A change of the permits that a semaphore has. They stay until they are deleted, whoever set them.
+ * A change to a semaphore's total permits, which persist until deleted.
  *
- * <p>A store knows the last {@link #REMEMBERED} changes of a semaphore again, and when it made
- * them. So an addition that is sent twice is made once: if it is not among them, and so many have
- * come since its first sending, the answer is {@link PermitsAnswer.Outcome#UNKNOWN}, and nothing
- * changes. A deletion is made again each time, and the changes before it are forgotten.
+ * <p>The store deduplicates by the ids and times of the last {@link #REMEMBERED} changes. If a
+ * retried addition may have dropped out of that history, the result is {@link
+ * PermitsAnswer.Outcome#UNKNOWN} and nothing changes. A deletion is applied every time and clears
+ * the history.
  *
- * @param id the change's own id, like a request's
+ * @param id the unique id of the change
  * @param semaphore the semaphore
- * @param action what to do
- * @param permits the number to do it with; 0 for {@link Action#DELETE}
- * @param age how long ago the store may have made it; zero when it is sent for the first time
+ * @param action the kind of change
+ * @param permits the operand; 0 for {@link Action#DELETE}
+ * @param age the time since the first attempt that may have been applied; zero on the first attempt
  */
 public record PermitsChange(
     RequestId id, ResourceId semaphore, Action action, int permits, Duration age) {
 
-  /** How many changes of a semaphore a store knows again. */
+  /** The number of changes per semaphore that a store retains for deduplication. */
   public static final int REMEMBERED = 100;
 
-  /** What to do. */
+  /** The kind of change. */
   public enum Action {
-    /** Set the number, 0 or more, if none is set. */
+    /** Sets the total, 0 or more, unless it is already set. */
     SET,
-    /** Add to the number, or take away if it is negative. */
+    /** Adds to the total; the operand may be negative. */
     ADD,
-    /** Forget the number. Who holds permits keeps them; who waits is refused. */
+    /** Deletes the total. Holders keep their permits, and waiters are refused. */
     DELETE
   }
 
   /**
-   * Refuses what is not a semaphore, not a number of permits, or not yet sent.
+   * Validates the arguments.
    *
-   * @param id the change's own id
+   * @param id the unique id of the change
    * @param semaphore the semaphore
-   * @param action what to do
-   * @param permits the number to do it with
-   * @param age how long ago the store may have made it
+   * @param action the kind of change
+   * @param permits the operand
+   * @param age the time since the first attempt
    * @throws IllegalArgumentException if the resource has another kind, permits is negative where it
    *     must not be, or age is negative
    */
@@ -56,21 +56,21 @@ public record PermitsChange(
   }
 
   /**
-   * A change that is sent for the first time.
+   * Creates the first attempt of a change.
    *
-   * @param id the change's own id
+   * @param id the unique id of the change
    * @param semaphore the semaphore
-   * @param action what to do
-   * @param permits the number to do it with
+   * @param action the kind of change
+   * @param permits the operand
    */
   public PermitsChange(RequestId id, ResourceId semaphore, Action action, int permits) {
     this(id, semaphore, action, permits, Duration.ZERO);
   }
 
   /**
-   * The same change, sent again.
+   * Returns this change as a retry.
    *
-   * @param since how long ago the store may have made it
+   * @param since the time since the first attempt that may have been applied
    * @return the change with its age
    */
   public PermitsChange again(Duration since) {

@@ -1,21 +1,21 @@
 package dev.holdfast.spi;
 
 /**
- * What a store answers to a release or cancellation, which it may be asked any number of times.
+ * The result of {@link StoreSession#release}.
  *
  * @param outcome what the store found
- * @param heldByOther whether another request holds units of the resource after the call; where
- *     several may hold it, also one whose session has ended unnoticed
+ * @param heldByOther whether another request holds the resource after the call; may count a shared
+ *     holder whose expiry has not been detected yet
  */
 public record ReleaseAnswer(Outcome outcome, boolean heldByOther) {
 
-  /** What became of the request. */
+  /** The outcome of the release. */
   public enum Outcome {
-    /** It was found, holding or waiting, and is no more. */
+    /** The request was holding or waiting, and has been removed. */
     RELEASED,
     /** It was not found; the session is alive. */
     NOT_HOLDING,
-    /** It was not found, or had no force any more, because the session has ended. */
+    /** The session has ended, and its requests with it. */
     GONE
   }
 }

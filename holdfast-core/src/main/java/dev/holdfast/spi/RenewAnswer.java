@@ -1,9 +1,9 @@
 package dev.holdfast.spi;
 
-/** What a store answers to a renewal. */
+/** The result of {@link StoreSession#renew}. */
 public enum RenewAnswer {
-  /** The session lives its full time to live again, counted from when the renewal was sent. */
+  /** The session is valid for its full TTL, counted from {@link StoreSession#renewedFrom}. */
   RENEWED,
-  /** The session has ended; it is never brought back. */
+  /** The session has ended permanently. */
   GONE
 }

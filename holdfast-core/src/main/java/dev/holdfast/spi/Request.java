@@ -4,21 +4,18 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * "Give this session so many units of the resource": granted, queued in order of arrival, or
- * refused.
+ * A request for units of a resource, which the store grants, queues in arrival order or refuses.
  *
- * @param id the request's own id
- * @param resource what is asked for
- * @param units how many units: {@link #ALL} of a lock to exclude everybody else, fewer to share it;
- *     a number of permits of a semaphore, or {@link #WHAT_IS_FREE}
- * @param mayWait whether it may be queued; otherwise it is granted at once or refused without a
- *     trace
- * @param fair whether it is strictly served in order of arrival: never passed over because its
- *     client does not seem to listen
- * @param leaseTime the bound of the lease when it is granted at once, at least a millisecond; a
- *     request that was queued gets its bound by {@link StoreSession#settle}
- * @param thread the name of the asking thread, for people
- * @param note a text for people; may be empty
+ * @param id the unique request id
+ * @param resource the requested resource
+ * @param units for a lock, {@link #ALL} for exclusive access or fewer for shared access; for a
+ *     semaphore, a number of permits or {@link #WHAT_IS_FREE}
+ * @param mayWait whether it may be queued; if not, a refusal leaves nothing in the store
+ * @param fair whether to use strict FIFO order, in which a disconnected waiter is not skipped
+ * @param leaseTime the lease time for an immediate grant, at least 1 ms; a queued request gets it
+ *     through {@link StoreSession#settle}
+ * @param thread the name of the requesting thread, for display
+ * @param note a note for display; may be empty
  */
 public record Request(
     RequestId id,
@@ -33,23 +30,20 @@ public record Request(
   /** All units of a lock, and so the capacity of every lock. */
   public static final int ALL = Integer.MAX_VALUE;
 
-  /**
-   * As many permits of a semaphore as are free when the request arrives, at least one. Such a
-   * request never waits, whatever it says.
-   */
+  /** Requests all available permits of a semaphore, at least one. Such a request never waits. */
   public static final int WHAT_IS_FREE = 0;
 
   /**
-   * Refuses a number of units that means nothing.
+   * Validates the number of units.
    *
-   * @param id the request's own id
-   * @param resource what is asked for
+   * @param id the unique request id
+   * @param resource the requested resource
    * @param units how many units
    * @param mayWait whether it may be queued
-   * @param fair whether it is strictly served in order of arrival
-   * @param leaseTime the bound of the lease when it is granted at once
-   * @param thread the name of the asking thread
-   * @param note a text for people
+   * @param fair whether to use strict FIFO order
+   * @param leaseTime the lease time for an immediate grant
+   * @param thread the name of the requesting thread
+   * @param note a note for display
    * @throws IllegalArgumentException if units is negative, or is {@link #WHAT_IS_FREE} of a lock
    */
   public Request {
@@ -59,15 +53,15 @@ public record Request(
   }
 
   /**
-   * Asks for all units.
+   * Creates a request for all units.
    *
-   * @param id the request's own id
-   * @param resource what is asked for
+   * @param id the unique request id
+   * @param resource the requested resource
    * @param mayWait whether it may be queued
-   * @param fair whether it is strictly served in order of arrival
-   * @param leaseTime the bound of the lease when it is granted at once
-   * @param thread the name of the asking thread
-   * @param note a text for people
+   * @param fair whether to use strict FIFO order
+   * @param leaseTime the lease time for an immediate grant
+   * @param thread the name of the requesting thread
+   * @param note a note for display
    */
   public Request(
       RequestId id,
@@ -81,7 +75,7 @@ public record Request(
   }
 
   /**
-   * The same request as it is sent again: only the first sending carries the bound of the lease.
+   * Returns this request as a retry. Only the first attempt carries the lease time.
    *
    * @return a request without lease time
    */

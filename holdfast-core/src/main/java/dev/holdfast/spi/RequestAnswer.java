@@ -2,21 +2,20 @@ package dev.holdfast.spi;
 
 import java.time.Duration;
 
-/** What a store answers to a request, which it may be asked any number of times. */
+/** The result of {@link StoreSession#request}. */
 public sealed interface RequestAnswer {
 
   /**
-   * The request holds its units; the same answer, with the same sequence, as often as it is asked
-   * while it does.
+   * The request holds its units. Repeating it returns the same sequence for as long as it does.
    *
    * @param grant the grant
-   * @param units how many units it holds now: those that it asked for, those that were free, or
-   *     those that {@link StoreSession#shrink} has left it
+   * @param units the units held now, which reflects {@link Request#WHAT_IS_FREE} and {@link
+   *     StoreSession#shrink}
    */
   record Granted(Grant grant, int units) implements RequestAnswer {
 
     /**
-     * It holds all units.
+     * Creates a grant of all units.
      *
      * @param grant the grant
      */
@@ -26,30 +25,27 @@ public sealed interface RequestAnswer {
   }
 
   /**
-   * The request waits in the store's queue; a grant comes by {@link SessionListener#onGrant}.
+   * The request is queued. Its grant arrives through {@link SessionListener#onGrant}.
    *
-   * @param place its place in the queue, 1 being next; 0 when the store does not tell
-   * @param checkAgainIn when to ask again in case that the message is lost: the shortest remaining
-   *     time of the present holders, as far as the store has looked at them
+   * @param place the queue position, starting at 1; 0 if unknown
+   * @param checkAgainIn when to poll in case no notification arrives: the shortest remaining time
+   *     of the holders that the store examined
    */
   record Queued(int place, Duration checkAgainIn) implements RequestAnswer {}
 
-  /**
-   * Not enough units are free, or somebody waits for the resource, and the request may not wait.
-   */
+  /** The request may not wait, and too few units are free or others are queued. */
   record Refused() implements RequestAnswer {}
 
   /**
-   * The request asks for more permits than the semaphore has, so that waiting is in vain; if it
-   * waited before, it does no more.
+   * The request exceeds the semaphore's total permits. If it was queued, it has been removed.
    *
-   * @param capacity how many permits it has
+   * @param capacity the total permits
    */
   record TooLarge(int capacity) implements RequestAnswer {}
 
-  /** Nobody has set the permits of the semaphore; if the request waited, it does no more. */
+  /** The semaphore's permits are not set. If the request was queued, it has been removed. */
   record NotSet() implements RequestAnswer {}
 
-  /** The session has ended in the store, and with it everything that hung on it. */
+  /** The session has ended, and its requests with it. */
   record Gone() implements RequestAnswer {}
 }

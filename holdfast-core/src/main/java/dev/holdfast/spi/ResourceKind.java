@@ -2,22 +2,22 @@ package dev.holdfast.spi;
 
 import dev.holdfast.LockKind;
 
-/** What a resource is, which decides where its records live and how many units it has. */
+/** The type of a resource, which determines its namespace and capacity. */
 public enum ResourceKind {
   /**
-   * A lock, of {@link Request#ALL} units. A mutex and a writer ask for all of them, a reader for
-   * one: so they all exclude each other under one name, but for readers among themselves.
+   * A lock with {@link Request#ALL} units. A mutex or writer requests all of them and a reader
+   * requests one, so only readers can hold a name together.
    */
   LOCK,
-  /** A semaphore: it has as many units as it was given permits by {@link PermitsChange}. */
+  /** A semaphore with one unit per permit; see {@link PermitsChange}. */
   SEMAPHORE,
   /** A count-down latch, which has no units: see {@link LatchRequest}. */
   LATCH;
 
   /**
-   * The kind as users know it.
+   * Converts to the API's type.
    *
-   * @return that of the same name
+   * @return the constant of the same name
    */
   public LockKind shown() {
     return LockKind.valueOf(name());

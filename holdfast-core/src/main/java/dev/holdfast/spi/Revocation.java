@@ -4,23 +4,22 @@ import dev.holdfast.LockView.Party;
 import java.util.OptionalLong;
 
 /**
- * An operator takes a lease away from the client that has it.
+ * An operator's revocation of a lease.
  *
- * @param id the request that holds
- * @param resource what it holds
- * @param token the fencing token of the one lease that is meant; empty means whichever lease of the
- *     grant is the present one
- * @param force whether the resource passes on without waiting for the client
- * @param by who takes it away, for people
+ * @param id the holding request
+ * @param resource the held resource
+ * @param token the fencing token of the revoked lease; empty for the grant's current lease
+ * @param force whether the resource is released without waiting for the holder
+ * @param by who revoked it, for display
  */
 public record Revocation(
     RequestId id, ResourceId resource, OptionalLong token, boolean force, Party by) {
 
   /**
-   * Whether a lease of the grant is meant.
+   * Whether this revocation applies to a lease of the grant.
    *
    * @param leaseToken its fencing token
-   * @return true if it is the one, or if any is
+   * @return true if the token matches or none was specified
    */
   public boolean means(long leaseToken) {
     return token.isEmpty() || token.getAsLong() == leaseToken;

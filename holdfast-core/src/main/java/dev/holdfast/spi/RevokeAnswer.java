@@ -1,16 +1,14 @@
 package dev.holdfast.spi;
 
-/**
- * What a store answers when a lease is to be taken away, which it may be asked any number of times.
- */
+/** The result of {@link LockStore#revoke}. */
 public sealed interface RevokeAnswer {
 
   /**
-   * The holder's client is told, and told again until it acknowledges; until then the resource
-   * stays held.
+   * The revocation is recorded. The holder is notified until it acknowledges, and keeps the
+   * resource until it releases.
    *
-   * @param holder the request that holds
-   * @param before whether the same was noted before and is not acknowledged yet
+   * @param holder the holding request
+   * @param before whether the same revocation was already pending
    */
   record Noted(RequestId holder, boolean before) implements RevokeAnswer {}
 

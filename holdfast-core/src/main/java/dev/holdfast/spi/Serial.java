@@ -7,12 +7,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs tasks one at a time and in the order in which they were given, without a thread and without
- * a lock: whoever finds nobody running runs its own task and all that are added meanwhile.
+ * A lock-free serial executor with no thread of its own. Tasks run one at a time in FIFO order: a
+ * thread that finds it idle runs its own task and all that are submitted meanwhile.
  *
- * <p>So a store can keep state that several of its threads change in plain fields, touched by such
- * tasks alone: each sees what the earlier ones wrote. Any thread may give tasks. Nobody ever waits,
- * and so no task may block: those behind it, of whatever thread, would stand still.
+ * <p>Thread-safe. Each task happens-before the next, so state confined to tasks needs no
+ * synchronization. Tasks must not block.
  */
 public final class Serial {
 
@@ -23,15 +22,14 @@ public final class Serial {
   /** How many tasks are in the queue or running; whoever raises it from 0 runs them. */
   private final AtomicInteger pending = new AtomicInteger();
 
-  /** Has no tasks yet. */
+  /** Creates an idle executor. */
   public Serial() {}
 
   /**
-   * Runs a task: now, on this thread, or right behind those that run now, on the thread that runs
-   * them. The latter holds for a task that another task gives as well, which therefore never runs
-   * inside of that one.
+   * Runs a task on this thread if the executor is idle, and queues it otherwise. Tasks never nest:
+   * one submitted by another runs after it.
    *
-   * @param task must not block; what it throws is logged, and the next tasks run all the same
+   * @param task must not block; an exception is logged and does not affect later tasks
    */
   public void run(Runnable task) {
     tasks.add(task);

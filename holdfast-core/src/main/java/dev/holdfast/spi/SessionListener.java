@@ -4,86 +4,95 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a store tells about a session unasked. Called on the store's threads, one call at a time for
- * a session, in the order of the events; an implementation neither blocks nor runs application
- * code. A message may be lost with a connection: the truth is in the store.
+ * Receives a session's events. The engine implements it without blocking or running application
+ * code.
+ *
+ * <p>A store calls it from any thread, one event at a time per session and in order of occurrence.
+ * Events are not ordered relative to responses unless a method says so: a grant may arrive before
+ * the response that queued its request. Events can be lost with a connection; the store's state is
+ * authoritative.
+ *
+ * <p>{@link #onDetached}, {@link #onAttached} and {@link #known} are optional. A store that
+ * reconnects transparently, such as etcd, never calls them, and the engine retries failed calls
+ * with backoff.
  */
 public interface SessionListener {
 
   /**
-   * A queued request was granted. May come twice, and for a request that is finished, which then is
-   * to be released.
+   * A queued request was granted. May be delivered twice, or for a finished request, which the
+   * engine then releases.
    *
    * @param id the request
-   * @param resource what it holds now
+   * @param resource the granted resource
    * @param grant the grant
    */
   void onGrant(RequestId id, ResourceId resource, Grant grant);
 
   /**
-   * Somebody began to wait for what a request of this session holds. Not told about semaphores,
-   * whose leases nobody passes on.
+   * Another session is waiting for a lock that this session holds, which limits local handoff. May
+   * be spurious. Not needed for semaphores, which have no local handoff.
    *
    * @param id the holding request
    */
   void onOthersWait(RequestId id);
 
   /**
-   * A queued request waits no more, because its semaphore has fewer permits now than it asks for,
-   * or none; or because the store could not keep its grant as safely as was asked for. Whoever asks
-   * again about it hears the reason, also if this message was lost. Also sent to a request that
-   * keeps waiting, so that it asks again and learns when a minimum hold ends.
+   * Prompts the engine to repeat a queued request. Despite the name, only the response to that call
+   * decides whether it is refused, and the store must give the same response if this event is lost.
+   *
+   * <p>Sent when a semaphore no longer has enough permits, when a grant could not be made durable,
+   * or when a waiter should learn the end of a minimum hold.
    *
    * @param id the request
    */
   void onRefused(RequestId id);
 
   /**
-   * A renewal has found that the store does not have some requests which the client had named as
-   * held. May come late; what is finished by then is to be ignored.
+   * The store no longer has requests that the client holds, typically detected by a renewal. May
+   * arrive late; finished requests are ignored.
    *
    * @param missing the requests: their leases are lost
    */
   default void onMissing(Set<RequestId> missing) {}
 
   /**
-   * A round of a latch that this session awaits is over; the store has forgotten that the session
-   * awaits it. May come twice, and late.
+   * An awaited latch round has ended, and the subscription with it. May be delivered twice or late.
    *
-   * @param id the request that awaits
+   * @param id the awaiting request
    * @param round the round
    * @param end how it ended
    */
   void onLatchEnded(RequestId id, long round, LatchEnd end);
 
   /**
-   * An operator takes a lease away from a request of this session. Comes when that is decided, and
-   * again with every renewal and every new connection until {@link StoreSession#acknowledge} was
-   * answered; also for a request that is finished.
+   * An operator has revoked a lease of this session. Repeated on every renewal and reattachment
+   * until {@link StoreSession#acknowledge} succeeds, even if the request has finished.
    *
-   * @param revocation which lease, and who takes it
+   * @param revocation the revocation
    */
   void onRevoked(Revocation revocation);
 
-  /** The connection is lost. Calls fail until {@link #onAttached}; messages may have been lost. */
+  /**
+   * The connection was lost, and events may have been lost with it. The engine suspends calls, so a
+   * store that reports this must report {@link #onAttached} or {@link #onGone} after reconnecting.
+   */
   void onDetached();
 
   /**
-   * What the session's client holds and waits for: asked when the store process has changed, so
-   * that a session which survived proves nothing about a grant that did not. The store then frees
-   * everything else of the client.
+   * Returns the client's requests. Called after a failover or restart, when a surviving session
+   * does not prove that its grants survived. The store then releases the client's other requests.
    *
-   * @return every request that is held, waits, or is on its way; not those being released
+   * @return all held, queued and in-flight requests, except those being released
    */
   List<Known> known();
 
   /**
-   * A new connection is attached and the session is verified on it, which counts as a renewal.
+   * The session was verified on a new connection, which counts as a renewal.
    *
-   * @param sentNanos the monotonic time at which the verification was sent; where a renewal has to
-   *     be confirmed before it counts, that of the last one which was
-   * @param processChanged whether another store process answers than before
-   * @param missing known requests, said to be held, that the store does not have: they are lost
+   * @param sentNanos the monotonic time at which the verification was sent; if renewals need
+   *     replica confirmation, that of the last confirmed renewal
+   * @param processChanged whether a different server process is responding
+   * @param missing held requests that the store no longer has; their leases are lost
    */
   void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing);
 
@@ -91,21 +100,21 @@ public interface SessionListener {
   void onGone();
 
   /**
-   * A request that the client knows.
+   * A request that the client is tracking.
    *
    * @param id its id
-   * @param resource what it asked for
+   * @param resource the requested resource
    * @param held whether it is held; otherwise it waits
-   * @param units how many units it may hold at most: fewer than it was granted, if it was to be
-   *     shrunk since; {@link Request#ALL} sets no limit
+   * @param units the most units it may hold, lower than granted once a shrink was requested; {@link
+   *     Request#ALL} for no limit
    */
   record Known(RequestId id, ResourceId resource, boolean held, int units) {
 
     /**
-     * A request that was never to be shrunk.
+     * Creates an entry without a unit limit.
      *
      * @param id its id
-     * @param resource what it asked for
+     * @param resource the requested resource
      * @param held whether it is held
      */
     public Known(RequestId id, ResourceId resource, boolean held) {

@@ -1,6 +1,6 @@
 package dev.holdfast.spi;
 
-/** What a store answers when the lease time of a granted request is set. */
+/** The result of {@link StoreSession#settle}. */
 public enum SettleAnswer {
   /** The deadline is set; counted by the store from the arrival of the first such call. */
   SETTLED,

@@ -1,8 +1,8 @@
 package dev.holdfast.spi;
 
-/** What a store answers when a request is to hold fewer units. */
+/** The result of {@link StoreSession#shrink}. */
 public enum ShrinkAnswer {
-  /** The request holds as many as it was asked to keep, or held no more than that before. */
+  /** The request now holds at most the given number of units. */
   SHRUNK,
   /** The request does not hold the resource. */
   NOT_HOLDING

@@ -11,15 +11,15 @@ import java.util.Optional;
 import java.util.StringJoiner;
 
 /**
- * A store's address, taken apart: {@code scheme://user:password@host1,host2/path?option=value}.
+ * A parsed store address: {@code scheme://user:password@host1,host2/path?option=value}.
  *
- * <p>Several hosts are allowed, which {@link java.net.URI} does not take. Its text form never has
- * the password.
+ * <p>Unlike {@link java.net.URI}, it allows several hosts. {@code toString()} never includes the
+ * password.
  *
  * @param scheme in lower case
  * @param user decoded; empty when there is none
  * @param password decoded; empty when there is none
- * @param hosts what stands between user and path, as written; may be empty
+ * @param hosts the host list as written; may be empty
  * @param path decoded, without the leading slash; may be empty
  * @param options decoded, in the order written
  */
@@ -69,12 +69,12 @@ public record StoreAddress(
   }
 
   /**
-   * The servers that the address names.
+   * Parses the host list.
    *
-   * @param defaultPort the port of those that are named without one
+   * @param defaultPort the port for hosts without one
    * @return one or more, in the order written; {@code localhost} if no host is named
-   * @throws IllegalArgumentException if they are malformed; the message does not repeat them,
-   *     because a password that is written badly can reach into them
+   * @throws IllegalArgumentException if the list is malformed; the message omits it, because it may
+   *     contain part of an unescaped password
    */
   public List<Endpoint> endpoints(int defaultPort) {
     return Endpoint.parseAll(hosts, defaultPort);
@@ -125,7 +125,7 @@ public record StoreAddress(
   }
 
   /**
-   * The address for people: without user, password and options.
+   * Formats the address for display, without user, password and options.
    *
    * @return scheme, hosts and path
    */

@@ -3,14 +3,14 @@ package dev.holdfast.spi;
 import java.util.Optional;
 
 /**
- * What a store shares with its client.
+ * The client's identity and services, as provided to its store.
  *
- * @param clientName the client's name, for people
- * @param host the machine's name, for people
- * @param pid the process id, for people
+ * @param clientName the client's name, for display
+ * @param host the machine's name, for display
+ * @param pid the process id, for display
  * @param time the clocks
  * @param scheduler the timer
- * @param tls certificates that win over those that the address names; empty for none
+ * @param tls overrides the certificates in the address; empty for none
  * @param credentials overrides the credentials in the address; empty for none
  */
 public record StoreContext(
@@ -25,9 +25,9 @@ public record StoreContext(
   /**
    * A context without a credentials source.
    *
-   * @param clientName the client's name, for people
-   * @param host the machine's name, for people
-   * @param pid the process id, for people
+   * @param clientName the client's name, for display
+   * @param host the machine's name, for display
+   * @param pid the process id, for display
    * @param time the clocks
    * @param scheduler the timer
    * @param tls certificates that override those in the address; empty for none
@@ -45,9 +45,9 @@ public record StoreContext(
   /**
    * A context without certificates.
    *
-   * @param clientName the client's name, for people
-   * @param host the machine's name, for people
-   * @param pid the process id, for people
+   * @param clientName the client's name, for display
+   * @param host the machine's name, for display
+   * @param pid the process id, for display
    * @param time the clocks
    * @param scheduler the timer
    */
@@ -57,11 +57,11 @@ public record StoreContext(
   }
 
   /**
-   * The certificates for an address.
+   * Returns the certificates after checking that the address uses TLS.
    *
-   * @param encrypted whether the address asks for TLS
+   * @param encrypted whether the address enables TLS
    * @return as {@link #tls}
-   * @throws IllegalArgumentException if there are some, and the address asks for no TLS
+   * @throws IllegalArgumentException if certificates are configured but TLS is not enabled
    */
   public Optional<TlsManagers> tlsFor(boolean encrypted) {
     if (tls.isPresent() && !encrypted) {

@@ -3,26 +3,24 @@ package dev.holdfast.spi;
 import java.util.Optional;
 
 /**
- * The store's side of a lease, for what a store offers beyond the common API. Every {@link
- * dev.holdfast.Lease} of one lock that a client gives out implements it. Thread-safe; nothing
- * blocks.
+ * Exposes the request behind a lease, for store-specific extensions. Every single-lock {@link
+ * dev.holdfast.Lease} implements it. Thread-safe and non-blocking.
  */
 public interface StoreLease {
 
   /**
-   * Tells by which request the store knows the lease. From then on the lease is not handed on to
-   * other threads of this JVM, so that the request is never that of another lease whose holder was
-   * told of it, too.
+   * Returns the lease's request and disables local handoff for it, so that no two leases expose the
+   * same request.
    *
-   * @return the request; empty when the lease was given back or lost
+   * @return the request; empty if the lease was released or lost
    */
   Optional<OwnRequest> ownRequest();
 
   /**
-   * A request that holds what the lease is for.
+   * The granted request behind a lease.
    *
-   * @param session the session on which it hangs
-   * @param resource what it holds
+   * @param session the session that owns it
+   * @param resource the held resource
    * @param id the request
    * @param sequence the sequence of its grant
    */

@@ -7,33 +7,35 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One session in a store, from its opening to its end. Everything that a client holds in a shard
- * hangs on it.
+ * A session, which owns all of one client's requests in one shard. Thread-safe and non-blocking.
  *
- * <p><b>Answers.</b> Every stage completes, at the latest after the store's command time-out, on
- * any thread (often the network's), so dependents must neither block nor run application code. A
- * stage completes exceptionally with {@link dev.holdfast.StoreUnavailableException} when the
- * outcome is unknown or nothing was sent, and with {@link dev.holdfast.StoreRefusedException} when
- * the store answered with an error and changed nothing.
+ * <p><b>Completion.</b> Every stage completes within the command timeout, often on a network
+ * thread, so dependent actions must not block or run application code. It fails with {@link
+ * dev.holdfast.StoreUnavailableException} if the outcome is unknown or nothing was sent, and with
+ * {@link dev.holdfast.StoreRefusedException} if the store returned an error and changed nothing.
  *
- * <p><b>Sending again.</b> Every call but {@link #close} may be repeated without changing more than
- * it did the first time; the store never repeats one by itself. The caller keeps at most one call
- * about a request in flight. Calls that are in flight together may execute in any order. What was
- * sent over an earlier connection has no effect once a newer one is attached.
+ * <p><b>Retries.</b> Every call except {@link #close} must be idempotent, because the engine
+ * retries after an unknown outcome. A delayed attempt must not take effect after the calls that
+ * superseded it: for example, it must not recreate a released request. Commands from an earlier
+ * connection must have no effect once a newer one is attached.
  *
- * <p>Thread-safe; no method blocks.
+ * <p><b>Ordering.</b> The engine keeps at most one call per request in flight, apart from {@link
+ * #holdAtLeast}. Concurrent calls may execute in any order. However, a non-waiting request or an
+ * inspection that overtakes the same client's release finds the lock still held, so a store without
+ * an ordered connection should delay them until pending releases complete.
  */
 public interface StoreSession {
 
   /**
-   * The session's id, for people and logs.
+   * Returns the session id, for display.
    *
-   * @return the id in the store; a new one after the store process has changed
+   * @return the id, which may change after a failover or restart
    */
   String id();
 
   /**
-   * The time to live that the store granted: at least the one asked for, up to its maximum.
+   * Returns the TTL that the store granted, from which the engine computes lease validity. It is at
+   * least the requested TTL, unless that exceeds the store's maximum.
    *
    * @return the time to live
    */
@@ -60,50 +62,46 @@ public interface StoreSession {
   }
 
   /**
-   * Extends the session by its full time to live, if it lives. Fails early, within a sixth of the
-   * time to live when that is shorter than the command time-out, and then the store replaces a
-   * connection that has fallen silent, so that another attempt can still succeed in time.
+   * Extends a live session by its full TTL. Fails within a sixth of the TTL if that is shorter than
+   * the command timeout. The store then replaces an unresponsive connection, so that a retry can
+   * succeed in time.
    *
-   * <p>A store that can do so in the same call also looks whether it still has some requests that
-   * hold all units of a lock: somebody may have deleted or overwritten what it keeps of them. What
-   * it has not is told by {@link SessionListener#onMissing} before the stage completes. Other
-   * stores look at nothing here.
+   * <p>A store may also check that the given requests have not been deleted or overwritten. It
+   * reports missing ones through {@link SessionListener#onMissing} before the stage completes.
    *
-   * @param held some requests for {@link Request#ALL} units that were granted to this session; at
-   *     most 100
-   * @return whether the session lives
+   * @param held up to 100 of this session's granted requests for {@link Request#ALL} units
+   * @return whether the session is alive
    */
   CompletionStage<RenewAnswer> renew(List<Known> held);
 
   /**
-   * As {@link #renew(List)}, and looks at no request.
+   * Renews the session without checking any request.
    *
-   * @return whether the session lives
+   * @return whether the session is alive
    */
   default CompletionStage<RenewAnswer> renew() {
     return renew(List.of());
   }
 
   /**
-   * Asks for units of a resource, or asks again about a request: one meaning.
+   * Submits a request, or returns its current state if the store already has it.
    *
    * @param request the request
-   * @return granted, queued, refused for one of several reasons, or gone; exceptionally with {@link
-   *     dev.holdfast.StoreRefusedException} also if the store can't keep the grant as safely as was
-   *     asked for, and then it has taken it back
+   * @return the result; fails with {@link dev.holdfast.StoreRefusedException} if the grant could
+   *     not be made as durable as configured, in which case the store has released it
    */
   CompletionStage<RequestAnswer> request(Request request);
 
   /**
-   * Asks for several locks in one step, none of which waits: takes them in the order given, and
-   * stops at the first that can't be granted at once. Asked again, what holds is granted again.
-   * Only called where {@link LockStore#takesTogether} says so.
+   * Acquires several locks in one step without waiting, in the given order, and stops at the first
+   * that is unavailable. A retry returns existing grants again. Called only if {@link
+   * LockStore#takesTogether} is true.
    *
    * @param requests from 1 to 128, for {@link Request#ALL} units of different locks of the
    *     session's shard; none of them may wait
-   * @param allOrNone whether nothing is taken, and nothing of it left, unless everything is
-   * @return the answers to the first of them, up to the one at which it stopped, which is the last
-   *     then; those behind it were not asked for. When that took nothing, all are refused
+   * @param allOrNone whether to acquire nothing unless all are available
+   * @return the results up to and including the request at which it stopped; all are refusals if
+   *     nothing was acquired
    */
   default CompletionStage<List<RequestAnswer>> requestTogether(
       List<Request> requests, boolean allOrNone) {
@@ -112,30 +110,30 @@ public interface StoreSession {
   }
 
   /**
-   * Asks something of a count-down latch, or asks it again: one meaning.
+   * Executes a latch operation.
    *
    * @param request the request
-   * @return applied, or not because of the round; or gone
+   * @return the result
    */
   CompletionStage<LatchAnswer> latch(LatchRequest request);
 
   /**
-   * Takes a request back, whether it waits or holds: a cancellation or a release. A latch is
-   * awaited no more; there the answer never says that another request holds it.
+   * Releases a granted request, or cancels a queued request or a latch subscription. For a latch,
+   * {@link ReleaseAnswer#heldByOther} is always false.
    *
-   * @param resource what it asked for
+   * @param resource the requested resource
    * @param id the request; no other request is affected
    * @return what the store found
    */
   CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id);
 
   /**
-   * Bounds the lease of a request that was granted through the queue. Only the first call has an
+   * Sets the lease time of a request that was granted from the queue. Only the first call has an
    * effect.
    *
-   * @param resource what it holds
+   * @param resource the held resource
    * @param id the request
-   * @param leaseTime the bound from the arrival of the call, at least a millisecond
+   * @param leaseTime counted from the arrival of the call, at least 1 ms
    * @return whether it holds the resource
    */
   CompletionStage<SettleAnswer> settle(ResourceId resource, RequestId id, Duration leaseTime);
@@ -161,11 +159,11 @@ public interface StoreSession {
   }
 
   /**
-   * Lets a request hold fewer units than it does, and hands on what becomes free: a writer becomes
-   * a reader, with no moment between; a semaphore's holder returns a part of its permits. Its
-   * sequence and its bound stay. It never gets more: what it has is kept if it has fewer.
+   * Atomically reduces a request's units and grants the freed ones to waiters: a write lock is
+   * downgraded, or some permits are returned. The sequence and lease deadline are unchanged. Never
+   * increases the units.
    *
-   * @param resource what it holds
+   * @param resource the held resource
    * @param id the request
    * @param units how many units to keep, at least 1
    * @return whether it holds the resource
@@ -173,8 +171,8 @@ public interface StoreSession {
   CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units);
 
   /**
-   * Changes how many permits a semaphore has, and serves those for whom they are enough now. When
-   * they become fewer, nobody loses any: nothing is granted until what is held fits again.
+   * Changes a semaphore's total permits and serves the waiters that now fit. After a reduction,
+   * holders keep their permits and nothing is granted until enough are released.
    *
    * @param change the change
    * @return what the store did
@@ -182,17 +180,17 @@ public interface StoreSession {
   CompletionStage<PermitsAnswer> changePermits(PermitsChange change);
 
   /**
-   * Says that the client has done what a revocation asks for: it has released the request, or the
-   * lease that was meant has ended before. The revocation is told no more.
+   * Acknowledges a revocation, which stops its notifications. Called once the request is released
+   * or the revoked lease has ended.
    *
-   * @param id the request that was named
-   * @return completes when the store has taken note
+   * @param id the revoked request
+   * @return completes when the store has recorded it
    */
   CompletionStage<Void> acknowledge(RequestId id);
 
   /**
-   * Ends the session; whatever still hangs on it has no force from then on. Releases come first if
-   * waiters are to be served at once. The listener is not called any more.
+   * Ends the session, invalidates its remaining requests and stops its events. Release requests
+   * first if their waiters are to be served immediately.
    *
    * @return completes when the store has confirmed
    */

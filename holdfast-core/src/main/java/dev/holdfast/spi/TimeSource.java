@@ -1,10 +1,10 @@
 package dev.holdfast.spi;
 
 /**
- * The two clocks that engine and stores may read, and nothing else may be read by them.
+ * The only clocks that the engine and stores may read.
  *
- * <p>Thread-safe. Deadlines are points on the monotonic clock and are compared by subtraction only;
- * the wall clock serves to notice a suspended machine and to show times to people.
+ * <p>Thread-safe. Deadlines use the monotonic clock and are compared by subtraction. The wall clock
+ * is for detecting a suspended machine and for display.
  */
 public interface TimeSource {
 

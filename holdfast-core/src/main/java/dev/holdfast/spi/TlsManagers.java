@@ -5,10 +5,10 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Certificates for connections over TLS that are not in files.
+ * TLS key and trust material supplied by the application instead of files.
  *
- * @param keys has the client's own certificate; empty for none
- * @param issuers decides whom to trust; empty for those that the JVM trusts
+ * @param keys the client certificate and key; empty for none
+ * @param issuers the trusted issuers; empty for the JVM's defaults
  */
 public record TlsManagers(
     Optional<KeyManagerFactory> keys, Optional<TrustManagerFactory> issuers) {}

@@ -1,13 +1,13 @@
 package dev.holdfast.spi;
 
 /**
- * How a fencing token is made of the store's sequence and the number of local handoffs since the
- * store's grant: {@code sequence << 10 | handoffs}. Built here and never in a store's script, whose
- * numbers are exact only to 2^53.
+ * Builds fencing tokens from a grant's sequence and the number of local handoffs since the grant:
+ * {@code sequence << 10 | handoffs}. The client computes them, because numbers in server scripts
+ * are exact only up to 2^53.
  */
 public final class Token {
 
-  /** The most local handoffs that one grant can number. */
+  /** The maximum number of local handoffs per grant. */
   public static final int HANDOFFS_MAX = (1 << 10) - 1;
 
   /** The highest sequence: exact as a double, and room for the handoffs in a long. */
@@ -34,7 +34,7 @@ public final class Token {
   }
 
   /**
-   * The sequence of which a token was made.
+   * Extracts the sequence from a token.
    *
    * @param token a fencing token
    * @return the grant's sequence

@@ -1,13 +1,13 @@
 /**
- * What a store implements: sessions, requests and grants, without threads, reentrancy or Java
- * locks.
+ * The service provider interface for stores: asynchronous sessions, requests and grants. The engine
+ * adds threads, reentrancy and Java locks.
  *
- * <p>A store is asynchronous throughout. It announces itself by URI scheme through {@link
- * dev.holdfast.spi.LockStoreProvider} and {@link java.util.ServiceLoader}.
+ * <p>A store registers a {@link dev.holdfast.spi.LockStoreProvider} for its URI schemes with {@link
+ * java.util.ServiceLoader}. {@link dev.holdfast.spi.StoreSession} and {@link
+ * dev.holdfast.spi.SessionListener} define the rules for retries, ordering and events.
  *
- * <p>What several stores need alike is here as well: {@link dev.holdfast.spi.StoreAddress} and
- * {@link dev.holdfast.spi.AddressOptions} read where a store is, and {@link
- * dev.holdfast.spi.Serial} runs one thing after the other without a lock.
+ * <p>{@link dev.holdfast.spi.StoreAddress} and {@link dev.holdfast.spi.AddressOptions} parse
+ * addresses, and {@link dev.holdfast.spi.Serial} serializes tasks without a lock.
  */
 @NullMarked
 package dev.holdfast.spi;
