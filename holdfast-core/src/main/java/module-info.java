@@ -17,7 +17,10 @@ module dev.holdfast.core {
       dev.holdfast.redis,
       dev.holdfast.zookeeper;
 
-  uses dev.holdfast.spi.LockStoreProvider;
+  exports dev.holdfast.store.codec to dev.holdfast.etcd, dev.holdfast.zookeeper;
+exports dev.holdfast.store.ordered to dev.holdfast.etcd, dev.holdfast.zookeeper;
+
+uses dev.holdfast.spi.LockStoreProvider;
 
   provides dev.holdfast.spi.LockStoreProvider with
       dev.holdfast.memory.MemoryStoreProvider;

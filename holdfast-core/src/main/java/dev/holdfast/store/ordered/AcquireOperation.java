@@ -1,0 +1,154 @@
+package dev.holdfast.store.ordered;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.ordered.EntryStore.Position;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One call of {@link StoreSession#request}. The first call enqueues an entry; later ones only read.
+ * A request for some units that may not wait reads first, and is enqueued only if it fits. The
+ * steps run one after the other, on the store's threads.
+ */
+final class AcquireOperation {
+  // Polling intervals, in case a watch misses a change.
+  private static final Duration POLL = Duration.ofSeconds(5);
+  private static final Duration POLL_LONG_QUEUE = Duration.ofSeconds(30);
+
+  private final OrderedSession session;
+  private final EntryStore store;
+  private final Request request;
+  private final ResourceId resource;
+  private final boolean drains;
+  private final boolean waits;
+  private final long startNanos;
+  private final long deadlineNanos;
+  private int triesLeft = OrderedSession.TRIES;
+
+  AcquireOperation(OrderedSession session, Request request) {
+    this.session = session;
+    this.store = session.store;
+    this.request = request;
+    this.resource = request.resource();
+    this.drains = request.units() == Request.WHAT_IS_FREE;
+    this.waits = request.mayWait() && !drains;
+    this.startNanos = session.context.time().nanos();
+    this.deadlineNanos = store.deadline();
+  }
+
+  CompletableFuture<RequestAnswer> run() {
+    return session.table.entry(request.id()).map(this::refresh).orElseGet(this::start);
+  }
+
+  private CompletableFuture<RequestAnswer> start() {
+    if (waits) {
+      return enqueue(request.units(), EntryStore.ALWAYS);
+    }
+    return isExclusive() ? enqueue(Request.ALL, EntryStore.IF_EMPTY) : readFirst();
+  }
+
+  private boolean isExclusive() {
+    return request.units() == Request.ALL && resource.kind() == ResourceKind.LOCK;
+  }
+
+  private CompletableFuture<RequestAnswer> readFirst() {
+    return store.read(resource, request.id(), deadlineNanos).thenCompose(this::enqueueIfItFits);
+  }
+
+  private CompletableFuture<RequestAnswer> enqueueIfItFits(QueueSnapshot queue) {
+    Optional<QueueEntry> own = queue.find(request.id());
+    if (own.isPresent()) {
+      return decide(new Position(own, queue), true);
+    }
+    long wanted = drains ? Math.max(1, queue.free()) : request.units();
+    return queue.isSet() && queue.waiters().isEmpty() && wanted <= queue.free()
+        ? enqueue((int) wanted, queue.revision())
+        : refuse(queue);
+  }
+
+  private CompletableFuture<RequestAnswer> enqueue(int units, long condition) {
+    return store
+        .enqueue(resource, session.newEntry(request, units), condition, deadlineNanos)
+        .thenCompose(this::enqueued);
+  }
+
+  private CompletableFuture<RequestAnswer> enqueued(Position position) {
+    if (position.own().isPresent()) {
+      boolean undecided = !waits && !position.holds() && position.queue().partial();
+      return undecided ? readFirst() : decide(position, true);
+    }
+    if (!position.queue().isSet() || (!waits && isExclusive())) {
+      return refuse(position.queue());
+    }
+    triesLeft--;
+    return triesLeft > 0 ? start() : failedFuture(store.contended(resource));
+  }
+
+  private CompletableFuture<RequestAnswer> refresh(QueueEntry known) {
+    return store
+        .refresh(resource, known, deadlineNanos)
+        .thenCompose(
+            position -> {
+              if (position.own().isPresent()) {
+                return decide(position, false);
+              }
+              session.waiters.remove(resource, request.id());
+              session.forget(request.id());
+              return start();
+            });
+  }
+
+  /** Answers for an existing entry. Only the first answer applies the lease time. */
+  private CompletableFuture<RequestAnswer> decide(Position position, boolean first) {
+    QueueEntry own = position.own().orElseThrow();
+    QueueSnapshot queue = position.queue();
+    boolean givesUp = queue.isUnsatisfiable(request.units()) || (first && !waits);
+    if (position.holds() || !session.table.unlessGranted(own, !givesUp)) {
+      if (!first) {
+        session.waiters.remove(resource, request.id());
+      }
+      return session.grant(
+          first ? request : request.withoutLeaseTime(), own, queue.othersWait(store.session()));
+    }
+    if (givesUp) {
+      session.waiters.remove(resource, request.id());
+      return store.delete(resource, own, deadlineNanos).thenCompose(deleted -> refuse(queue));
+    }
+    session.waiters.add(resource, own, queue, startNanos);
+    notifyHolders(queue);
+    return completedFuture(
+        new RequestAnswer.Queued(
+            queue.position(request.id()), queue.partial() ? POLL_LONG_QUEUE : POLL));
+  }
+
+  private CompletableFuture<RequestAnswer> refuse(QueueSnapshot queue) {
+    store.finished(request.id());
+    if (!queue.isSet()) {
+      return completedFuture(new RequestAnswer.NotSet());
+    }
+    return completedFuture(
+        request.units() > queue.capacity()
+            ? new RequestAnswer.TooLarge(queue.capacity())
+            : new RequestAnswer.Refused());
+  }
+
+  /** The first waiter of another session notifies a lock's holder, again with each poll. */
+  private void notifyHolders(QueueSnapshot queue) {
+    if (resource.kind() == ResourceKind.LOCK && store.notifiesHolders()) {
+      for (QueueEntry holder : queue.holders()) {
+        QueueEntry first = queue.firstWaiterOutside(holder.session());
+        if (first != null && first.id().equals(request.id())) {
+          store.notifyHolder(resource, holder);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.codec.EntryText;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One session's access to a store that keeps an ordered list of entries per resource.
+ *
+ * <p>No method blocks. Futures complete on any thread, by their deadline, and fail with {@link
+ * SessionGoneException} if the session has ended. An {@link #enqueue} whose outcome is unknown must
+ * not take effect after a later enqueue, read or delete has completed.
+ *
+ * <p>Snapshots may contain {@linkplain QueueEntry#unloaded unloaded} entries, provided that keys
+ * are never reused and no grant is delayed by it.
+ */
+public interface EntryStore {
+  /** The condition of an entry that may wait. */
+  long ALWAYS = -1;
+
+  /** The condition that the resource has no entries. */
+  long IF_EMPTY = 0;
+
+  /**
+   * A request's entry and its queue.
+   *
+   * @param own the loaded entry, if it exists
+   * @param queue the queue, which may be partial
+   * @param holds whether the entry is known to hold
+   */
+  record Position(Optional<QueueEntry> own, QueueSnapshot queue, boolean holds) {
+    /** Derives from the queue whether the entry holds. */
+    public Position(Optional<QueueEntry> own, QueueSnapshot queue) {
+      this(own, queue, own.isPresent() && queue.holds(own.get().id()));
+    }
+  }
+
+  /** Receives the changes of one resource's queue, on any thread. */
+  interface Observer {
+    /**
+     * Reports a state that the queue has had. Watched entries that hold in it are granted, and the
+     * lease times of its loaded holders are enforced.
+     *
+     * @param current true for the result of a read; false for a cache that may lag without bound
+     */
+    void onQueue(QueueSnapshot queue, boolean current);
+
+    /** Reports that a watched entry no longer exists. */
+    void onDeleted(QueueEntry waiter, QueueSnapshot queue);
+  }
+
+  /** The {@link QueueEntry#session} of this session's entries. */
+  long session();
+
+  /** The deadline of an operation that starts now. */
+  long deadline();
+
+  /**
+   * Appends an entry, unless the request already has one or the semaphore's permits are not set,
+   * and reads the queue.
+   *
+   * @param condition {@link #ALWAYS}, {@link #IF_EMPTY}, or the {@link QueueSnapshot#revision}
+   *     since which nothing may have been written. A store may ignore it: the caller then deletes
+   *     an entry that neither holds nor may wait.
+   */
+  CompletableFuture<Position> enqueue(
+      ResourceId resource, EntryText text, long condition, long deadlineNanos);
+
+  /** Reads the whole queue. The entry of the given request, if there is one, must be loaded. */
+  CompletableFuture<QueueSnapshot> read(ResourceId resource, RequestId id, long deadlineNanos);
+
+  /** Reads a known entry again. Every waiter does so periodically. */
+  default CompletableFuture<Position> refresh(
+      ResourceId resource, QueueEntry entry, long deadlineNanos) {
+    return read(resource, entry.id(), deadlineNanos)
+        .thenApply(queue -> new Position(queue.find(entry.id()), queue));
+  }
+
+  /** Returns those of at most 100 entries that no longer exist. */
+  CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos);
+
+  /** Replaces an entry's value in place; false if the entry has changed or is gone. */
+  CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos);
+
+  /** Deletes an entry of any session, in any version, but never a later one with the same key. */
+  CompletableFuture<ReleaseAnswer> delete(
+      ResourceId resource, QueueEntry entry, long deadlineNanos);
+
+  /** Deletes an entry of any session; false if it has changed or is gone. */
+  CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos);
+
+  /**
+   * Reports, until {@link #unwatch}, every change since {@code seen} that may let a waiter hold,
+   * and the lease times of the holders that block it. Called again after each refresh. Calls of
+   * this method and {@code unwatch} never overlap.
+   */
+  void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer);
+
+  /** Stops watching for an entry that no longer waits. */
+  void unwatch(ResourceId resource, QueueEntry waiter);
+
+  /** Whether holders learn of new waiters. If not, every grant reports that others wait. */
+  boolean notifiesHolders();
+
+  /** Causes {@link OrderedSession#othersWait} in the holder's session. Best effort. */
+  void notifyHolder(ResourceId resource, QueueEntry holder);
+
+  /** Drops local state of a request that has no entry and will not get one. */
+  default void finished(RequestId id) {}
+
+  /** The error for an operation that concurrent changes have defeated too often. */
+  RuntimeException contended(ResourceId resource);
+}

@@ -1,0 +1,197 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.SessionEventDispatcher;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Grants a session's waiting requests, in queue order, when the store reports that they hold.
+ *
+ * <p>A cached queue may not show yet that the waiter's own entry was deleted. A grant from a cache
+ * therefore needs a read of the entry, unless a call sent within {@link #FRESH_NANOS} has seen it:
+ * the response to that read could be just as old.
+ *
+ * <p>Any thread may call. All state is confined to tasks of the serial.
+ */
+final class GrantTracker {
+  private static final long FRESH_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
+  private static final int CONFIRM_BATCH = 100;
+
+  private record Waiter(QueueEntry entry, long seenNanos) {}
+
+  private final EntryStore store;
+  private final StoreContext context;
+  private final RequestTable table;
+  private final SessionEventDispatcher events;
+  private final Serial serial = new Serial();
+  private final Map<ResourceId, WaitQueue> queues = new HashMap<>();
+
+  // Per waiter: whether a notification of a later waiter has overtaken its grant.
+  private final Map<RequestId, Boolean> notified = new HashMap<>();
+
+  GrantTracker(
+      EntryStore store, StoreContext context, RequestTable table, SessionEventDispatcher events) {
+    this.store = store;
+    this.context = context;
+    this.table = table;
+    this.events = events;
+  }
+
+  /** Adds or refreshes a waiter, which a call sent at or after {@code seenNanos} has seen. */
+  void add(ResourceId resource, QueueEntry entry, QueueSnapshot seen, long seenNanos) {
+    serial.run(
+        () -> {
+          if (!events.hasEnded()) {
+            WaitQueue queue = queues.computeIfAbsent(resource, WaitQueue::new);
+            queue.waiters.put(entry.id(), new Waiter(entry, seenNanos));
+            notified.putIfAbsent(entry.id(), false);
+            store.watch(resource, entry, seen, queue);
+          }
+        });
+  }
+
+  void remove(ResourceId resource, RequestId id) {
+    serial.run(() -> Optional.ofNullable(queues.get(resource)).ifPresent(queue -> queue.drop(id)));
+  }
+
+  void clear() {
+    serial.run(() -> List.copyOf(queues.values()).forEach(WaitQueue::dropAll));
+  }
+
+  void othersWait(RequestId id) {
+    serial.run(
+        () -> {
+          notified.replace(id, true);
+          events.onOthersWait(id);
+        });
+  }
+
+  /** The waiters for one resource. Discarded with the last of them. */
+  private final class WaitQueue implements EntryStore.Observer {
+    private final ResourceId resource;
+    private final Map<RequestId, Waiter> waiters = new HashMap<>();
+    private final LeaseExpiry expiry = new LeaseExpiry(store, context.scheduler());
+    private QueueSnapshot latest;
+    private boolean confirming;
+
+    WaitQueue(ResourceId resource) {
+      this.resource = resource;
+      this.latest = QueueSnapshot.unread(resource, Optional.empty());
+    }
+
+    @Override
+    public void onQueue(QueueSnapshot queue, boolean current) {
+      serial.run(
+          () -> {
+            latest = queue;
+            grantHolders(current);
+            if (!waiters.isEmpty()) {
+              expiry.expireHolders(queue.holders());
+            }
+          });
+    }
+
+    /** If the request can still be satisfied, its next periodic check enqueues it again. */
+    @Override
+    public void onDeleted(QueueEntry waiter, QueueSnapshot queue) {
+      serial.run(
+          () -> {
+            if (find(waiter) != null) {
+              drop(waiter.id());
+              if (queue.isUnsatisfiable(waiter.units())) {
+                events.onRefused(waiter.id());
+              }
+            }
+          });
+    }
+
+    private @Nullable Waiter find(QueueEntry entry) {
+      Waiter waiter = waiters.get(entry.id());
+      return waiter != null && waiter.entry().isSame(entry) ? waiter : null;
+    }
+
+    private void grantHolders(boolean current) {
+      if (confirming) {
+        return;
+      }
+      List<QueueEntry> unconfirmed = new ArrayList<>();
+      for (QueueEntry holder : latest.holders()) {
+        Waiter waiter = find(holder);
+        if (waiter == null) {
+          continue;
+        }
+        boolean fresh = current || context.time().nanos() - waiter.seenNanos() < FRESH_NANOS;
+        if (fresh && unconfirmed.isEmpty()) {
+          grant(waiter.entry());
+        } else if (unconfirmed.size() < CONFIRM_BATCH) {
+          unconfirmed.add(waiter.entry());
+        }
+      }
+      if (!unconfirmed.isEmpty()) {
+        confirming = true;
+        var unused =
+            store
+                .missing(unconfirmed, store.deadline())
+                .whenComplete(
+                    (missing, failure) -> serial.run(() -> confirmed(unconfirmed, missing)));
+      }
+    }
+
+    private void confirmed(List<QueueEntry> entries, @Nullable List<QueueEntry> missing) {
+      confirming = false;
+      if (missing == null) {
+        var unused =
+            context.scheduler().schedule(() -> serial.run(() -> grantHolders(false)), RETRY_NANOS);
+        return;
+      }
+      for (QueueEntry entry : entries) {
+        if (find(entry) != null) {
+          if (missing.contains(entry)) {
+            drop(entry.id());
+          } else {
+            grant(entry);
+          }
+        }
+      }
+      grantHolders(false);
+    }
+
+    private void grant(QueueEntry entry) {
+      boolean othersWait =
+          !store.notifiesHolders()
+              || latest.othersWait(store.session())
+              || notified.getOrDefault(entry.id(), false);
+      drop(entry.id());
+      if (table.promote(entry)) {
+        events.onGrant(entry.id(), resource, new Grant(entry.sequence(), othersWait));
+      }
+    }
+
+    void drop(RequestId id) {
+      Waiter waiter = waiters.remove(id);
+      if (waiter != null) {
+        notified.remove(id);
+        store.unwatch(resource, waiter.entry());
+      }
+      if (waiters.isEmpty()) {
+        expiry.cancelAll();
+        queues.remove(resource, this);
+      }
+    }
+
+    void dropAll() {
+      List.copyOf(waiters.keySet()).forEach(this::drop);
+    }
+  }
+}

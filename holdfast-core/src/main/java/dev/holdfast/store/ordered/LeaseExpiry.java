@@ -1,0 +1,98 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Scheduler;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * Deletes entries whose lease time has passed, which the store itself cannot do. The holder's
+ * client deletes its own entry; waiters do so in case it is paused. Both start counting after the
+ * holder's lease clock, so the lease is invalid before the entry disappears. Thread-safe.
+ */
+final class LeaseExpiry {
+  private static final Duration LONGEST = Duration.ofDays(36_500);
+  private static final long SLACK_NANOS = Duration.ofMillis(50).toNanos();
+  private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private record Deletion(QueueEntry entry, Scheduler.Timer timer) {}
+
+  private final EntryStore store;
+  private final Scheduler scheduler;
+  private final Map<RequestId, Deletion> deletions = new ConcurrentHashMap<>();
+
+  LeaseExpiry(EntryStore store, Scheduler scheduler) {
+    this.store = store;
+    this.scheduler = scheduler;
+  }
+
+  /** Schedules the deletion of an entry of this session, once. */
+  void expireOwn(ResourceId resource, QueueEntry entry, Duration leaseTime) {
+    deletions.computeIfAbsent(
+        entry.id(),
+        id ->
+            schedule(
+                entry, nanos(leaseTime), () -> store.delete(resource, entry, store.deadline())));
+  }
+
+  /** Tracks the current holders of one resource on behalf of its waiters. */
+  void expireHolders(List<QueueEntry> holders) {
+    Set<RequestId> stale = new HashSet<>(deletions.keySet());
+    for (QueueEntry holder : holders) {
+      stale.remove(holder.id());
+      Deletion known = deletions.get(holder.id());
+      if (holder.isLoaded() && (known == null || !known.entry().equals(holder))) {
+        cancel(holder.id());
+        holder.text().bound().ifPresent(leaseTime -> expireForeign(holder, nanos(leaseTime)));
+      }
+    }
+    stale.forEach(this::cancel);
+  }
+
+  private void expireForeign(QueueEntry holder, long leaseNanos) {
+    // The margin covers a local clock that runs faster than the holder's.
+    long delayNanos = leaseNanos + leaseNanos / 50 + SLACK_NANOS;
+    deletions.put(
+        holder.id(),
+        schedule(holder, delayNanos, () -> store.deleteIfUnchanged(holder, store.deadline())));
+  }
+
+  private Deletion schedule(QueueEntry entry, long nanos, Supplier<CompletableFuture<?>> delete) {
+    return new Deletion(entry, scheduler.schedule(() -> run(entry, delete), nanos));
+  }
+
+  private void run(QueueEntry entry, Supplier<CompletableFuture<?>> delete) {
+    delete
+        .get()
+        .exceptionally(
+            failure -> {
+              deletions.computeIfPresent(
+                  entry.id(),
+                  (id, known) ->
+                      known.entry().equals(entry) ? schedule(entry, RETRY_NANOS, delete) : known);
+              return null;
+            });
+  }
+
+  private static long nanos(Duration leaseTime) {
+    return (leaseTime.compareTo(LONGEST) > 0 ? LONGEST : leaseTime).toNanos();
+  }
+
+  void cancel(RequestId id) {
+    Deletion deletion = deletions.remove(id);
+    if (deletion != null) {
+      deletion.timer().cancel();
+    }
+  }
+
+  void cancelAll() {
+    deletions.keySet().forEach(this::cancel);
+  }
+}

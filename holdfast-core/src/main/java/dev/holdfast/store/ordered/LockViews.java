@@ -1,0 +1,92 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Token;
+import dev.holdfast.store.codec.EntryText;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongFunction;
+
+/**
+ * Converts queues of loaded entries into what {@code inspect}, {@code list} and {@code permits}
+ * return.
+ */
+public final class LockViews {
+  private LockViews() {}
+
+  /**
+   * The view of a lock or semaphore.
+   *
+   * @param remaining the time to live of a holder's session or owner; empty if it has ended, and
+   *     for 0
+   */
+  public static LockView of(
+      ResourceId resource,
+      QueueSnapshot queue,
+      LongFunction<Optional<Duration>> remaining,
+      long nowMillis) {
+    List<LockView.Holder> holders = new ArrayList<>();
+    for (QueueEntry entry : queue.holders()) {
+      boolean gone = remaining.apply(entry.owner()).isEmpty();
+      // Only a sole holder can have its minimum hold in a second entry.
+      QueueEntry carrier =
+          entry.units() == Request.ALL ? queue.minimumHold(sequence(entry)).orElse(entry) : entry;
+      remaining
+          .apply(entry.session())
+          .ifPresent(ttl -> holders.add(holder(entry, carrier, ttl, gone, nowMillis)));
+    }
+    List<LockView.Waiter> waiters =
+        queue.waiters().stream()
+            .filter(entry -> entry.text().minimum().isEmpty())
+            .map(LockViews::waiter)
+            .toList();
+    return new LockView(
+        resource.name(), resource.kind().shown(), queue.capacity(), holders, waiters);
+  }
+
+  /** The total and available permits, if they are set. */
+  public static Optional<Permits> permits(QueueSnapshot queue) {
+    return queue.isSet()
+        ? Optional.of(new Permits(queue.capacity(), Math.toIntExact(queue.free())))
+        : Optional.empty();
+  }
+
+  /** A page of those resources that are in use. */
+  public static ListPage page(List<LockView> views, Optional<String> next) {
+    return new ListPage(views.stream().filter(LockView::inUse).map(LockSummary::of).toList(), next);
+  }
+
+  private static LockView.Waiter waiter(QueueEntry entry) {
+    Optional<Instant> since =
+        Optional.of(entry.text().sinceMillis()).filter(ms -> ms > 0).map(Instant::ofEpochMilli);
+    return new LockView.Waiter(entry.text().party(), since, entry.id().value(), entry.units());
+  }
+
+  private static long sequence(QueueEntry entry) {
+    return entry.text().minimum().map(EntryText.Minimum::sequence).orElse(entry.sequence());
+  }
+
+  private static LockView.Holder holder(
+      QueueEntry entry, QueueEntry carrier, Duration ttl, boolean gone, long nowMillis) {
+    EntryText text = entry.text();
+    Duration lease = Duration.ofMillis(Math.max(0, text.endsMillis() - nowMillis));
+    Duration left = text.bound().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
+    Instant since = Instant.ofEpochMilli(text.sinceMillis());
+    LockView.Holder holder =
+        new LockView.Holder(text.party(), since, left, Token.of(sequence(entry), 0), entry.units());
+    long holdMillis =
+        carrier.text().minimum().map(hold -> hold.endsMillis() - nowMillis).orElse(0L);
+    return gone || holdMillis > 0
+        ? holder.withMinimumHold(
+            Instant.ofEpochMilli(nowMillis), gone ? ttl : Duration.ofMillis(holdMillis), gone)
+        : holder;
+  }
+}

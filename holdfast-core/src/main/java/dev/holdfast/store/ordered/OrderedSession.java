@@ -1,0 +1,344 @@
+package dev.holdfast.store.ordered;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.LockView.Party;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.SettleAnswer;
+import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SessionEventDispatcher;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A session over an {@link EntryStore}: acquire, release, lease times and downgrades. Subclasses
+ * add what depends on the store's transactions: renewal, minimum holds, changes of permits and
+ * latches. Thread-safe.
+ */
+public abstract class OrderedSession implements StoreSession {
+  /** Attempts of an operation that conflicts with concurrent changes. */
+  static final int TRIES = 20;
+
+  final EntryStore store;
+  final StoreContext context;
+  final RequestTable table = new RequestTable();
+  final GrantTracker waiters;
+  private final PendingReleases releases;
+  private final SessionEventDispatcher events;
+  private final PendingRevocations revocations;
+  private final LeaseExpiry expiry;
+
+  /** Creates a session. All sessions of a client share {@code releases}. */
+  protected OrderedSession(
+      EntryStore store,
+      StoreContext context,
+      PendingReleases releases,
+      SessionEventDispatcher events) {
+    this.store = store;
+    this.context = context;
+    this.releases = releases;
+    this.events = events;
+    this.revocations = new PendingRevocations(events::onRevoked);
+    this.expiry = new LeaseExpiry(store, context.scheduler());
+    this.waiters = new GrantTracker(store, context, table, events);
+  }
+
+  /** Maps a driver's failure to a {@link SessionGoneException} or an exception of the API. */
+  protected abstract RuntimeException translate(Throwable failure, String lockName);
+
+  /** Whether anybody holds a resource. Called after this session has ended. */
+  protected abstract CompletableFuture<Boolean> isHeld(ResourceId resource);
+
+  /** Frees the subclass's local resources. Called once, when the session expires or is closed. */
+  protected abstract void onEnd();
+
+  @Override
+  public CompletionStage<RequestAnswer> request(Request request) {
+    return call(
+        request.resource().name(),
+        new RequestAnswer.Gone(),
+        () -> {
+          AcquireOperation acquire = new AcquireOperation(this, request);
+          return request.mayWait()
+              ? acquire.run()
+              : releases.done(request.resource()::equals).thenCompose(done -> acquire.run());
+        });
+  }
+
+  /** The value of a request's new entry. */
+  public final EntryText newEntry(Request request, int units) {
+    Party party = EntryText.partyOf(context, request.thread(), request.note());
+    return new EntryText(request.id(), units, context.time().wallMillis(), party);
+  }
+
+  /** Records that an entry holds, and applies the request's lease time. */
+  public final CompletableFuture<RequestAnswer> grant(
+      Request request, QueueEntry entry, boolean othersWait) {
+    table.putHolder(entry);
+    Grant grant = new Grant(entry.sequence(), othersWait || !store.notifiesHolders());
+    RequestAnswer granted = new RequestAnswer.Granted(grant, entry.units());
+    return request.leaseTime().isEmpty()
+        ? completedFuture(granted)
+        : setLeaseTime(request.resource(), request.id(), request.leaseTime().get())
+            .thenApply(settled -> granted);
+  }
+
+  @Override
+  public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
+    return releases.add(
+        resource,
+        callOrElse(
+            resource.name(),
+            () -> isHeld(resource).thenApply(held -> new ReleaseAnswer(Outcome.GONE, held)),
+            () -> remove(resource, id)));
+  }
+
+  /**
+   * Deletes a request's entry. One that is not known is searched for: its enqueue had no response,
+   * or it belongs to another session and is being revoked.
+   */
+  protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
+    waiters.remove(resource, id);
+    long deadlineNanos = store.deadline();
+    return table
+        .entry(id)
+        .map(entry -> store.delete(resource, entry, deadlineNanos))
+        .orElseGet(() -> findAndDelete(resource, id, deadlineNanos))
+        .thenApply(
+            answer -> {
+              forget(id);
+              store.finished(id);
+              return answer;
+            });
+  }
+
+  private CompletableFuture<ReleaseAnswer> findAndDelete(
+      ResourceId resource, RequestId id, long deadlineNanos) {
+    return store
+        .read(resource, id, deadlineNanos)
+        .thenCompose(
+            queue -> {
+              Optional<QueueEntry> entry = queue.find(id);
+              return entry.isPresent()
+                  ? store.delete(resource, entry.get(), deadlineNanos)
+                  : completedFuture(
+                      new ReleaseAnswer(Outcome.NOT_HOLDING, !queue.holders().isEmpty()));
+            });
+  }
+
+  /** Stops tracking a request without touching its entry. */
+  public void forget(RequestId id) {
+    table.remove(id);
+    expiry.cancel(id);
+  }
+
+  @Override
+  public CompletionStage<SettleAnswer> settle(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return call(
+        resource.name(), SettleAnswer.NOT_HOLDING, () -> setLeaseTime(resource, id, leaseTime));
+  }
+
+  private CompletableFuture<SettleAnswer> setLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    long now = context.time().wallMillis();
+    return rewrite(
+            resource, id, text -> text.bound().isPresent() ? text : text.bounded(leaseTime, now))
+        .thenApply(
+            entry -> {
+              entry.ifPresent(own -> expiry.expireOwn(resource, own, leaseTime));
+              if (events.hasEnded()) {
+                expiry.cancel(id);
+              }
+              return entry.isPresent() ? SettleAnswer.SETTLED : SettleAnswer.NOT_HOLDING;
+            });
+  }
+
+  @Override
+  public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
+    return call(
+        resource.name(),
+        ShrinkAnswer.NOT_HOLDING,
+        () ->
+            rewrite(resource, id, text -> text.withUnits(Math.min(units, text.units())))
+                .thenApply(
+                    entry -> entry.isPresent() ? ShrinkAnswer.SHRUNK : ShrinkAnswer.NOT_HOLDING));
+  }
+
+  /** Applies an idempotent change to a holder's value. The first attempt needs no read. */
+  private CompletableFuture<Optional<QueueEntry>> rewrite(
+      ResourceId resource, RequestId id, UnaryOperator<EntryText> change) {
+    return rewrite(resource, id, change, held(id), TRIES, store.deadline());
+  }
+
+  private CompletableFuture<Optional<QueueEntry>> rewrite(
+      ResourceId resource,
+      RequestId id,
+      UnaryOperator<EntryText> change,
+      Optional<QueueEntry> seen,
+      int tries,
+      long deadlineNanos) {
+    if (tries == 0) {
+      return failedFuture(store.contended(resource));
+    }
+    Predicate<QueueEntry> differs = entry -> !change.apply(entry.text()).equals(entry.text());
+    Function<Optional<QueueEntry>, CompletableFuture<Optional<QueueEntry>>> retry =
+        read ->
+            read.filter(differs).isEmpty()
+                ? completedFuture(read)
+                : rewrite(resource, id, change, read, tries - 1, deadlineNanos);
+    return seen.filter(differs)
+        .map(entry -> store.update(entry, change.apply(entry.text()), deadlineNanos))
+        .orElseGet(() -> completedFuture(false))
+        .thenCompose(
+            written ->
+                written
+                    ? completedFuture(seen)
+                    : readHeld(resource, id, deadlineNanos).thenCompose(retry));
+  }
+
+  /** The entry of a granted request as it was at the grant. */
+  public final Optional<QueueEntry> held(RequestId id) {
+    return table.held(id);
+  }
+
+  /** Reads the entry of a request; empty unless it holds. */
+  public final CompletableFuture<Optional<QueueEntry>> readHeld(
+      ResourceId resource, RequestId id, long deadlineNanos) {
+    return store
+        .read(resource, id, deadlineNanos)
+        .thenApply(
+            queue ->
+                queue
+                    .find(id)
+                    .filter(
+                        entry -> queue.holds(id) || held(id).filter(entry::isSame).isPresent()));
+  }
+
+  /**
+   * Reports those granted requests whose entries {@code findMissing} does not find in the store.
+   */
+  protected final CompletableFuture<Void> checkHeld(
+      List<Known> requests,
+      Function<List<QueueEntry>, CompletableFuture<List<QueueEntry>>> findMissing) {
+    List<QueueEntry> entries =
+        requests.stream().flatMap(known -> held(known.id()).stream()).toList();
+    return entries.isEmpty()
+        ? completedFuture(null)
+        : findMissing.apply(entries).thenAccept(this::reportMissing);
+  }
+
+  private void reportMissing(List<QueueEntry> missing) {
+    Set<RequestId> lost = new HashSet<>();
+    missing.forEach(
+        entry -> held(entry.id()).filter(entry::isSame).map(QueueEntry::id).ifPresent(lost::add));
+    if (!lost.isEmpty()) {
+      events.onMissing(lost);
+    }
+  }
+
+  /** Reports that another session waits behind a request. */
+  public final void othersWait(RequestId id) {
+    waiters.othersWait(id);
+  }
+
+  /** Reports waiters for everything held, because notifications may have been lost. */
+  public final void othersMayWait() {
+    table.ids().stream().filter(id -> held(id).isPresent()).forEach(this::othersWait);
+  }
+
+  /** The session's events and life cycle. */
+  public final SessionEventDispatcher events() {
+    return events;
+  }
+
+  /** The session's unacknowledged revocations. */
+  public final PendingRevocations revocations() {
+    return revocations;
+  }
+
+  /** Ends the session because the store reports it as expired. */
+  public final void expire() {
+    events.expire(this::cleanUp);
+  }
+
+  /**
+   * Ends the session locally, then in the store. Pending releases finish first, so that they can
+   * report whether they were in time.
+   */
+  protected final CompletionStage<Void> closeWith(Supplier<CompletionStage<Void>> closeInStore) {
+    if (!events.close()) {
+      return completedFuture(null);
+    }
+    cleanUp();
+    return translated(
+        "",
+        () -> completedFuture(null),
+        releases.done(any -> true).thenCompose(done -> closeInStore.get()));
+  }
+
+  private void cleanUp() {
+    waiters.clear();
+    table.ids().clear();
+    expiry.cancelAll();
+    onEnd();
+  }
+
+  /**
+   * Runs an operation and translates its failure; answers {@code ifGone} if the session has ended.
+   */
+  public final <T extends @Nullable Object> CompletableFuture<T> call(
+      String lockName, T ifGone, Supplier<CompletionStage<T>> operation) {
+    return callOrElse(lockName, () -> completedFuture(ifGone), operation);
+  }
+
+  /** As {@link #call}. Every operation passes through here. */
+  protected <T extends @Nullable Object> CompletableFuture<T> callOrElse(
+      String lockName,
+      Supplier<CompletionStage<T>> ifGone,
+      Supplier<CompletionStage<T>> operation) {
+    return translated(
+        lockName,
+        ifGone,
+        events.hasEnded() ? failedFuture(new SessionGoneException()) : operation.get());
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> translated(
+      String lockName, Supplier<CompletionStage<T>> ifGone, CompletionStage<T> result) {
+    return result
+        .toCompletableFuture()
+        .exceptionallyCompose(
+            failure -> {
+              Throwable cause = Futures.cause(failure);
+              Throwable error =
+                  cause instanceof SessionGoneException ? cause : translate(cause, lockName);
+              if (!(error instanceof SessionGoneException)) {
+                return failedFuture(error);
+              }
+              expire();
+              return Futures.mapFailure(ifGone.get(), again -> translate(again, lockName));
+            });
+  }
+}

@@ -1,0 +1,41 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.Revocation;
+import dev.holdfast.store.codec.RevocationText;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/** A session's unacknowledged revocations, which are redelivered with each renewal. Thread-safe. */
+public final class PendingRevocations {
+  private record Notice(Revocation revocation, long revision) {}
+
+  private final Consumer<Revocation> listener;
+  private final Map<RequestId, Notice> notices = new ConcurrentHashMap<>();
+
+  PendingRevocations(Consumer<Revocation> listener) {
+    this.listener = listener;
+  }
+
+  /** Records and delivers a stored {@link RevocationText}. */
+  public void written(RequestId id, String value, long revision) {
+    RevocationText.parse(value)
+        .map(text -> text.about(id))
+        .ifPresent(
+            revocation -> {
+              notices.put(id, new Notice(revocation, revision));
+              listener.accept(revocation);
+            });
+  }
+
+  /** Drops a notice, unless it was written after this revision. */
+  public void deleted(RequestId id, long revision) {
+    notices.computeIfPresent(id, (same, notice) -> notice.revision() > revision ? notice : null);
+  }
+
+  /** Delivers all notices again. */
+  public void redeliver() {
+    notices.values().forEach(notice -> listener.accept(notice.revocation()));
+  }
+}

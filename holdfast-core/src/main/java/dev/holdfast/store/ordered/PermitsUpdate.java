@@ -1,0 +1,73 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsAnswer.Outcome;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.PermitsChange.Action;
+import dev.holdfast.store.codec.PermitsText;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The effect of a change of permits. The store must write it atomically with respect to the queue.
+ *
+ * @param change the change
+ * @param queue the whole queue before it, with loaded entries
+ */
+public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
+  /** The answer, if nothing is to be written. */
+  public Optional<PermitsAnswer> answerWithoutWrite() {
+    return Optional.ofNullable(outcome()).map(known -> new PermitsAnswer(known, queue.capacity()));
+  }
+
+  private @Nullable Outcome outcome() {
+    if (change.action() == Action.DELETE && queue.permits().isPresent()) {
+      return null;
+    }
+    if (!queue.isSet()) {
+      return change.action() == Action.SET ? null : Outcome.NOT_SET;
+    }
+    if (before().changes().contains(change.id())) {
+      return Outcome.CHANGED;
+    }
+    if (change.action() == Action.SET) {
+      return Outcome.ALREADY_SET;
+    }
+    if (before().changes().size() >= PermitsChange.REMEMBERED && !change.age().isZero()) {
+      // An earlier attempt may have dropped out of the list.
+      return Outcome.UNKNOWN;
+    }
+    long sum = (long) queue.capacity() + change.permits();
+    return sum < 0 || sum > Integer.MAX_VALUE ? Outcome.OUT_OF_RANGE : null;
+  }
+
+  /** The capacity after the change. */
+  public int permits() {
+    return switch (change.action()) {
+      case SET -> change.permits();
+      case ADD -> queue.capacity() + change.permits();
+      case DELETE -> 0;
+    };
+  }
+
+  /** The value to write; a tombstone for a deletion. */
+  public PermitsText after() {
+    List<QueueEntry> holders = queue.holders();
+    long holding = holders.isEmpty() ? 0 : holders.get(holders.size() - 1).sequence();
+    return change.action() == Action.DELETE
+        ? before().tombstone(holding)
+        : before().changed(permits(), holding, change.id());
+  }
+
+  /** The waiters to delete, because they need more permits than remain. */
+  public List<QueueEntry> refused() {
+    return queue.waiters().stream()
+        .filter(waiter -> waiter.units() > permits() && waiter.sequence() > before().unsettled())
+        .toList();
+  }
+
+  private PermitsText before() {
+    return queue.permits().orElse(new PermitsText(0, 0, List.of()));
+  }
+}

@@ -1,0 +1,46 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.LockView.Party;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.store.codec.EntryText;
+
+/**
+ * One stored request for a resource, holding or waiting.
+ *
+ * @param id the request id
+ * @param key its key or path
+ * @param session the session or lease that keeps it alive
+ * @param sequence the sequence of its grant, which rises along the queue; 0 if not loaded
+ * @param version changes with every update
+ * @param text its value
+ */
+public record QueueEntry(
+    RequestId id, String key, long session, long sequence, long version, EntryText text) {
+  private static final Party UNKNOWN = new Party("", "", 0, "", "");
+
+  /** An entry known by name only. Overstating its units delays grants, but is safe. */
+  public static QueueEntry unloaded(RequestId id, String key, long session, int units) {
+    return new QueueEntry(id, key, session, 0, 0, new EntryText(id, units, 0, UNKNOWN));
+  }
+
+  /** Whether the sequence, version and value were read. */
+  public boolean isLoaded() {
+    return sequence != 0;
+  }
+
+  /** Whether both are the same stored entry, possibly in different versions. */
+  public boolean isSame(QueueEntry other) {
+    return key.equals(other.key)
+        && (sequence == other.sequence || !isLoaded() || !other.isLoaded());
+  }
+
+  /** The units requested or held. */
+  public int units() {
+    return text.units();
+  }
+
+  /** The session of its client, whatever keeps it alive; 0 if it is only a minimum hold. */
+  public long owner() {
+    return text.minimum().map(EntryText.Minimum::owner).orElse(session);
+  }
+}

@@ -1,0 +1,162 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.PermitsText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queue of a resource at one moment, and the rule that derives its holders: entries hold in
+ * FIFO order, up to the first for which too few units are left. Reducing a semaphore's permits
+ * displaces no holder: see {@link PermitsText#granted}. An entry that holds therefore does so until
+ * it is deleted.
+ *
+ * @param capacity the total number of units; 0 if no permits are set
+ * @param permits the stored capacity of a semaphore
+ * @param holders the holders, oldest first
+ * @param waiters the waiters, oldest first
+ * @param free the units that nobody holds; negative after a reduction
+ * @param partial whether entries at the tail, possibly all, are omitted
+ * @param revision the store's revision, for {@link EntryStore#enqueue}; 0 if it has none
+ */
+public record QueueSnapshot(
+    int capacity,
+    Optional<PermitsText> permits,
+    List<QueueEntry> holders,
+    List<QueueEntry> waiters,
+    long free,
+    boolean partial,
+    long revision) {
+  private static final int FRONT_WAITERS = 32;
+
+  /** Applies the rule to a whole queue, given oldest first. */
+  public static QueueSnapshot of(
+      ResourceId resource, Optional<PermitsText> permits, Iterable<QueueEntry> inOrder) {
+    return derive(resource, permits, inOrder, Integer.MAX_VALUE);
+  }
+
+  /** The holders and the first waiters, at a cost that does not grow with the queue. */
+  public static QueueSnapshot front(
+      ResourceId resource, Optional<PermitsText> permits, Iterable<QueueEntry> inOrder) {
+    return derive(resource, permits, inOrder, FRONT_WAITERS);
+  }
+
+  /** A queue whose entries were not read. */
+  public static QueueSnapshot unread(ResourceId resource, Optional<PermitsText> permits) {
+    return new QueueSnapshot(
+        capacityOf(resource, permits), permits, List.of(), List.of(), 0, true, 0);
+  }
+
+  private static int capacityOf(ResourceId resource, Optional<PermitsText> permits) {
+    return resource.kind() == ResourceKind.SEMAPHORE
+        ? permits.map(PermitsText::permits).orElse(0)
+        : Request.ALL;
+  }
+
+  private static QueueSnapshot derive(
+      ResourceId resource,
+      Optional<PermitsText> permits,
+      Iterable<QueueEntry> inOrder,
+      int maxWaiters) {
+    int capacity = capacityOf(resource, permits);
+    // Deleting a semaphore removes its waiters, so the remaining entries all hold.
+    boolean deleted = capacity == 0 && permits.isEmpty();
+    long granted = permits.map(PermitsText::granted).orElse(0L);
+    long free = capacity;
+    boolean partial = false;
+    List<QueueEntry> holders = new ArrayList<>();
+    List<QueueEntry> waiters = new ArrayList<>();
+    for (QueueEntry entry : inOrder) {
+      boolean heldBefore = deleted || (entry.isLoaded() && entry.sequence() <= granted);
+      if (waiters.isEmpty() && (heldBefore || entry.units() <= free)) {
+        holders.add(entry);
+        free -= entry.units();
+      } else if (waiters.size() < maxWaiters) {
+        waiters.add(entry);
+      } else {
+        partial = true;
+        break;
+      }
+    }
+    return new QueueSnapshot(
+        capacity, permits, List.copyOf(holders), List.copyOf(waiters), free, partial, 0);
+  }
+
+  /** The same with the revision at which it was read. */
+  public QueueSnapshot at(long readAt) {
+    return new QueueSnapshot(capacity, permits, holders, waiters, free, partial, readAt);
+  }
+
+  /** Whether permits are set; always true for a lock. */
+  public boolean isSet() {
+    return permits.isPresent() ? !permits.get().deleted() : capacity > 0;
+  }
+
+  /** Whether a request for so many units cannot be granted, however long it waits. */
+  public boolean isUnsatisfiable(int units) {
+    return !isSet() || units > capacity;
+  }
+
+  /** The entry of a request. */
+  public Optional<QueueEntry> find(RequestId id) {
+    return entries().filter(entry -> entry.id().equals(id)).findFirst();
+  }
+
+  /** The entry that carries the minimum hold of a grant. */
+  public Optional<QueueEntry> minimumHold(long sequence) {
+    return entries()
+        .filter(
+            entry -> entry.text().minimum().filter(hold -> hold.sequence() == sequence).isPresent())
+        .findFirst();
+  }
+
+  /** The holder of a grant, unless its entry carries a minimum hold, which must be ended first. */
+  public Optional<QueueEntry> revocable(long sequence) {
+    return holders.stream()
+        .filter(entry -> entry.sequence() == sequence && entry.text().minimum().isEmpty())
+        .findFirst();
+  }
+
+  private Stream<QueueEntry> entries() {
+    return Stream.concat(holders.stream(), waiters.stream());
+  }
+
+  /** Whether a request holds. */
+  public boolean holds(RequestId id) {
+    return indexOf(holders, id) >= 0;
+  }
+
+  /** The position of a request among the waiters, from 1; 0 if it is not among them. */
+  public int position(RequestId id) {
+    return indexOf(waiters, id) + 1;
+  }
+
+  private static int indexOf(List<QueueEntry> entries, RequestId id) {
+    for (int i = 0; i < entries.size(); i++) {
+      if (entries.get(i).id().equals(id)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /** Whether a request of another session may be waiting. */
+  public boolean othersWait(long session) {
+    return partial || firstWaiterOutside(session) != null;
+  }
+
+  @Nullable QueueEntry firstWaiterOutside(long session) {
+    for (QueueEntry waiter : waiters) {
+      if (waiter.session() != session) {
+        return waiter;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,56 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.spi.RequestId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The entries of one session's requests, as last seen. A granted entry stays granted, whatever a
+ * slower read suggests. Thread-safe.
+ */
+final class RequestTable {
+  private record Row(QueueEntry entry, boolean holds) {}
+
+  private final Map<RequestId, Row> rows = new ConcurrentHashMap<>();
+
+  Optional<QueueEntry> entry(RequestId id) {
+    return Optional.ofNullable(rows.get(id)).map(Row::entry);
+  }
+
+  Optional<QueueEntry> held(RequestId id) {
+    return Optional.ofNullable(rows.get(id)).filter(Row::holds).map(Row::entry);
+  }
+
+  Set<RequestId> ids() {
+    return rows.keySet();
+  }
+
+  void putHolder(QueueEntry entry) {
+    rows.put(entry.id(), new Row(entry, true));
+  }
+
+  /** Grants a waiter; false if it has given up. */
+  boolean promote(QueueEntry entry) {
+    Row row =
+        rows.computeIfPresent(
+            entry.id(), (id, known) -> known.entry().isSame(entry) ? new Row(entry, true) : known);
+    return row != null && row.entry().isSame(entry);
+  }
+
+  /** Records that a request keeps waiting or gives up; false if it was granted first. */
+  boolean unlessGranted(QueueEntry entry, boolean keepsWaiting) {
+    Row next = keepsWaiting ? new Row(entry, false) : null;
+    Row row =
+        rows.compute(
+            entry.id(),
+            (id, known) ->
+                known != null && known.holds() && known.entry().isSame(entry) ? known : next);
+    return row == null || !row.holds();
+  }
+
+  void remove(RequestId id) {
+    rows.remove(id);
+  }
+}
