@@ -172,6 +172,11 @@ public final class ZooKeeperNode implements AutoCloseable {
     return "zookeeper://" + hostAndPort();
   }
 
+  /** The process id, which a restart changes. */
+  public long pid() {
+    return process.child().pid();
+  }
+
   /** Sends SIGSTOP. */
   public void pause() {
     process.child().pause();
