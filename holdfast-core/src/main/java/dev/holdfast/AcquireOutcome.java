@@ -1,15 +1,15 @@
 package dev.holdfast;
 
-/** How a request for a lock ended. */
+/** The outcome of an acquisition. */
 public enum AcquireOutcome {
   /** The store granted it. */
   STORE,
-  /** Another thread of this JVM handed its lease on. */
+  /** Another thread of this JVM handed the lock off. */
   LOCAL,
   /** It was not granted within the wait. */
   NOT_ACQUIRED,
   /** The waiting thread was interrupted, or the caller cancelled. */
   CANCELLED,
-  /** The store could not be reached, refused, or the client was closed. */
+  /** The store was unreachable or refused the request, or the client was closed. */
   FAILED
 }

@@ -3,8 +3,8 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * More permits were asked for than the semaphore has in all, so that waiting would be in vain. Also
- * told to whoever waits when the permits become fewer than it asked for. Nothing was acquired.
+ * The request exceeds the semaphore's total permits. Also thrown to a waiter if the total is
+ * reduced below its request. Nothing was acquired.
  */
 public final class CapacityExceededException extends HoldfastException {
 

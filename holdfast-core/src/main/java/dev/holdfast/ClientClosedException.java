@@ -15,7 +15,7 @@ public final class ClientClosedException extends HoldfastException {
    * Creates the exception.
    *
    * @param message what happened, to which lock, and what to do
-   * @param lockName the lock concerned, or an empty text
+   * @param lockName the lock concerned, or an empty string
    * @param store the store's address without secrets
    * @param cause the cause, or null
    */

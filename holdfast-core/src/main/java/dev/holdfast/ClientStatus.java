@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one client holds and waits for at one moment, as it knows itself without asking the store:
- * for metrics, health checks and logs. What others hold shows {@link LockClient#inspect}.
+ * A local snapshot of one client's leases, waiters and sessions, for metrics, health checks and
+ * logs. For other clients' locks, see {@link LockClient#inspect}.
  *
  * @param held the valid leases, one entry each
- * @param waiting the names that somebody waits for, one entry each
+ * @param waiting the names with waiters, one entry each
  * @param sessions the live sessions, one for each shard of the store that is in use
  */
 public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session> sessions) {
@@ -18,7 +18,7 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
    * Copies the lists.
    *
    * @param held the valid leases
-   * @param waiting the names that somebody waits for
+   * @param waiting the names with waiters
    * @param sessions the live sessions
    */
   public ClientStatus {
@@ -30,8 +30,7 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
   /**
    * The shortest validity of a session.
    *
-   * @return how long all sessions are valid if no renewal is confirmed from now on; empty if there
-   *     is none
+   * @return how long all sessions are valid without further renewal; empty if there is none
    */
   public Optional<Duration> validity() {
     return sessions.stream().map(Session::remaining).min(Duration::compareTo);
@@ -42,12 +41,12 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
    *
    * @param kind what is held
    * @param name its name
-   * @param fencingToken its token; for permits it means nothing
-   * @param exclusive whether nobody else can hold it meanwhile
+   * @param fencingToken its token; meaningless for permits
+   * @param exclusive whether the hold is exclusive
    * @param since how long it has been held
-   * @param remaining how long it is valid if no renewal is confirmed from now on
-   * @param thread the name of the thread that asked for it
-   * @param note the text that was given with the request, or an empty one
+   * @param remaining how long it is valid without further renewal
+   * @param thread the name of the thread that requested it
+   * @param note the request's note; may be empty
    */
   public record Held(
       LockKind kind,
@@ -60,7 +59,7 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
       String note) {}
 
   /**
-   * One name that is waited for.
+   * The waiters for one name.
    *
    * @param kind what is waited for
    * @param name its name
@@ -71,12 +70,12 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
   /**
    * One session.
    *
-   * @param id what operators see of it in the store
+   * @param id its ID in the store
    * @param attached whether there is a connection as far as is known
    * @param suspect whether no renewal was confirmed for too long, so that nothing new is granted
    *     until one is
-   * @param ttl its time to live
-   * @param remaining how long it is valid if no renewal is confirmed from now on
+   * @param ttl its TTL
+   * @param remaining how long it is valid without further renewal
    */
   public record Session(
       String id, boolean attached, boolean suspect, Duration ttl, Duration remaining) {}

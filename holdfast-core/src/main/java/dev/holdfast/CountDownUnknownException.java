@@ -3,12 +3,10 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A count-down was sent, and the store has not confirmed it in time: it has counted, or will, or
- * was lost with the client.
+ * The store did not confirm a countdown in time, so it may or may not have been applied.
  *
- * <p>As long as the client is open it goes on in the background until the store has answered, and
- * makes sure that it counts once. Another {@link DistributedCountDownLatch#countDown} would count a
- * second time.
+ * <p>The client retries until it is closed, and the countdown is applied at most once. Calling
+ * {@link DistributedCountDownLatch#countDown} again would count twice.
  */
 public final class CountDownUnknownException extends HoldfastException {
 

@@ -9,40 +9,40 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 
 /**
- * A lock that excludes threads of all processes which use the same store and the same name.
+ * A lock shared by all threads and processes that use the same store and name.
  *
- * <p>It can be used in two ways, which exclude each other as any two requests do:
+ * <p>It has two styles of use, which exclude each other like any two requests:
  *
  * <ul>
- *   <li><b>as a {@link Lock}</b>: owned by the thread that locked it, reentrant, released by {@link
- *       #unlock()} of the same thread. Reentry costs no round trip. {@link #currentLease()} has the
- *       fencing token.
- *   <li><b>as a handle</b>: {@link #acquire} and its relatives return a {@link Lease}, which any
- *       thread may use and close; not reentrant. The way for asynchronous code.
+ *   <li><b>As a {@link Lock}</b>: reentrant, owned by the locking thread, and released by that
+ *       thread's {@link #unlock()}. Reentry needs no round trip. {@link #currentLease()} provides
+ *       the fencing token.
+ *   <li><b>As a handle</b>: the {@link #acquire} methods return a {@link Lease}, which any thread
+ *       may use and close. Handles are not reentrant, and suit asynchronous code.
  * </ul>
  *
- * <p><b>What it promises</b> and what no lock can promise stands at {@link Lease}. <b>Lost
- * locks:</b> a thread learns of the loss of its hold by {@link #isHeldByCurrentThread()} and by
- * {@link LockLostException} from {@code lock()} and {@code unlock()}; the handle style adds {@link
- * Lease#onLost}.
+ * <p><b>Loss.</b> See {@link Lease} for the guarantees and their limits. A loss is reported by
+ * {@link #isHeldByCurrentThread()}, by {@link LockLostException} from {@code lock()} and {@code
+ * unlock()}, and by {@link Lease#onLost}.
  *
- * <p><b>Order.</b> Requests queue in the store, first come, first served; within one JVM a released
- * lease may pass directly to the next waiting thread of that JVM, at most a bounded number of times
- * while others wait. {@link #fair()} switches that off.
+ * <p><b>Ordering.</b> Requests queue in the store in FIFO order, except with plain Redis locks and
+ * Redlock, which have no queue. A released lock may be handed off directly to a waiting thread of
+ * the same client, a bounded number of times while other clients wait. {@link #fair()} disables
+ * this local handoff.
  *
- * <p><b>Waits.</b> A wait of zero, and for the methods of {@link Lock} a negative one, means not to
- * wait; the request then never enters the queue and overtakes nobody. {@link Duration}s that are
- * negative are refused; longer ones than 100 years count as that long. When the store can't be
- * reached every method ends by {@link StoreUnavailableException} within its wait plus the store's
- * command time-out (2 s by default), methods without a limit after 30 seconds without contact.
+ * <p><b>Waiting.</b> With a zero wait, or a negative one in the methods of {@link Lock}, a request
+ * neither queues nor overtakes waiters. A negative {@link Duration} is rejected, and waits are
+ * capped at 100 years. If the store is unreachable, a timed acquisition fails within its wait plus
+ * two command timeouts (2 seconds each by default) and half a second; an untimed one fails after
+ * about 30 seconds without contact.
  *
- * <p><b>Threads and memory.</b> Instances are immutable and thread-safe. Successful locking and
- * unlocking have the memory effects of {@link Lock} between threads that use the same client;
- * across JVMs the library orders nothing beyond what the store and the resource do.
+ * <p><b>Threads.</b> Instances are immutable and thread-safe. Locking and unlocking have the memory
+ * effects of {@link Lock} between threads of the same client. Across JVMs, only the store and the
+ * resource provide ordering.
  *
- * <p>Every method that talks to the store throws {@link StoreUnavailableException} when it does not
- * answer, {@link StoreRefusedException} when it answers with an error, and {@link
- * ClientClosedException} after {@link LockClient#close()}.
+ * <p>Methods that contact the store throw {@link StoreUnavailableException} if it does not respond,
+ * {@link StoreRefusedException} if it returns an error, and {@link ClientClosedException} after
+ * {@link LockClient#close()}.
  */
 public interface DistributedLock extends Lock {
 
@@ -54,22 +54,21 @@ public interface DistributedLock extends Lock {
   String name();
 
   /**
-   * The same lock, asked for in strict order: requests of this view are served first come, first
-   * served over all clients, and a lease obtained through it is not handed on inside the JVM.
+   * Returns a fair view of this lock. Its leases are never handed off locally, and in a store with
+   * queues its requests are served in strict FIFO order across all clients.
    *
    * @return a view with the option set; it and this lock exclude each other
    */
   DistributedLock fair();
 
   /**
-   * The same lock, with a bound on every lease obtained through the view, unless a method names
-   * another: the lease ends then, is not renewed, and is not handed on inside the JVM.
+   * Returns a view whose leases expire after a fixed time, unless a method specifies another. They
+   * are neither renewed nor handed off locally.
    *
-   * @param leaseTime the bound, at least a millisecond; longer ones than 36,500 days count as that
-   *     long. A lease that is over when the store's answer arrives is given to nobody, but back to
-   *     the store; while there is time left to wait the lock is asked for anew
+   * @param leaseTime at least a millisecond; capped at 36,500 days. A lease that expires before the
+   *     store's response arrives is released, and requested again if wait time remains
    * @return a view with the option set
-   * @throws IllegalArgumentException if the bound is shorter than a millisecond
+   * @throws IllegalArgumentException if the lease time is shorter than a millisecond
    */
   DistributedLock leaseTime(Duration leaseTime);
 
@@ -94,7 +93,7 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * The same lock, with a text that operators see beside the holder or waiter.
+   * Returns a view with a note that operators see beside the holder or waiter.
    *
    * @param note the text, at most 256 characters
    * @return a view with the option set
@@ -103,12 +102,12 @@ public interface DistributedLock extends Lock {
   DistributedLock note(String note);
 
   /**
-   * Waits for the lock without limit and owns it for the calling thread. An interrupt does not end
-   * the wait; it stays pending.
+   * Acquires the lock for the calling thread, waiting indefinitely. An interrupt does not end the
+   * wait; the interrupt status is preserved.
    *
-   * <p>When the calling thread owns the lock already its count goes up by one, without a round
-   * trip, and a lease time is ignored. A thread that has locked 2,147,483,647 times without
-   * unlocking gets an {@link Error} from every locking method, as with {@link
+   * <p>If the thread already owns the lock, its hold count is incremented without a round trip, and
+   * a lease time is ignored. A thread that has locked 2,147,483,647 times without unlocking gets an
+   * {@link Error} from every locking method, as with {@link
    * java.util.concurrent.locks.ReentrantLock}.
    *
    * <p>After a loss, the thread acquires a new lease if it has observed the loss, through {@link
@@ -117,7 +116,7 @@ public interface DistributedLock extends Lock {
    *
    * @throws LockLostException once, if the calling thread lost the lock and could not know: the
    *     outer block is no longer protected
-   * @throws StoreUnavailableException after 30 seconds without contact to the store
+   * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   @Override
   void lock();
@@ -130,7 +129,7 @@ public interface DistributedLock extends Lock {
    * @param unit its unit
    * @throws IllegalArgumentException if the lease time is neither positive nor -1
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException after 30 seconds without contact to the store
+   * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   default void lock(long leaseTime, TimeUnit unit) {
     withLeaseTime(leaseTime, unit).lock();
@@ -142,12 +141,12 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * As {@link #lock()}, but ends with an exception when the thread is interrupted, before the call
-   * or while it waits. A grant that crosses the interrupt is given back.
+   * Like {@link #lock()}, but throws if the thread is interrupted before or during the wait. A
+   * grant that races with the interrupt is released.
    *
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException after 30 seconds without contact to the store
+   * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   @Override
   void lockInterruptibly() throws InterruptedException;
@@ -160,28 +159,28 @@ public interface DistributedLock extends Lock {
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the lease time is neither positive nor -1
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException after 30 seconds without contact to the store
+   * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   default void lockInterruptibly(long leaseTime, TimeUnit unit) throws InterruptedException {
     withLeaseTime(leaseTime, unit).lockInterruptibly();
   }
 
   /**
-   * Takes the lock if it is free now and nobody waits for it.
+   * Acquires the lock if it is free and has no waiters.
    *
    * @return true if the calling thread owns the lock
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   @Override
   boolean tryLock();
 
   /**
-   * Waits for the lock at most so long.
+   * Acquires the lock if it becomes available within the wait.
    *
    * @param wait the longest wait; zero or negative means not to wait
    * @param unit its unit
-   * @return true if the calling thread owns the lock; false if somebody else held it
+   * @return true if the calling thread owns the lock; false if it stayed busy
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws LockLostException as for {@link #lock()}
    * @throws StoreUnavailableException if the store could not be reached during the wait
@@ -190,14 +189,14 @@ public interface DistributedLock extends Lock {
   boolean tryLock(long wait, TimeUnit unit) throws InterruptedException;
 
   /**
-   * Waits for the lock at most so long, for a lease that is not renewed.
+   * Acquires the lock with a fixed lease time, if it becomes available within the wait.
    *
    * @param wait the longest wait; zero or negative means not to wait
    * @param leaseTime how long the lease lasts, positive; or -1, as for {@link #lock(long,
    *     TimeUnit)}
    * @param unit the unit of both
-   * @return true if the calling thread owns the lock; false if somebody else held it, or if the
-   *     store took longer to answer than the lease lasts
+   * @return true if the calling thread owns the lock; false if it stayed busy, or if the store took
+   *     longer to respond than the lease lasts
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the lease time is neither positive nor -1
    * @throws LockLostException as for {@link #lock()}
@@ -206,10 +205,10 @@ public interface DistributedLock extends Lock {
   boolean tryLock(long wait, long leaseTime, TimeUnit unit) throws InterruptedException;
 
   /**
-   * Waits for the lock at most so long.
+   * Acquires the lock if it becomes available within the wait.
    *
    * @param wait the longest wait, not negative; zero means not to wait
-   * @return true if the calling thread owns the lock; false if somebody else held it
+   * @return true if the calling thread owns the lock; false if it stayed busy
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the wait is negative
    * @throws LockLostException as for {@link #lock()}
@@ -218,12 +217,12 @@ public interface DistributedLock extends Lock {
   boolean tryLock(Duration wait) throws InterruptedException;
 
   /**
-   * Waits for the lock at most so long, for a lease that is not renewed.
+   * Acquires the lock with a fixed lease time, if it becomes available within the wait.
    *
    * @param wait the longest wait, not negative; zero means not to wait
    * @param leaseTime how long the lease lasts, positive
-   * @return true if the calling thread owns the lock; false if somebody else held it, or if the
-   *     store took longer to answer than the lease lasts
+   * @return true if the calling thread owns the lock; false if it stayed busy, or if the store took
+   *     longer to respond than the lease lasts
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the wait is negative, or the lease time not positive
    * @throws LockLostException as for {@link #lock()}
@@ -232,17 +231,16 @@ public interface DistributedLock extends Lock {
   boolean tryLock(Duration wait, Duration leaseTime) throws InterruptedException;
 
   /**
-   * Gives up one hold of the calling thread; the last one releases the lock. Returns when the store
-   * has confirmed it, so whoever is told of it afterwards finds the lock free, or at once when the
-   * lease passed to another thread of this JVM.
+   * Releases one hold of the calling thread; the last one releases the lock. Returns once the store
+   * has confirmed the release, so that later requests see it, or immediately after a local handoff.
    *
-   * <p>Waits for the store at most 3 seconds and at most as long as the lease is still valid; not
-   * interruptible, an interrupt stays pending.
+   * <p>Waits uninterruptibly for at most 3 seconds, or the lease's remaining validity if shorter.
+   * The interrupt status is preserved.
    *
-   * @throws LockLostException if the hold was lost; its reason tells an expired lease from one that
-   *     another client has taken. Counts down like a successful call
+   * @throws LockLostException if the hold was lost; its reason distinguishes an expired lease from
+   *     one that another client has taken. The hold count is still decremented
    * @throws ReleaseUnknownException if the store has not confirmed in time. The hold is over, the
-   *     client goes on releasing in the background, and the next {@code unlock()} of this thread
+   *     client retries the release in the background, and the next {@code unlock()} of this thread
    *     joins that attempt and reports its outcome
    * @throws NotHeldException if the calling thread does not own the lock
    */
@@ -294,34 +292,34 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * Asks whether anyone holds the lock, here or elsewhere.
+   * Queries whether any client holds the lock.
    *
-   * @return true if it is held at the moment of the answer
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @return true if it is held at the time of the query
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   boolean isLocked();
 
   /**
-   * Asks how long the present lease lasts if nobody renews it, whoever holds it.
+   * Queries how long the current holder's lease lasts without renewal.
    *
    * @return the remaining time; {@link Duration#ZERO} when the lock is free
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   Duration remaining();
 
   /**
-   * Asks who holds the lock and who waits for it.
+   * Queries the holders and waiters.
    *
-   * @return the store's view at the moment of the answer
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @return the store's view at the time of the query
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   LockView inspect();
 
   /**
-   * Waits for a lease at most as long as the client's default wait.
+   * Acquires a lease, waiting up to the client's default wait.
    *
    * @return the lease, to be closed
-   * @throws LockNotAcquiredException if somebody else held the lock all the time
+   * @throws LockNotAcquiredException if the lock stayed busy
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws ReentrantWaitException if the calling thread owns the lock through {@code lock()}
    * @throws StoreUnavailableException if the store could not be reached during the wait
@@ -329,12 +327,12 @@ public interface DistributedLock extends Lock {
   Lease acquire() throws InterruptedException;
 
   /**
-   * Waits for a lease at most so long.
+   * Acquires a lease, waiting up to the given time.
    *
    * @param wait the longest wait, not negative; zero means not to wait
    * @return the lease, to be closed
-   * @throws LockNotAcquiredException if somebody else held the lock all the time; the message names
-   *     the holder and the queue
+   * @throws LockNotAcquiredException if the lock stayed busy; the message names the holder and the
+   *     queue
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the wait is negative
    * @throws ReentrantWaitException if the calling thread owns the lock through {@code lock()}
@@ -343,10 +341,10 @@ public interface DistributedLock extends Lock {
   Lease acquire(Duration wait) throws InterruptedException;
 
   /**
-   * Waits for a lease at most so long.
+   * Acquires a lease if the lock becomes available within the wait.
    *
    * @param wait the longest wait, not negative; zero means not to wait
-   * @return the lease, to be closed; empty if somebody else held the lock all the time
+   * @return the lease, to be closed; empty if the lock stayed busy
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the wait is negative
    * @throws ReentrantWaitException if the calling thread owns the lock through {@code lock()} and
@@ -356,28 +354,27 @@ public interface DistributedLock extends Lock {
   Optional<Lease> tryAcquire(Duration wait) throws InterruptedException;
 
   /**
-   * Asks for a lease without blocking the caller, waiting at most as long as the default wait.
+   * Acquires a lease asynchronously, waiting up to the client's default wait.
    *
    * @return as for {@link #acquireAsync(Duration)}
    */
   CompletableFuture<Lease> acquireAsync();
 
   /**
-   * Asks for a lease without blocking the caller.
+   * Acquires a lease asynchronously.
    *
    * @param wait the longest wait, not negative; zero means not to wait
    * @return a future that completes with the lease, or exceptionally with what {@link
    *     #acquire(Duration)} would throw: also {@link ReentrantWaitException}, at once, if the
    *     calling thread owns the lock through {@code lock()} and the wait is not zero. Dependent
    *     actions run on the client's callback executor. Cancelling it withdraws the request; a grant
-   *     that crosses the cancellation is given back
+   *     that races with the cancellation is released
    * @throws IllegalArgumentException if the wait is negative
    */
   CompletableFuture<Lease> acquireAsync(Duration wait);
 
   /**
-   * Does a piece of work under a lease: acquires as {@link #acquire(Duration)} does, runs the
-   * action, releases.
+   * Acquires a lease like {@link #acquire(Duration)}, runs the action, and releases the lease.
    *
    * @param <X> what the action may throw
    * @param wait the longest wait, not negative
@@ -385,7 +382,7 @@ public interface DistributedLock extends Lock {
    * @throws X what the action threw
    * @throws LockLostException if the lease was lost before the action ended: its effects happened,
    *     the last of them perhaps unprotected. Added as suppressed to an exception of the action
-   * @throws LockNotAcquiredException if somebody else held the lock all the time
+   * @throws LockNotAcquiredException if the lock stayed busy
    * @throws InterruptedException if the thread was interrupted while it waited
    * @throws StoreUnavailableException if the store could not be reached during the wait
    */
@@ -398,7 +395,7 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * Does a piece of work with a result under a lease, as {@link #run} does.
+   * Like {@link #run}, but returns a result.
    *
    * @param <T> the result
    * @param <X> what the function may throw
@@ -407,7 +404,7 @@ public interface DistributedLock extends Lock {
    * @return the function's result
    * @throws X what the function threw
    * @throws LockLostException as for {@link #run}
-   * @throws LockNotAcquiredException if somebody else held the lock all the time
+   * @throws LockNotAcquiredException if the lock stayed busy
    * @throws InterruptedException if the thread was interrupted while it waited
    * @throws StoreUnavailableException if the store could not be reached during the wait
    */

@@ -3,47 +3,34 @@ package dev.holdfast;
 import java.util.concurrent.locks.ReadWriteLock;
 
 /**
- * Two locks of one name: the read lock, which any number of holders may have together, and the
- * write lock, whose holder is alone. Both are {@link DistributedLock}s, with all that these can do:
- * handles, leases, lease times, notes, strict order.
+ * A pair of locks with one name: a shared read lock and an exclusive write lock. Both have the full
+ * {@link DistributedLock} API. The write lock is the same lock as {@code client.lock(name)}.
  *
- * <p><b>One name, one lock.</b> The write lock is the lock of that name itself: {@code
- * client.readWriteLock(name).writeLock()} and {@code client.lock(name)} are the same, and exclude
- * readers and each other.
+ * <p><b>Ordering.</b> Readers and writers share one FIFO queue, and consecutive readers enter
+ * together. To prevent writer starvation, a new reader queues behind a waiting writer, even if
+ * other threads in its JVM are reading. Each reader is a separate request to the store; only
+ * writers use local handoff.
  *
- * <p><b>Order.</b> Readers and writers stand in one queue, first come, first served. Readers that
- * follow each other there are let in together. Whoever wants to read and finds a writer waiting
- * waits behind it, also in the JVM of readers that are in already, so that no writer is starved.
- * Every reader asks the store for itself; only writers are handed on inside the JVM.
- *
- * <p><b>Reentry.</b> Both locks are reentrant in the thread that owns them, without a round trip.
+ * <p><b>Reentrancy.</b> Both locks are reentrant without a round trip.
  *
  * <ul>
- *   <li><b>Reading inside of writing</b> is allowed, and costs nothing: the owner of the write lock
- *       may take the read lock too.
- *   <li><b>Downgrade.</b> If it unlocks the write lock first, it goes on reading, with no moment in
- *       between at which another writer could come in. Its lease stays the same one, with its
- *       bound, if it has one.
- *   <li><b>Upgrade</b> is refused: a thread that owns only the read lock and waits for the write
- *       lock would wait for itself, and two of them for each other. It is told so at once by {@link
- *       ReentrantWaitException}; without a wait the answer is that the lock is not free. Unlock the
- *       read lock first, or take the write lock from the beginning.
+ *   <li>The owner of the write lock may also acquire the read lock, without a round trip.
+ *   <li><b>Downgrade:</b> if it then releases the write lock, it keeps reading, and no other writer
+ *       can enter in between. It keeps the same lease and lease time.
+ *   <li><b>Upgrade</b> would deadlock. A thread that owns only the read lock and requests the write
+ *       lock gets {@link ReentrantWaitException} immediately; with a zero wait, the lock is
+ *       reported as busy. Release the read lock first, or start with the write lock.
  * </ul>
  *
- * <p>Handles belong to no thread and know nothing of reentry: see {@link DistributedLock}.
+ * <p>Handles belong to no thread and are not reentrant: see {@link DistributedLock}. Each reader
+ * has its own lease, whose lease time does not affect other readers.
  *
- * <p><b>Leases</b> are those of each holder alone: a reader's lease time neither shortens nor
- * prolongs that of another.
+ * <p><b>Fencing tokens.</b> A reader's token exceeds those of earlier writers, and a writer's
+ * exceeds those of all earlier holders. Concurrent readers are unordered, so a guard must check
+ * every token but store only <em>writers'</em> tokens.
  *
- * <p><b>Fencing tokens.</b> Every lease has one, greater than those of all earlier leases that
- * excluded it: a reader's is greater than those of the writers before it, a writer's greater than
- * those of all holders before it. Readers that hold together have tokens in no useful order. So a
- * guard compares every token with the highest one of a <em>writer</em>, and remembers only those of
- * writers.
- *
- * <p><b>What {@link DistributedLock#isLocked} and {@link DistributedLock#remaining} mean.</b> Of
- * the write lock, and of the plain lock: whether, and for how long, somebody holds it alone. Of the
- * read lock: whether, and for how long, anybody holds it in either way, since a writer may read.
+ * <p>{@link DistributedLock#isLocked} and {@link DistributedLock#remaining} count only a writer on
+ * the write lock. On the read lock they count readers and writers, since a writer may read.
  *
  * <p>Immutable and thread-safe.
  */
@@ -65,7 +52,7 @@ public interface DistributedReadWriteLock extends ReadWriteLock {
   DistributedLock readLock();
 
   /**
-   * The lock that a writer has alone: the plain lock of this name.
+   * The exclusive lock, which is the same as {@link LockClient#lock} with this name.
    *
    * @return the write lock
    */

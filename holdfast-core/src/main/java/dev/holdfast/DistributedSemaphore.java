@@ -6,37 +6,35 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A number of permits, shared by all processes that use the same store and the same name: at most
- * that many are held at any moment.
+ * A counting semaphore shared by all processes that use the same store and name. It never grants
+ * permits beyond its total.
  *
- * <p>Like {@link java.util.concurrent.Semaphore}, with two differences that come from holders which
- * may die:
+ * <p>Because holders can crash, it differs from {@link java.util.concurrent.Semaphore} in two ways:
  *
  * <ul>
- *   <li><b>Permits are held, not just counted.</b> {@code acquire} returns {@link Permits}, and
- *       only they can be given back, once. So there are never more permits than were set, and a
- *       process that dies gives its own back within its session's time to live.
- *   <li><b>The number of permits is set once, in the store</b>, by {@link #trySetPermits}; it stays
- *       until {@link #delete}, whoever set it. A semaphore without it refuses to acquire, with
+ *   <li><b>Permits are leased.</b> {@code acquire} returns {@link Permits}, which can be released
+ *       only once, so releasing never raises the total. A crashed process's permits are freed
+ *       within its session TTL.
+ *   <li><b>The total is kept in the store.</b> {@link #trySetPermits} initializes it, and it
+ *       outlives the client until {@link #delete}. Acquiring from an uninitialized semaphore throws
  *       {@link PermitsNotSetException}.
  * </ul>
  *
- * <p><b>Order.</b> Requests queue in the store, first come, first served, however many permits each
- * asks for: one for many is not overtaken by smaller ones. Whoever asks for more than there are in
- * all is refused at once, with {@link CapacityExceededException}, and so is whoever waits when the
- * number becomes smaller than what it asked for.
+ * <p><b>Ordering.</b> Requests are served in FIFO order; small ones do not overtake large ones. A
+ * request that exceeds the total fails immediately with {@link CapacityExceededException}, as does
+ * a waiter if the total is reduced below its request.
  *
- * <p><b>Fewer permits.</b> When permits are taken away, nobody loses any; none is granted until
- * those that are held fit again.
+ * <p><b>Reducing the total</b> does not affect holders. Nothing more is granted until enough
+ * permits have been released.
  *
- * <p><b>No thread owns a permit.</b> Any thread may give permits back. A thread that has some and
- * asks for more is served like any other, and may wait for itself.
+ * <p><b>No thread ownership.</b> Any thread may release permits. A thread that holds some and
+ * requests more queues like any other, and can deadlock on itself.
  *
- * <p><b>No fencing.</b> Several holders are in at a time, so there is no token that could tell a
- * rightful one from a late one. Where that matters, use a lock.
+ * <p><b>No fencing.</b> With concurrent holders, no token can identify a stale one. Use a lock if
+ * you need fencing.
  *
- * <p>Waits, failures and threads are as for {@link DistributedLock}. A semaphore and a lock of the
- * same name have nothing to do with each other.
+ * <p>Waiting, failures and thread safety are as for {@link DistributedLock}. A semaphore and a lock
+ * with the same name are independent.
  */
 public interface DistributedSemaphore {
 
@@ -48,19 +46,17 @@ public interface DistributedSemaphore {
   String name();
 
   /**
-   * The same semaphore, with a bound on all permits obtained through the view: they end then, and
-   * are not renewed.
+   * Returns a view whose permits expire after a fixed time and are not renewed.
    *
-   * @param leaseTime the bound, at least a millisecond; longer ones than 36,500 days count as that
-   *     long. Permits that are over when the store's answer arrives are given to nobody, but back
-   *     to the store; while there is time left to wait they are asked for anew
+   * @param leaseTime at least a millisecond; capped at 36,500 days. Permits that expire before the
+   *     store's response arrives are released, and requested again if wait time remains
    * @return a view with the option set
-   * @throws IllegalArgumentException if the bound is shorter than a millisecond
+   * @throws IllegalArgumentException if the lease time is shorter than a millisecond
    */
   DistributedSemaphore leaseTime(Duration leaseTime);
 
   /**
-   * The same semaphore, with a text that operators see beside the holder or waiter.
+   * Returns a view with a note that operators see beside the holder or waiter.
    *
    * @param note the text, at most 256 characters
    * @return a view with the option set
@@ -71,86 +67,84 @@ public interface DistributedSemaphore {
   // ---- how many there are ------------------------------------------------------------------
 
   /**
-   * Sets how many permits there are, if nobody has done so yet.
+   * Sets the total number of permits, unless it is already set.
    *
    * @param permits the number, not negative
    * @return true if it was set; false if a number was set before, which then stays, even if all of
    *     its permits are held
    * @throws IllegalArgumentException if it is negative
-   * @throws StoreUnavailableException if the store did not answer in time; then it is unknown
+   * @throws StoreUnavailableException if the store did not respond in time; then it is unknown
    *     whether the number was set
    */
   boolean trySetPermits(int permits);
 
   /**
-   * Adds permits, or takes some away, and serves those for whom they are enough now. When some are
-   * taken away, nobody loses any; whoever waits for more than are left is refused.
+   * Changes the total, and grants waiting requests that now fit. A reduction does not affect
+   * holders, but fails waiters whose requests exceed the new total.
    *
    * @param permits how many more; negative for fewer
-   * @return how many there are now
-   * @throws IllegalArgumentException if there would be fewer than none or more than {@link
+   * @return the new total
+   * @throws IllegalArgumentException if the total would be negative or exceed {@link
    *     Integer#MAX_VALUE}; nothing was changed
-   * @throws PermitsNotSetException if none are set
-   * @throws StoreUnavailableException if the store did not answer in time; then it is unknown
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws StoreUnavailableException if the store did not respond in time; then it is unknown
    *     whether the number was changed
    */
   int addPermits(int permits);
 
   /**
-   * Forgets how many permits there are. Who holds some keeps them; who waits is refused with {@link
-   * PermitsNotSetException}.
+   * Deletes the total. Holders keep their permits; waiters get {@link PermitsNotSetException}.
    *
-   * <p>A deletion is not known again, unlike other changes: when its answer is lost, it is made
-   * again, and then also forgets what somebody has set since.
+   * <p>Deletion is not idempotent: if its response is lost, the retry also deletes a total that was
+   * set in between.
    *
-   * @return true if a number was set; false if none was, or if only the answer to a later attempt
-   *     came through
-   * @throws StoreUnavailableException if the store did not answer in time; then it is unknown
-   *     whether the number was forgotten
+   * @return true if a number was set; false if none was, or if only the response to a retry arrived
+   * @throws StoreUnavailableException if the store did not respond in time; then it is unknown
+   *     whether the number was deleted
    */
   boolean delete();
 
   /**
-   * Asks how many permits nobody holds.
+   * Queries the number of free permits.
    *
-   * @return the number at the moment of the answer; negative while more are held than are left
-   *     after some were taken away
-   * @throws PermitsNotSetException if none are set
-   * @throws StoreUnavailableException if the store did not answer in time
+   * @return the number at the time of the query; negative while the held permits exceed a reduced
+   *     total
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws StoreUnavailableException if the store did not respond in time
    */
   int availablePermits();
 
   /**
-   * Asks who holds permits and who waits for some.
+   * Queries the holders and waiters.
    *
-   * @return the store's view at the moment of the answer; {@link LockView#capacity} is how many
-   *     permits there are in all
-   * @throws StoreUnavailableException if the store did not answer in time
+   * @return the store's view at the time of the query; {@link LockView#capacity} is the total
+   *     number of permits
+   * @throws StoreUnavailableException if the store did not respond in time
    */
   LockView inspect();
 
   // ---- acquiring ---------------------------------------------------------------------------
 
   /**
-   * Waits for one permit at most as long as the client's default wait.
+   * Acquires one permit, waiting up to the client's default wait.
    *
    * @return the permit, to be closed
    * @throws LockNotAcquiredException as for {@link #acquire(int, Duration)}
-   * @throws PermitsNotSetException if none are set
-   * @throws CapacityExceededException if there are no permits at all
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws CapacityExceededException if the total is zero
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws StoreUnavailableException if the store could not be reached during the wait
    */
   Permits acquire() throws InterruptedException;
 
   /**
-   * Waits for permits at most as long as the client's default wait.
+   * Acquires permits, waiting up to the client's default wait.
    *
-   * @param permits how many, at least 1
+   * @param permits the number of permits, at least 1
    * @return the permits, to be closed
    * @throws LockNotAcquiredException as for {@link #acquire(int, Duration)}
-   * @throws PermitsNotSetException if none are set
-   * @throws CapacityExceededException if there are not so many in all
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws CapacityExceededException if the request exceeds the total
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the number is zero or negative
    * @throws StoreUnavailableException if the store could not be reached during the wait
@@ -158,15 +152,15 @@ public interface DistributedSemaphore {
   Permits acquire(int permits) throws InterruptedException;
 
   /**
-   * Waits for permits at most so long. All of them are granted together.
+   * Acquires permits atomically, waiting up to the given time.
    *
-   * @param permits how many, at least 1
+   * @param permits the number of permits, at least 1
    * @param wait the longest wait, not negative; zero means not to wait
    * @return the permits, to be closed
    * @throws LockNotAcquiredException if they did not become free within the wait; the message names
    *     how many are held and how many wait
-   * @throws PermitsNotSetException if none are set
-   * @throws CapacityExceededException if there are not so many in all
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws CapacityExceededException if the request exceeds the total
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the number is zero or negative, or the wait negative
    * @throws StoreUnavailableException if the store could not be reached during the wait
@@ -174,35 +168,35 @@ public interface DistributedSemaphore {
   Permits acquire(int permits, Duration wait) throws InterruptedException;
 
   /**
-   * Takes one permit if it is free now and nobody waits. An interrupt stays pending.
+   * Acquires one permit if it is free and there are no waiters. Preserves the interrupt status.
    *
    * @return the permit, to be closed; empty if none is free
-   * @throws PermitsNotSetException if none are set
-   * @throws CapacityExceededException if there are no permits at all
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws CapacityExceededException if the total is zero
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   Optional<Permits> tryAcquire();
 
   /**
-   * Takes permits if so many are free now and nobody waits. An interrupt stays pending.
+   * Acquires permits if enough are free and there are no waiters. Preserves the interrupt status.
    *
-   * @param permits how many, at least 1
+   * @param permits the number of permits, at least 1
    * @return the permits, to be closed; empty if fewer are free
-   * @throws PermitsNotSetException if none are set
-   * @throws CapacityExceededException if there are not so many in all
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws CapacityExceededException if the request exceeds the total
    * @throws IllegalArgumentException if the number is zero or negative
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   Optional<Permits> tryAcquire(int permits);
 
   /**
-   * Waits for permits at most so long. All of them are granted together.
+   * Acquires permits atomically if they become available within the wait.
    *
-   * @param permits how many, at least 1
+   * @param permits the number of permits, at least 1
    * @param wait the longest wait, not negative; zero means not to wait
    * @return the permits, to be closed; empty if they did not become free
-   * @throws PermitsNotSetException if none are set
-   * @throws CapacityExceededException if there are not so many in all
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws CapacityExceededException if the request exceeds the total
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the number is zero or negative, or the wait negative
    * @throws StoreUnavailableException if the store could not be reached during the wait
@@ -212,7 +206,7 @@ public interface DistributedSemaphore {
   /**
    * Like {@link #tryAcquire(int, Duration)}, with the same exceptions.
    *
-   * @param permits how many, at least 1
+   * @param permits the number of permits, at least 1
    * @param wait the longest wait; zero or negative means not to wait
    * @param unit its unit
    * @return the permits, to be closed; empty if they did not become free
@@ -224,39 +218,39 @@ public interface DistributedSemaphore {
   }
 
   /**
-   * Takes all permits that are free now, if nobody waits. An interrupt stays pending.
+   * Acquires all free permits if there are no waiters. Preserves the interrupt status.
    *
    * @return the permits, to be closed; {@link Permits#count} says how many; empty if none is free
-   * @throws PermitsNotSetException if none are set
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @throws PermitsNotSetException if the semaphore is not initialized
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   Optional<Permits> drainPermits();
 
   /**
-   * Asks for one permit without blocking the caller, waiting at most as long as the default wait.
+   * Acquires one permit asynchronously, waiting up to the client's default wait.
    *
    * @return as for {@link #acquireAsync(int, Duration)}
    */
   CompletableFuture<Permits> acquireAsync();
 
   /**
-   * Asks for permits without blocking the caller, waiting at most as long as the default wait.
+   * Acquires permits asynchronously, waiting up to the client's default wait.
    *
-   * @param permits how many, at least 1
+   * @param permits the number of permits, at least 1
    * @return as for {@link #acquireAsync(int, Duration)}
    * @throws IllegalArgumentException if the number is zero or negative
    */
   CompletableFuture<Permits> acquireAsync(int permits);
 
   /**
-   * Asks for permits without blocking the caller.
+   * Acquires permits asynchronously.
    *
-   * @param permits how many, at least 1
+   * @param permits the number of permits, at least 1
    * @param wait the longest wait, not negative; zero means not to wait
    * @return a future that completes with the permits, or exceptionally with what {@link
    *     #acquire(int, Duration)} would throw. Dependent actions run on the client's callback
-   *     executor. Cancelling it withdraws the request; a grant that crosses the cancellation is
-   *     given back
+   *     executor. Cancelling it withdraws the request; a grant that races with the cancellation is
+   *     released
    * @throws IllegalArgumentException if the number is zero or negative, or the wait negative
    */
   CompletableFuture<Permits> acquireAsync(int permits, Duration wait);

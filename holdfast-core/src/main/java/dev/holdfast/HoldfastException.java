@@ -3,12 +3,10 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Root of this library's unchecked exceptions, one subclass for each thing that a caller does
- * differently.
+ * The base class of Holdfast's unchecked exceptions.
  *
- * <p>Not being granted a lock in time is no exception for methods that return a boolean or an
- * optional. A lost lease and a wrong owner are {@link IllegalMonitorStateException}s instead: see
- * {@link LockFailure}.
+ * <p>Methods that return a boolean or an optional do not throw for a busy lock. A lost lease and a
+ * wrong owner are {@link IllegalMonitorStateException}s instead: see {@link LockFailure}.
  */
 public abstract class HoldfastException extends RuntimeException implements LockFailure {
 
@@ -21,7 +19,7 @@ public abstract class HoldfastException extends RuntimeException implements Lock
    * Creates the exception.
    *
    * @param message what happened, to which lock, and what to do
-   * @param lockName the lock concerned, or an empty text
+   * @param lockName the lock concerned, or an empty string
    * @param store the store's address without secrets
    * @param cause the cause, or null
    */

@@ -3,10 +3,10 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The round of a latch that was awaited, or was to be counted down, is not in the store any more
- * and is not known to have reached zero: the latch was deleted, or the store has lost data.
+ * A latch's round disappeared and is not known to have reached zero: the latch was deleted, or the
+ * store lost data.
  *
- * <p>Whether all have done what they were to count down for can't be told from the latch.
+ * <p>Check the participants' results directly to find out whether they finished.
  */
 public final class LatchLostException extends HoldfastException {
 

@@ -3,11 +3,10 @@ package dev.holdfast;
 import java.time.Instant;
 
 /**
- * Who leads an election, as the store sees it. A picture of one moment: no decision about exclusion
- * may rest on it.
+ * A snapshot of an election's leader. It may be stale, so do not rely on it for mutual exclusion.
  *
- * @param candidate how the leader wants to be known: the text given to {@link LockClient#election},
- *     or the name of its client; {@code unknown} where the store's format tells nothing
+ * @param candidate the leader's identity: the string given to {@link LockClient#election}, or the
+ *     name of its client; {@code unknown} if the store does not record it
  * @param party the client, host, process and thread
  * @param since when the term began, by the store's clock
  * @param fencingToken the token of the term, which no other term of the election has

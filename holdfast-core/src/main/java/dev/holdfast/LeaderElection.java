@@ -5,13 +5,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One candidate of an election: at most one candidate of a name leads at a time, over all processes
- * that use the same store.
+ * A candidate in an election. Among all processes that use the same store and name, at most one
+ * candidate leads at a time.
  *
- * <p>The leader is whoever holds the lock of the same name ({@link LockClient#lock}). Candidates
- * ask for it in strict order, so the one that has waited longest leads next. A term is a {@link
- * Lease}: with a fencing token that rises from term to term, kept by the client's session until it
- * is closed or lost.
+ * <p>The leader is the holder of the {@linkplain LockClient#fairLock fair lock} with the same name,
+ * so in a store with queues the longest-waiting candidate leads next. A term is a {@link Lease},
+ * renewed until it is closed or lost, whose fencing token increases from term to term.
  *
  * <pre>{@code
  * try (LeaderElection election = client.election("billing", "http://10.0.0.7:8080")) {
@@ -20,21 +19,20 @@ import java.util.concurrent.CompletableFuture;
  *       term.onLost(work::stop);
  *       work.runAsLeader(term.fencingToken());
  *     } catch (LockLostException lost) {
- *       // The work since the loss was not protected. Stand again.
+ *       // The work since the loss was not protected. Campaign again.
  *     }
  *   }
  * }
  * }</pre>
  *
- * <p><b>What it promises</b> is what {@link Lease} promises: while {@link #isLeader()} is true
- * nobody else leads. A leader that is cut off from the store is told by {@link Lease#onLost} before
- * the store lets anybody else lead: 1 % of the session's time to live before, and another 5 % or
- * half a second, whichever is less. <b>What it can't promise:</b> a process that was paused in the
- * middle of its work can't know that it leads no more; only the resource can refuse it, by the
- * token.
+ * <p><b>Guarantees</b> are those of {@link Lease}: while {@link #isLeader()} is true, no other
+ * candidate leads. A partitioned leader is notified through {@link Lease#onLost} before the store
+ * elects another. The margin is 1% of the session TTL, plus 5% or half a second, whichever is less.
+ * A paused process cannot know that its term has ended; only the resource can reject it, by
+ * checking the token.
  *
- * <p><b>Threads.</b> Thread-safe. A term belongs to no thread. A candidate campaigns once at a time
- * and not while it leads; for two candidates make two objects.
+ * <p>Thread-safe; a term belongs to no thread. A candidate runs one campaign at a time, and none
+ * while it leads. Create one instance per candidate.
  */
 public interface LeaderElection extends AutoCloseable {
 
@@ -46,107 +44,107 @@ public interface LeaderElection extends AutoCloseable {
   String name();
 
   /**
-   * Waits without limit until this candidate is elected.
+   * Waits indefinitely until this candidate is elected.
    *
    * @return the term, to be closed; {@link #resign} closes it too
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
-   * @throws IllegalStateException if this candidate leads or campaigns already, or is closed
+   * @throws IllegalStateException if this candidate is already leading, campaigning or closed
    * @throws java.util.concurrent.CancellationException if it was closed during the wait
    * @throws ReentrantWaitException if the calling thread owns the lock of the same name
-   * @throws StoreUnavailableException after 30 seconds without contact to the store
-   * @throws StoreRefusedException if the store answers with an error
+   * @throws StoreUnavailableException after 30 seconds without contact with the store
+   * @throws StoreRefusedException if the store returns an error
    * @throws ClientClosedException if the client is closed, or was during the wait
    */
   Lease campaign() throws InterruptedException;
 
   /**
-   * Waits at most so long until this candidate is elected.
+   * Waits up to the given time for this candidate to be elected.
    *
    * @param wait the longest wait, not negative; zero means to lead only if nobody else does and
    *     nobody waits
    * @return the term, to be closed; empty if it was not elected
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws IllegalArgumentException if the wait is negative
-   * @throws IllegalStateException if this candidate leads or campaigns already, or is closed
+   * @throws IllegalStateException if this candidate is already leading, campaigning or closed
    * @throws java.util.concurrent.CancellationException if it was closed during the wait
    * @throws ReentrantWaitException if the calling thread owns the lock of the same name and the
    *     wait is not zero
    * @throws StoreUnavailableException if the store could not be reached during the wait
-   * @throws StoreRefusedException if the store answers with an error
+   * @throws StoreRefusedException if the store returns an error
    * @throws ClientClosedException if the client is closed, or was during the wait
    */
   Optional<Lease> tryCampaign(Duration wait) throws InterruptedException;
 
   /**
-   * Stands for election without blocking the caller.
+   * Campaigns asynchronously.
    *
    * @return completes with the term, or exceptionally with what {@link #campaign} would throw, on
-   *     the client's callback executor. Cancelling it withdraws the candidate; an election that
-   *     crosses the cancellation is given back
-   * @throws IllegalStateException if this candidate leads or campaigns already, or is closed
+   *     the client's callback executor. Cancelling it withdraws the candidate; a term that races
+   *     with the cancellation is released
+   * @throws IllegalStateException if this candidate is already leading, campaigning or closed
    * @throws ClientClosedException if the client is closed
    */
   CompletableFuture<Lease> campaignAsync();
 
   /**
-   * Whether this candidate is known to lead at this moment. Never blocks, never asks the store.
+   * Whether this candidate is known to lead at this moment. Never blocks or contacts the store.
    *
    * @return true while its term is held
    */
   boolean isLeader();
 
   /**
-   * The present term of this candidate. Never blocks.
+   * The current term of this candidate. Never blocks.
    *
    * @return the term; empty while this candidate does not lead
    */
   Optional<Lease> term();
 
   /**
-   * Ends the term of this candidate, as {@link Lease#close} of the term does, so that the next
-   * candidate leads at once. Does nothing when it has none. A campaign is not ended.
+   * Ends this candidate's term like {@link Lease#close}, so that the next candidate can lead
+   * immediately. Does nothing without a term, and does not cancel a campaign.
    *
-   * @throws LockLostException if the term was lost before
-   * @throws ReleaseUnknownException if the store has not confirmed in time; the client goes on
-   *     trying in the background
+   * @throws LockLostException if the term was already lost
+   * @throws ReleaseUnknownException if the store has not confirmed in time; the client retries in
+   *     the background
    */
   void resign();
 
   /**
-   * Asks the store who leads.
+   * Queries the current leader.
    *
-   * @return the leader at the moment of the answer; empty if nobody leads
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @return the leader at the time of the query; empty if nobody leads
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    * @throws ClientClosedException if the client is closed
    */
   Optional<Leader> leader();
 
   /**
-   * Watches who leads, as {@link #observe(Duration, LeaderListener)} does, with a third of the
-   * session's time to live and at most five seconds between two looks.
+   * Like {@link #observe(Duration, LeaderListener)}, with an interval of a third of the session
+   * TTL, at most five seconds.
    *
-   * @param listener told who leads
-   * @return to end the watch
+   * @param listener notified of the leader
+   * @return the observation
    * @throws IllegalStateException if this candidate is closed
    */
   Observation observe(LeaderListener listener);
 
   /**
-   * Watches who leads. The listener is told at once who leads at present, and then of each change,
-   * one call at a time, on the client's callback executor. Looks at the store at an interval; terms
-   * that begin and end between two looks are not seen.
+   * Polls the store for the leader. The listener is notified of the current leader immediately and
+   * then of each change, one call at a time, on the client's callback executor. Terms that start
+   * and end between two polls are missed.
    *
-   * @param interval how long it waits between two looks, at least 10 milliseconds
-   * @param listener told who leads
-   * @return to end the watch, which also ends with this candidate and with the client
+   * @param interval the pause between polls, at least 10 milliseconds
+   * @param listener notified of the leader
+   * @return the observation, which also ends with this candidate and with the client
    * @throws IllegalArgumentException if the interval is shorter
    * @throws IllegalStateException if this candidate is closed
    */
   Observation observe(Duration interval, LeaderListener listener);
 
   /**
-   * Stands down for good: ends the term as {@link #resign} does, a campaign by {@link
-   * java.util.concurrent.CancellationException}, and all watches. Later calls do nothing.
+   * Withdraws permanently: {@linkplain #resign resigns}, fails a campaign with {@link
+   * java.util.concurrent.CancellationException}, and stops all observations. Idempotent.
    *
    * @throws LockLostException as for {@link #resign}
    * @throws ReleaseUnknownException as for {@link #resign}
@@ -154,10 +152,10 @@ public interface LeaderElection extends AutoCloseable {
   @Override
   void close();
 
-  /** A watch over who leads. */
+  /** A running observation of the leader. */
   interface Observation extends AutoCloseable {
 
-    /** Ends the watch. The listener is not called any more, but for a call that is under way. */
+    /** Stops the observation. A listener call that is in progress may still complete. */
     @Override
     void close();
   }

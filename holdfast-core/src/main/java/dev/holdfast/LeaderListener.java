@@ -1,26 +1,27 @@
 package dev.holdfast;
 
 /**
- * Told who leads an election: see {@link LeaderElection#observe}. One call at a time, on the
+ * Receives leadership changes: see {@link LeaderElection#observe}. One call at a time, on the
  * client's callback executor; an exception that it throws is logged.
  */
 @FunctionalInterface
 public interface LeaderListener {
 
   /**
-   * A term is seen for the first time.
+   * Called when a new term is observed.
    *
    * @param leader who leads
    */
   void onLeader(Leader leader);
 
-  /** Nobody leads. */
+  /** Called when there is no leader. */
   default void onVacancy() {}
 
   /**
-   * The store can't tell who leads. Told once until it can again; then whoever leads is told anew.
+   * Called once when the leader cannot be determined. After recovery, the current leader is
+   * reported again.
    *
-   * @param failure why
+   * @param failure the cause
    */
   default void onUnknown(HoldfastException failure) {}
 }

@@ -1,7 +1,7 @@
 package dev.holdfast;
 
 /**
- * A piece of work under a lease.
+ * An action that runs under a lease.
  *
  * @param <X> what it may throw
  */

@@ -1,7 +1,7 @@
 package dev.holdfast;
 
 /**
- * A piece of work under a lease, with a result.
+ * A function that runs under a lease.
  *
  * @param <T> the result
  * @param <X> what it may throw

@@ -8,11 +8,11 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * A connection to a store that keeps locks: the place where an application gets them.
+ * The entry point: a connection to a lock store, such as Redis, etcd or ZooKeeper.
  *
- * <p>A client is one holder of a session in the store, however many threads use it and however many
- * locks they hold; an application needs one client for a store, made at its start and closed at its
- * end. Thread-safe. It owns a few daemon threads and the store's connection.
+ * <p>All threads and locks of a client share one session per shard of the store. Create one client
+ * per store at startup, and close it at shutdown. It is thread-safe, and owns its connections and a
+ * few daemon threads.
  *
  * <pre>{@code
  * try (LockClient client = LockClient.connect("redis://localhost:6379")) {
@@ -26,11 +26,12 @@ public interface LockClient extends AutoCloseable {
   /**
    * Connects with the defaults of {@link #builder}.
    *
-   * @param uri the store's address, for example {@code redis://localhost:6379} or {@code memory:}
+   * @param uri the store's address, for example {@code redis://localhost:6379}, {@code
+   *     etcd://localhost:2379}, {@code zookeeper://h1:2181,h2:2181/chroot} or {@code memory:}
    * @return the client, connected
    * @throws IllegalArgumentException if the address is malformed or no store on the class path has
    *     its scheme
-   * @throws StoreUnavailableException if the store can't be reached
+   * @throws StoreUnavailableException if the store cannot be reached
    * @throws StoreRefusedException if the store refuses, for example a wrong password
    */
   static LockClient connect(String uri) {
@@ -38,7 +39,7 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
-   * Begins a client with options.
+   * Returns a builder for a client with options.
    *
    * @param uri the store's address
    * @return a builder with the defaults set
@@ -48,9 +49,9 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
-   * The lock of a name. Costs nothing: no round trip, nothing is kept for it.
+   * Returns the lock with this name, without contacting the store or retaining any state.
    *
-   * @param name any text of 1 to 1,024 bytes in UTF-8, without lone surrogates
+   * @param name any string of 1 to 1,024 bytes in UTF-8, without lone surrogates
    * @return the lock
    * @throws IllegalArgumentException if the name is empty, too long, or not valid Unicode
    */
@@ -60,7 +61,7 @@ public interface LockClient extends AutoCloseable {
    * Shorthand for {@code lock(name).fair()}.
    *
    * @param name as for {@link #lock}
-   * @return the same lock, asked for in strict order
+   * @return a fair view of the lock
    * @throws IllegalArgumentException as for {@link #lock}
    */
   default DistributedLock fairLock(String name) {
@@ -68,10 +69,10 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
-   * Several locks as one, taken together or not at all: see {@link #multiLock(Collection)}.
+   * Combines locks into one: see {@link #multiLock(Collection)}.
    *
    * @param members the locks, of this client or of others
-   * @return the locks as one
+   * @return the multi-lock
    * @throws IllegalArgumentException as for {@link #multiLock(Collection)}
    */
   default DistributedLock multiLock(DistributedLock... members) {
@@ -79,37 +80,42 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
-   * Several locks as one, taken together or not at all. Costs nothing: no round trip.
+   * Combines locks into one that acquires all of them or none. Does not contact the store.
    *
-   * <p><b>Order.</b> Locks of one client are taken in the ascending order of their names, compared
-   * as unsigned bytes of their UTF-8, whatever the order here; the wait is spent in the queue of
-   * the first that is not free, while those before it are held. So users of multi-locks, and
-   * everybody else who nests locks in this order only, never wait for each other in a circle.
+   * <p><b>Ordering.</b> Locks of one client are acquired in ascending name order (unsigned UTF-8
+   * bytes), regardless of argument order. The request queues for the first busy member while
+   * holding the earlier ones. Multi-locks therefore cannot deadlock with each other, or with code
+   * that nests locks in this order.
    *
-   * <p>Locks of several clients have no common order. They are tried in turn, and none is held
-   * while another is waited for longer than a moment: then all are given back, and tried again from
-   * the one that was busy. Strict order is lost by that.
+   * <p>Locks of different clients have no common order. The request waits only briefly for a member
+   * while holding others, then releases them and restarts with the busy member. FIFO order is not
+   * preserved.
    *
-   * <p><b>Differences from a lock of one name.</b> A {@link Lease} of it is held as long as all its
-   * members are; tokens are told for each member, by {@link Lease#fencingToken(String)}. A member
-   * that the calling thread owns already is locked once more. Releasing releases every member,
-   * whatever becomes of the others. A lease time counts from when all members are held. Listeners
-   * are told of the members one by one. {@link DistributedLock#inspect} is not supported, ask the
-   * members; {@link DistributedLock#isLocked} says whether any of them is held, and {@link
-   * DistributedLock#remaining} how long the longest of their leases lasts. Failures name the member
-   * that they concern.
+   * <p><b>Differences from a single lock:</b>
+   *
+   * <ul>
+   *   <li>Its {@link Lease} is held while all members are. {@link Lease#fencingToken(String)}
+   *       returns each member's token.
+   *   <li>A member that the calling thread already owns is reentered.
+   *   <li>A release releases every member, even if some fail.
+   *   <li>A lease time starts when all members are held or, with a zero wait, when they are
+   *       requested.
+   *   <li>Listener events and exceptions name the member concerned.
+   *   <li>{@link DistributedLock#isLocked} reports whether any member is held, and {@link
+   *       DistributedLock#remaining} returns the longest lease. {@link DistributedLock#inspect} is
+   *       unsupported; inspect the members instead.
+   * </ul>
    *
    * @param members the locks with their options, at least one and at most 128: of this client or of
-   *     others, read locks and multi-locks among them. What is given twice is taken once
-   * @return the locks as one; options set on it are set for all members
-   * @throws IllegalArgumentException if there are too few or too many, one is not of this library,
-   *     or both locks of one name are given, to read and to write
+   *     others, read locks and multi-locks among them. Duplicates are acquired once
+   * @return the multi-lock; options set on it are set for all members
+   * @throws IllegalArgumentException if there are too few or too many, one is not a Holdfast lock,
+   *     or both the read and the write lock of one name are given
    */
   DistributedLock multiLock(Collection<? extends DistributedLock> members);
 
   /**
-   * A candidate of an election, which others see by the name of this client. Costs nothing until it
-   * is used.
+   * Creates an election candidate identified by this client's name. Does not contact the store.
    *
    * @param name the election: a name as for {@link #lock}
    * @return the candidate
@@ -118,29 +124,29 @@ public interface LockClient extends AutoCloseable {
   LeaderElection election(String name);
 
   /**
-   * A candidate of an election. Costs nothing until it is used.
+   * Creates an election candidate. Does not contact the store.
    *
    * @param name the election: a name as for {@link #lock}
-   * @param candidate how others shall know this candidate, for example the address at which they
-   *     reach it: 1 to 256 characters
+   * @param candidate the identity that others see, such as its address: 1 to 256 characters
    * @return the candidate
-   * @throws IllegalArgumentException as for {@link #lock}, and if the candidate's text is empty or
-   *     longer
+   * @throws IllegalArgumentException as for {@link #lock}, and if the identity is empty or too long
    */
   LeaderElection election(String name, String candidate);
 
   /**
-   * The read-write lock of a name, whose write lock is the lock of that name. Costs nothing.
+   * Returns the read-write lock with this name, whose write lock is the same as {@link #lock}. Does
+   * not contact the store.
    *
    * @param name as for {@link #lock}
    * @return the pair of locks
    * @throws IllegalArgumentException as for {@link #lock}
-   * @throws UnsupportedOperationException if the store can't share locks
+   * @throws UnsupportedOperationException if the store has only exclusive locks
    */
   DistributedReadWriteLock readWriteLock(String name);
 
   /**
-   * The semaphore of a name. Costs nothing. It has nothing to do with the lock of that name.
+   * Returns the semaphore with this name, which is independent of the lock with the same name. Does
+   * not contact the store.
    *
    * @param name as for {@link #lock}
    * @return the semaphore
@@ -150,8 +156,8 @@ public interface LockClient extends AutoCloseable {
   DistributedSemaphore semaphore(String name);
 
   /**
-   * The count-down latch of a name. Costs nothing: no round trip, nothing is kept for it. Latches
-   * and locks of the same name have nothing to do with each other.
+   * Returns the latch with this name, which is independent of the lock with the same name. Does not
+   * contact the store or retain any state.
    *
    * @param name as for {@link #lock}
    * @return the latch
@@ -161,62 +167,63 @@ public interface LockClient extends AutoCloseable {
   DistributedCountDownLatch countDownLatch(String name);
 
   /**
-   * Asks who holds what has a name, and who waits for it.
+   * Queries the holders and waiters for a name.
    *
    * @param name as for {@link #lock}
-   * @return the store's view of each kind of thing with that name that is held or waited for; empty
-   *     if there is none
+   * @return a view of each lock, semaphore or latch with that name that is in use; empty if there
+   *     is none
    * @throws IllegalArgumentException as for {@link #lock}
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    */
   List<LockView> inspect(String name);
 
   /**
-   * Lists what is held or waited for, and latches whose round is open, whoever's it is. The store
-   * is asked for some at a time, when the stream comes to them, so a list of any length takes no
-   * more memory than what is kept of it; whoever wants the first few says so by {@link
-   * Stream#limit}. In no order. What comes or goes meanwhile may be in it or not; what is held all
-   * the time is in it, once among the first 100,000 names; but for what the store can't read at the
-   * moment, such as locks of a Cluster's slot that is being moved, which are logged.
+   * Lists all clients' locks and semaphores that have holders or waiters, and open latches, in no
+   * particular order. Pages are fetched lazily, so memory use is bounded; use {@link Stream#limit}
+   * to stop early.
    *
-   * @param pattern which names: {@code *} stands for any text, {@code ?} for any one character, and
-   *     whatever follows a {@code \} for itself
-   * @return a stream, to be used by one thread. Its operations block while the store is asked, and
-   *     throw {@link StoreUnavailableException} if that does not answer
+   * <p>Entries that appear or disappear during the listing may be missing. Those held throughout
+   * are included, without duplicates among the first 100,000 names. Temporarily unreadable entries,
+   * as in a migrating Cluster slot, are skipped and logged.
+   *
+   * @param pattern the names to list: {@code *} matches any string, {@code ?} one character, and
+   *     {@code \} escapes the next character
+   * @return a stream, to be used by one thread. Its operations block while the store is queried,
+   *     and throw {@link StoreUnavailableException} if that does not respond
    */
   Stream<LockSummary> list(String pattern);
 
   /**
-   * Takes a lease away from whoever holds it, through whichever client: for operators. Its holder
-   * sees it lost with {@link LossReason#REVOKED}. Both clients log it as a warning.
+   * Revokes a lease held by any client. The holder sees it lost with {@link LossReason#REVOKED} or
+   * {@link LossReason#REVOKED_BY_FORCE}, and both clients log a warning. Intended for operators.
    *
-   * <p>But by force, the holder's client is told and gives the lease up, so that it knows of the
-   * loss before anyone else gets the lock: when the actions of {@link Lease#onLost} have returned,
-   * after half of its session's time to live at the latest. If it does not answer it is told again,
-   * until its session ends, also after this method has returned.
+   * <p>Without force, the holder's client is notified before anyone else can acquire the lock. It
+   * releases the lease when its {@link Lease#onLost} actions have returned, or after half of its
+   * session TTL. If it does not respond, the notification repeats until its session ends, even
+   * after this method returns.
    *
    * @param name the lock's name
    * @param fencingToken the lease's token, as {@link #inspect} shows it; no lease of another grant
    *     is affected
    * @param mode which lease is meant, and whether by force
-   * @param wait how long to wait until it has passed on, not negative; zero means only to tell the
-   *     holder's client. By force nothing is waited for
-   * @return what became of it
-   * @throws InterruptedException if the thread was interrupted; the holder's client may be told
+   * @param wait how long to wait for the release, not negative; zero means only to notify the
+   *     holder's client. Ignored with force
+   * @return the outcome
+   * @throws InterruptedException if the thread was interrupted; the holder's client may be notified
    *     nevertheless
    * @throws IllegalArgumentException if the name is not allowed, the token is not positive, or the
    *     wait is negative
-   * @throws StoreUnavailableException if the store did not answer within its command time-out
+   * @throws StoreUnavailableException if the store did not respond within its command timeout
    * @throws StoreRefusedException if the store refuses
    */
   RevokeOutcome revoke(String name, long fencingToken, RevokeMode mode, Duration wait)
       throws InterruptedException;
 
   /**
-   * What is held and waited for through this client at this moment, as it knows itself. Never
-   * blocks, never asks the store; takes time in proportion to what is in use.
+   * Returns this client's leases, waiters and sessions. Never blocks or contacts the store; takes
+   * time proportional to the locks in use.
    *
-   * @return a snapshot, in no order; of a client that is closed an empty one
+   * @return an unordered snapshot; empty if the client is closed
    */
   ClientStatus status();
 
@@ -242,10 +249,10 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
-   * Tells a listener of what happens from now on, as {@link LockClientBuilder#listener} does from
-   * the beginning: for whoever is given a client. It stays as long as the client lives.
+   * Adds a listener for the rest of the client's lifetime. See also {@link
+   * LockClientBuilder#listener}.
    *
-   * @param listener told of what happens to the client's locks
+   * @param listener receives the client's lock events
    */
   void addListener(LockListener listener);
 
@@ -264,10 +271,10 @@ public interface LockClient extends AutoCloseable {
   String store();
 
   /**
-   * The time to live that this client's sessions ask for: how long a crash of this process can hold
-   * others up. A store may grant a longer one, as etcd does instead of less than 2 seconds.
+   * The requested session TTL: how long locks outlive a crash of this process. A store may adjust
+   * it; etcd, for example, raises it to at least 2 seconds.
    *
-   * @return the time to live, as configured
+   * @return the TTL, as configured
    */
   Duration sessionTtl();
 
@@ -281,8 +288,8 @@ public interface LockClient extends AutoCloseable {
    * LossReason#EXPIRED}, and expires in the store within the session TTL.
    *
    * <p>Returns at once if nothing is held. Blocks for a few seconds beyond the grace period if the
-   * store does not answer; not interruptible. The default implementation only calls {@link #close}:
-   * a decorator must override it.
+   * store does not respond; not interruptible. The default implementation only calls {@link
+   * #close}: a decorator must override it.
    *
    * @param grace how long to wait for holders, not negative
    * @throws IllegalArgumentException if it is negative
@@ -295,7 +302,7 @@ public interface LockClient extends AutoCloseable {
    * Releases everything and disconnects: waiting calls fail with {@link ClientClosedException}, and
    * the session is closed, so that no waiter elsewhere waits for its TTL. Leases that were held
    * count as released, <b>even if their holders are still working</b>; {@link #shutdown} waits for
-   * them. Blocks at most about 3 seconds when the store does not answer; not interruptible. Later
+   * them. Blocks at most about 3 seconds when the store does not respond; not interruptible. Later
    * calls return at once.
    *
    * <p>While the JVM is exiting, holders run concurrently with the shutdown hooks. Unless the

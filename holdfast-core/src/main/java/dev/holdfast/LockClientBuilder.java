@@ -45,9 +45,9 @@ public final class LockClientBuilder {
   }
 
   /**
-   * How long a session lives without a renewal, and so how long a crash of this process can hold
-   * others up. Renewed every third of it. Default 30 seconds. The address may say the same by
-   * {@code ?ttl=10s}, which this call overrides.
+   * Sets the session TTL: how long a session lasts without renewal, and so how long locks outlive a
+   * crash of this process. Sessions are renewed every third of the TTL. Default: 30 seconds.
+   * Overrides {@code ?ttl=10s} in the address.
    *
    * @param ttl from 500 milliseconds to one hour
    * @return this builder
@@ -93,9 +93,9 @@ public final class LockClientBuilder {
   }
 
   /**
-   * How long {@link #connect()} waits for the store at most. Default 30 seconds; a limit of the
-   * store's own, such as {@code connectTimeout} of a Redis, may end it earlier. A store that can't
-   * be reached at all is reported at once, not waited for.
+   * Sets the longest time that {@link #connect()} waits. Default: 30 seconds. A store's own
+   * timeout, such as {@code connectTimeout}, may end the wait earlier, and an outright connection
+   * failure is reported immediately.
    *
    * @param wait not negative
    * @return this builder
@@ -126,10 +126,10 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Whether {@link #connect()} returns without a connection when the store can't be reached: calls
-   * then fail by {@link StoreUnavailableException} until it can. Default: no, it throws.
+   * Whether {@link #connect()} succeeds even if the store is unreachable. Calls then throw {@link
+   * StoreUnavailableException} until it is reachable. Default: false.
    *
-   * @param lazy true to return
+   * @param lazy true to start without a connection
    * @return this builder
    */
   public LockClientBuilder lazyConnect(boolean lazy) {
@@ -163,16 +163,14 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Runs the application's callbacks: loss listeners, lock listeners, dependent actions of futures.
-   * Default: a pool of the client's own, which grows as needed. An executor given here is not
-   * closed.
+   * Sets the executor for loss listeners, lock listeners and dependent actions of futures. The
+   * client does not close it. Default: the client's own pool, which grows as needed.
    *
-   * <p>Callbacks may block: they hold up each other where the executor has too few threads for
-   * them, and never the client. Therefore a task that the executor refuses, or wants to run on the
-   * thread that hands it over ({@code Runnable::run}, a caller-runs policy), is run by the client's
-   * own pool.
+   * <p>Callbacks may block. They can delay each other if the executor has too few threads, but
+   * never the client: a task that the executor rejects, or would run on the submitting thread
+   * ({@code Runnable::run}, a caller-runs policy), runs in the client's own pool.
    *
-   * @param executor must run every task in the end
+   * @param executor must eventually run every task
    * @return this builder
    */
   public LockClientBuilder callbackExecutor(Executor executor) {
@@ -181,10 +179,10 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Adds a listener. It is told of one event at a time; while it is behind, events wait for it, and
-   * are dropped in the end: see {@link LockListener}.
+   * Adds a listener. It receives one event at a time, and events are dropped if it falls too far
+   * behind: see {@link LockListener}.
    *
-   * @param listener told of what happens to the client's locks
+   * @param listener receives the client's lock events
    * @return this builder
    */
   public LockClientBuilder listener(LockListener listener) {
@@ -193,14 +191,12 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Lets a lock count as granted, and a session as renewed, only when so many replicas of the store
-   * have it: a fail-over to one of them then takes no lock from its holder. When too few have it in
-   * time, nothing is granted and {@link StoreRefusedException} says so. Default: none are asked.
-   * For stores with replicas that lag, which is Redis; another refuses it when the client connects.
-   * The address may say the same by {@code ?minReplicas=1&minReplicasTimeout=1s}, which this call
-   * overrides.
+   * Requires Redis replicas to acknowledge each grant and renewal, so that a failover to one of
+   * them preserves the lock. If too few acknowledge in time, the acquisition fails with {@link
+   * StoreRefusedException}. Default: none. Other stores reject this option when the client
+   * connects. Overrides {@code ?minReplicas=1&minReplicasTimeout=1s} in the address.
    *
-   * @param replicas how many; 0 asks none
+   * @param replicas the required acknowledgements; 0 for none
    * @param timeout how long they may take, in whole milliseconds
    * @return this builder
    * @throws IllegalArgumentException if one of them is negative
@@ -229,13 +225,12 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Certificates for connections over TLS that are not in files, such as those of a key store or of
-   * a framework. They win over the options {@code ca}, {@code cert} and {@code key} of the address.
-   * The factories are asked for their managers for each new connection. The in-process store has no
-   * use for them.
+   * Supplies TLS certificates from a key store or framework, overriding {@code ca}, {@code cert}
+   * and {@code key} in the address. The factories are consulted for each new connection. The
+   * in-process store ignores them.
    *
-   * @param keys has the client's own certificate and its key; null for none
-   * @param issuers decides whom to trust; null for those that the JVM trusts
+   * @param keys provides the client's certificate and its key; null for none
+   * @param issuers provides the trusted certificates; null for the JVM's defaults
    * @return this builder
    */
   public LockClientBuilder tls(
@@ -263,7 +258,7 @@ public final class LockClientBuilder {
    * @return the client
    * @throws IllegalArgumentException if the address is malformed or no store on the class path has
    *     its scheme
-   * @throws StoreUnavailableException if the store can't be reached, unless {@link #lazyConnect}
+   * @throws StoreUnavailableException if the store cannot be reached, unless {@link #lazyConnect}
    * @throws StoreRefusedException if the store refuses, for example a wrong password
    */
   public LockClient connect() {

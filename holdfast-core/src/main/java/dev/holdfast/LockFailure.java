@@ -1,7 +1,7 @@
 package dev.holdfast;
 
 /**
- * What every failure of this library can tell: the lock and the store that it concerns.
+ * Identifies the lock and the store that an exception concerns.
  *
  * <p>It is an interface because two of the failures, {@link LockLostException} and {@link
  * NotHeldException}, must be {@link IllegalMonitorStateException}s for users of {@link

@@ -1,13 +1,11 @@
 package dev.holdfast;
 
-/**
- * What a name stands for in a store. Names of different kinds have nothing to do with each other.
- */
+/** The kind of a primitive. Each kind has its own namespace. */
 public enum LockKind {
-  /** A lock: that of one holder, or of readers and writers. */
+  /** An exclusive or read-write lock. */
   LOCK,
   /** A semaphore. */
   SEMAPHORE,
-  /** A count-down latch, which nobody holds. */
+  /** A countdown latch, which nobody holds. */
   LATCH
 }

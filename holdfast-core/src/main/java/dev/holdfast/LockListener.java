@@ -3,24 +3,22 @@ package dev.holdfast;
 import java.time.Duration;
 
 /**
- * Told of what happens to the locks of a client, for metrics and logs.
+ * Receives a client's lock events, for metrics and logs. All methods do nothing by default.
  *
- * <p>Called on the client's callback executor, one event at a time, in the order in which the
- * client noticed them; on changing threads, each call happens-before the next. A listener of
- * several clients must be thread-safe. An exception that it throws is logged. All methods do
- * nothing by default.
+ * <p>Events are delivered on the client's callback executor, one at a time, in the order observed.
+ * The thread may vary, but each call happens-before the next. A listener shared by several clients
+ * must be thread-safe. Its exceptions are logged.
  *
- * <p><b>Slow listeners.</b> The client never waits for a listener. While one is behind, up to
- * 16,384 events are kept for it; further ones are dropped, and a warning tells when that begins and
- * how many they were. Locks are not affected. What must not be missed belongs into {@link
- * Lease#onLost}, which is not dropped.
+ * <p><b>Slow listeners</b> never delay the client or affect locks. Up to 16,384 events are buffered
+ * per listener; further ones are dropped, with a warning when that starts and a count afterwards.
+ * {@link Lease#onLost} actions are never dropped.
  */
 public interface LockListener {
 
   /**
-   * A request was answered.
+   * An acquisition attempt ended.
    *
-   * @param kind what was asked for
+   * @param kind what was requested
    * @param name the name of the lock or semaphore
    * @param outcome how the request ended
    * @param waited how long the caller waited
@@ -28,7 +26,7 @@ public interface LockListener {
   default void onAcquire(LockKind kind, String name, AcquireOutcome outcome, Duration waited) {}
 
   /**
-   * A lease ended by release.
+   * A lease was released.
    *
    * @param kind what was held
    * @param name the name of the lock or semaphore
@@ -42,9 +40,9 @@ public interface LockListener {
    *
    * @param kind what was held
    * @param name the name of the lock or semaphore
-   * @param fencingToken its token; for permits it means nothing
+   * @param fencingToken its token; meaningless for permits
    * @param held how long it was held
-   * @param reason why
+   * @param reason the cause
    */
   default void onLost(
       LockKind kind, String name, long fencingToken, Duration held, LossReason reason) {}
@@ -58,9 +56,9 @@ public interface LockListener {
   default void onRenewal(boolean success, Duration took) {}
 
   /**
-   * A session was lost, and with it every lease that hung on it.
+   * A session was lost, with all its leases.
    *
-   * @param reason why
+   * @param reason the cause
    */
   default void onSessionLost(LossReason reason) {}
 }

@@ -1,12 +1,13 @@
 package dev.holdfast;
 
 /**
- * The lease ended without being released: it expired, or another client holds the lock by now.
+ * The lease ended without being released; {@link #reason()} says why. A lost lease is never
+ * restored.
  *
- * <p>Work done since {@link Lease#isHeld()} was last true was not protected. Thrown by every {@code
- * unlock()} of a lost hold until its count is used up, by the first {@code lock()} after a loss
- * that the thread could not know of, and by {@link Lease#requireRemaining}. A lost lease never
- * comes back.
+ * <p>Treat work done since {@link Lease#isHeld()} was last true as unprotected. Thrown by every
+ * {@code unlock()} of a lost hold until its count reaches zero, by the first {@code lock()} after a
+ * loss that the thread could not know of, by {@link Lease#close()} and by {@link
+ * Lease#requireRemaining}.
  */
 public final class LockLostException extends IllegalMonitorStateException implements LockFailure {
 

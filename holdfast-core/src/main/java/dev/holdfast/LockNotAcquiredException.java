@@ -3,11 +3,7 @@ package dev.holdfast;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The lock was not granted within the wait: somebody else holds it.
- *
- * <p>The request was withdrawn; nothing of it remains in the store.
- */
+/** The lock stayed busy throughout the wait. The request was withdrawn from the store. */
 public final class LockNotAcquiredException extends HoldfastException {
 
   private static final long serialVersionUID = 1L;
@@ -20,7 +16,7 @@ public final class LockNotAcquiredException extends HoldfastException {
    * @param message what happened, to which lock, who holds it, and what to do
    * @param lockName the lock concerned
    * @param store the store's address without secrets
-   * @param view who holds and who waits, as last seen; null when it could not be learnt
+   * @param view who holds and who waits, as last seen; null if unknown
    */
   public LockNotAcquiredException(
       String message, String lockName, String store, @Nullable LockView view) {
@@ -31,7 +27,7 @@ public final class LockNotAcquiredException extends HoldfastException {
   /**
    * Who held the lock and who waited for it when the wait ended.
    *
-   * @return the view; empty when the store did not tell in time, and after deserialization
+   * @return the view; empty when the store did not respond in time, and after deserialization
    */
   public Optional<LockView> view() {
     return Optional.ofNullable(view);

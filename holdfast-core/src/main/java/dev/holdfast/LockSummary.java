@@ -5,12 +5,12 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * One line of a list of locks: what is held or waited for, as the store saw it at one moment.
+ * A snapshot of one lock, semaphore or latch, as returned by {@link LockClient#list}.
  *
  * @param name the name as the application gave it
- * @param kind what it is
- * @param capacity how many units it has, as {@link LockView#capacity} tells it
- * @param holder who has held it for longest; empty when it is only waited for
+ * @param kind the kind of primitive
+ * @param capacity how many units it has, as in {@link LockView#capacity}
+ * @param holder the oldest holder; empty if there is none
  * @param holders how many hold it
  * @param waiting how many wait; together with the holders counted up to {@link #COUNTED_MAX}
  */
@@ -21,10 +21,10 @@ public record LockSummary(
   public static final int COUNTED_MAX = 500;
 
   /**
-   * Shortens a view.
+   * Summarizes a view.
    *
    * @param view who holds it and who waits
-   * @return the line for a list
+   * @return the summary
    */
   public static LockSummary of(LockView view) {
     int holders = Math.min(COUNTED_MAX, view.holders().size());
@@ -38,7 +38,7 @@ public record LockSummary(
   }
 
   /**
-   * Whether more may hold it or wait than were counted.
+   * Whether there may be more holders or waiters than were counted.
    *
    * @return true if the numbers are lower bounds
    */

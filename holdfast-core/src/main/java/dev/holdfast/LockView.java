@@ -10,32 +10,32 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One lock, semaphore or latch as the store sees it: who holds it and who waits, in order.
+ * An immutable snapshot of a lock, semaphore or latch, with its holders and queue.
  *
- * <p>A picture of one moment, already old when it is looked at; no decision about exclusion may
- * rest on it. Holders whose session has ended are shown only during their minimum hold. Immutable.
+ * <p>It may be stale, so do not rely on it for mutual exclusion. Holders whose session has ended
+ * are shown only during their minimum hold time.
  *
  * @param name the name
- * @param kind what it is
+ * @param kind the kind of primitive
  * @param capacity how many units it has: {@link #ALL_UNITS} for a lock, the permits of a semaphore;
- *     0 when none are set. Of a latch, how often is still to be counted down
- * @param holders who holds it now; empty when it is free
- * @param queue who waits, first come first; who awaits a latch is not shown
+ *     0 when none are set. For a latch, the remaining count
+ * @param holders the current holders; empty when it is free
+ * @param queue the waiters in queue order; empty for a latch
  */
 public record LockView(
     String name, LockKind kind, long capacity, List<Holder> holders, List<Waiter> queue) {
 
-  /** The units of a lock. Who holds all of them is its only holder; a reader holds one. */
+  /** The capacity of a lock. An exclusive holder holds all units; a reader holds one. */
   public static final int ALL_UNITS = Integer.MAX_VALUE;
 
   /**
    * Copies the lists.
    *
    * @param name the name
-   * @param kind what it is
+   * @param kind the kind of primitive
    * @param capacity how many units it has
-   * @param holders who holds it now
-   * @param queue who waits
+   * @param holders the current holders
+   * @param queue the waiters
    */
   public LockView {
     holders = List.copyOf(holders);
@@ -46,15 +46,15 @@ public record LockView(
    * A view of a lock.
    *
    * @param name the lock's name
-   * @param holders who holds it now
-   * @param queue who waits
+   * @param holders the current holders
+   * @param queue the waiters
    */
   public LockView(String name, List<Holder> holders, List<Waiter> queue) {
     this(name, LockKind.LOCK, ALL_UNITS, holders, queue);
   }
 
   /**
-   * Whether anybody holds it or waits for it, or the round of a latch is open.
+   * Whether it has holders or waiters, or is a latch with an open round.
    *
    * @return false if it is free and nobody waits
    */
@@ -69,12 +69,12 @@ public record LockView(
    * @param client the client's name
    * @param host the host's name; empty when unknown
    * @param pid the process id; 0 when unknown
-   * @param thread the thread that asked; empty when unknown
+   * @param thread the requesting thread; empty when unknown
    * @param note the free text of the request; empty when there is none
    */
   public record Party(String client, String host, long pid, String thread, String note) {
 
-    /** A party of which the store's format tells nothing. */
+    /** A party that the store's format does not record. */
     public static final Party UNKNOWN = new Party("", "", 0, "", "");
 
     @Override
@@ -91,10 +91,10 @@ public record LockView(
   /**
    * A request that has been granted.
    *
-   * @param party who asked
+   * @param party the requester
    * @param since when the store granted it, by the store's clock; {@link Instant#EPOCH} when
    *     unknown
-   * @param remaining how long it lasts if nobody renews it from now on; never negative
+   * @param remaining how long it lasts without further renewal; never negative
    * @param fencingToken the token of the first lease of the grant
    * @param units how many units it holds
    */
@@ -108,9 +108,9 @@ public record LockView(
     /**
      * A request that holds all units.
      *
-     * @param party who asked
+     * @param party the requester
      * @param since when the store granted it
-     * @param remaining how long it lasts if nobody renews it from now on
+     * @param remaining how long it lasts without further renewal
      * @param fencingToken the token of the first lease of the grant
      */
     public Holder(Party party, Instant since, Duration remaining, long fencingToken) {
@@ -169,18 +169,18 @@ public record LockView(
   /**
    * A request that waits in the store.
    *
-   * @param party who asked
+   * @param party the requester
    * @param since when it joined the queue, by the store's clock; empty when the store does not keep
    *     it
    * @param requestId the request's id
-   * @param units how many units it asks for
+   * @param units how many units it requests
    */
   public record Waiter(Party party, Optional<Instant> since, String requestId, int units) {
 
     /**
      * A request for all units.
      *
-     * @param party who asked
+     * @param party the requester
      * @param since when it joined the queue
      * @param requestId the request's id
      */

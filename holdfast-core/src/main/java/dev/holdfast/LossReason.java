@@ -7,15 +7,15 @@ public enum LossReason {
    * lease that {@link LockClient#shutdown} left to expire.
    */
   EXPIRED,
-  /** The store said that the session is gone, or that it has no record of the lease. */
+  /** The store reported that the session is gone, or that it has no record of the lease. */
   STORE_SAID,
-  /** The store named another holder. */
+  /** The store reported another holder. */
   TAKEN,
   /**
-   * An operator has taken it away, see {@link LockClient#revoke}. It becomes {@link
-   * #REVOKED_BY_FORCE} if the operator does not wait for the actions on the loss.
+   * An operator revoked it with {@link LockClient#revoke}. Becomes {@link #REVOKED_BY_FORCE} if the
+   * revocation is forced before the loss actions finish.
    */
   REVOKED,
-  /** An operator has taken it away by force: somebody else may hold the lock already. */
+  /** An operator revoked it by force; the lock may already have a new holder. */
   REVOKED_BY_FORCE
 }

@@ -1,7 +1,7 @@
 package dev.holdfast;
 
 /**
- * The calling thread does not own the lock, or the permits were given back before: there is nothing
+ * The calling thread does not own the lock, or the permits were already released: there is nothing
  * to release. Nothing was changed.
  *
  * <p>A lease that was acquired as a handle is released by {@link Lease#close()}, from any thread.

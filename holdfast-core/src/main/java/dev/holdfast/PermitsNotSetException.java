@@ -3,8 +3,8 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nobody has set how many permits the semaphore has, or its permits were deleted: there is nothing
- * to wait for. Call {@link DistributedSemaphore#trySetPermits} first. Nothing was acquired.
+ * The semaphore was never initialized, or was deleted. Call {@link
+ * DistributedSemaphore#trySetPermits} first. Nothing was acquired.
  */
 public final class PermitsNotSetException extends HoldfastException {
 

@@ -3,11 +3,11 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread would wait for a lock that it holds itself, and so for ever.
+ * The calling thread would deadlock on a lock that it holds itself.
  *
- * <p>Thrown by the handle style ({@code acquire}), and told by the future of {@code acquireAsync},
- * when the calling thread owns the lock through {@code lock()}, and for requests that can't be
- * served reentrantly. Use the lease that the thread has, or {@code lock()}, which is reentrant.
+ * <p>Thrown by {@code acquire} and the future of {@code acquireAsync} if the thread owns the lock
+ * through {@code lock()}, and for other requests that cannot be reentrant, such as upgrading a read
+ * lock. Use the existing lease, or {@code lock()}, which is reentrant.
  */
 public final class ReentrantWaitException extends HoldfastException {
 
@@ -17,7 +17,7 @@ public final class ReentrantWaitException extends HoldfastException {
    * Creates the exception.
    *
    * @param message what happened, to which lock, and what to do
-   * @param lockName the lock concerned, or an empty text
+   * @param lockName the lock concerned, or an empty string
    * @param store the store's address without secrets
    * @param cause the cause, or null
    */

@@ -3,11 +3,11 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A release was sent, and the store has not confirmed it in time: the lock may be free or not.
+ * The store did not confirm a release in time, so the lock may or may not be free.
  *
- * <p>The lease is over for the application. The client goes on releasing in the background until
- * the store has answered or the session has ended, and a second {@code unlock()} by the same thread
- * joins that attempt and reports its outcome.
+ * <p>The application no longer holds the lease. The client retries in the background until the
+ * store responds or the session ends. A second {@code unlock()} by the same thread joins that
+ * attempt and reports its outcome.
  */
 public final class ReleaseUnknownException extends HoldfastException {
 
@@ -17,7 +17,7 @@ public final class ReleaseUnknownException extends HoldfastException {
    * Creates the exception.
    *
    * @param message what happened, to which lock, and what to do
-   * @param lockName the lock concerned, or an empty text
+   * @param lockName the lock concerned, or an empty string
    * @param store the store's address without secrets
    * @param cause the cause, or null
    */

@@ -1,21 +1,20 @@
 package dev.holdfast;
 
-/** What an operator takes away, and how. See {@link LockClient#revoke}. */
+/** Which lease {@link LockClient#revoke} revokes, and how. */
 public enum RevokeMode {
   /**
-   * The one lease that has the token, in agreement with its holder's client. If that client has
-   * handed the lock on to another of its threads meanwhile, nothing is taken away.
+   * Only the lease with the token, with the cooperation of its holder's client. Nothing is revoked
+   * if that client has since handed the lock off to another of its threads.
    */
   LEASE,
   /**
-   * Whatever lease the holder's client has by now under the grant to which the token belongs, in
-   * agreement with that client.
+   * The lease with the token or its successor by local handoff, with the cooperation of its
+   * holder's client.
    */
   HOLDER,
   /**
-   * As {@link #HOLDER}, but the store passes the lock on at once, whatever the holder's client
-   * does: until it hears of it, it may believe to hold what somebody else holds by then. For a
-   * client that hangs and whose session does not end.
+   * Like {@link #HOLDER}, but the store frees the lock immediately. Until the old holder notices,
+   * it may work concurrently with the new one. For a hung client whose session does not expire.
    */
   FORCE
 }

@@ -1,19 +1,16 @@
 package dev.holdfast;
 
-/** What became of an operator's attempt to take a lease away. See {@link LockClient#revoke}. */
+/** The outcome of {@link LockClient#revoke}. */
 public enum RevokeOutcome {
-  /** It was taken away, and the lock has passed on. */
+  /** The lease was revoked and released. */
   RELEASED,
   /** Nobody holds the lock with that token. Nothing was changed. */
   NOT_HELD,
-  /**
-   * The lease had ended before, because the holder's client had handed the lock on to another of
-   * its threads, which keeps it.
-   */
+  /** The lease had already ended by local handoff to another thread, which keeps the lock. */
   HANDED_ON,
   /**
-   * The holder's client has been told and has not given the lease up within the wait. It is told
-   * again until it does; at the latest the lock passes on when its session ends.
+   * The holder's client was notified but did not release within the wait. The notification repeats
+   * until it does, or until its session ends and frees the lock.
    */
   PENDING
 }

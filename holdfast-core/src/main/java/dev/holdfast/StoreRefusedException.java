@@ -3,11 +3,11 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store answered with an error: a wrong password, missing rights, no memory, a version or a
- * stored layout that does not fit.
+ * The store returned an error, such as a wrong password, missing permissions, no memory, or an
+ * incompatible version or layout. Nothing was granted.
  *
- * <p>Unlike {@link StoreUnavailableException} this does not go away by itself; the message says
- * what to change. Nothing was granted.
+ * <p>Unlike {@link StoreUnavailableException}, this needs intervention; the message says what to
+ * change.
  */
 public final class StoreRefusedException extends HoldfastException {
 
@@ -17,7 +17,7 @@ public final class StoreRefusedException extends HoldfastException {
    * Creates the exception.
    *
    * @param message what happened, to which lock, and what to do
-   * @param lockName the lock concerned, or an empty text
+   * @param lockName the lock concerned, or an empty string
    * @param store the store's address without secrets
    * @param cause the cause, or null
    */

@@ -3,10 +3,10 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store did not answer in time, or there is no connection to it.
+ * The store is unreachable or did not respond in time.
  *
- * <p>Whatever was asked may or may not have happened there; the client goes on undoing a request
- * that its caller has given up, and what it can't undo ends with the session's time to live.
+ * <p>The operation may or may not have taken effect. The client cancels an abandoned request in the
+ * background; failing that, it expires with the session.
  */
 public final class StoreUnavailableException extends HoldfastException {
 
@@ -16,7 +16,7 @@ public final class StoreUnavailableException extends HoldfastException {
    * Creates the exception.
    *
    * @param message what happened, to which lock, and what to do
-   * @param lockName the lock concerned, or an empty text
+   * @param lockName the lock concerned, or an empty string
    * @param store the store's address without secrets
    * @param cause the cause, or null
    */

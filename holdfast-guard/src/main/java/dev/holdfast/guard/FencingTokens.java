@@ -3,11 +3,10 @@ package dev.holdfast.guard;
 import java.util.regex.Pattern;
 
 /**
- * Fencing tokens as text, and what counts as one.
+ * Parses and validates fencing tokens.
  *
- * <p>A token is a positive {@code long}, above 2^53 as a rule. So it travels as decimal text, in
- * JSON too: a program that reads it as a floating-point number rounds it, and tokens of different
- * leases become equal.
+ * <p>A token is a positive {@code long} that can exceed 2^53. Transmit it as a decimal string, in
+ * JSON too: floating-point rounding can make different tokens equal.
  */
 public final class FencingTokens {
 
@@ -16,11 +15,11 @@ public final class FencingTokens {
   private FencingTokens() {}
 
   /**
-   * Reads a token, from a header say.
+   * Parses a token, for example from a header.
    *
    * @param text decimal digits without sign, blanks or leading zeros
    * @return the token
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if it is not a valid token
    */
   public static long parse(String text) {
     if (DECIMAL.matcher(text).matches()) {
@@ -40,7 +39,7 @@ public final class FencingTokens {
   }
 
   /**
-   * Refuses what can't be a token.
+   * Validates a token.
    *
    * @param token a number
    * @return the same number

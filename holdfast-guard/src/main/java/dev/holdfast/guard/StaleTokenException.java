@@ -3,10 +3,10 @@ package dev.holdfast.guard;
 import dev.holdfast.HoldfastException;
 
 /**
- * A guard refused a write: it has accepted a higher token, so somebody with a later lease was here.
+ * A guard rejected a write because it has accepted a higher token from a later lease.
  *
- * <p>Nothing was written by the refused call. The lease that the token came from is lost, whatever
- * its client believes so far: end the work, and don't try again with the same token.
+ * <p>The call wrote nothing. The lease is lost, even if its client has not noticed: stop the work,
+ * and do not retry with the same token.
  */
 public final class StaleTokenException extends HoldfastException {
 
@@ -20,7 +20,7 @@ public final class StaleTokenException extends HoldfastException {
    *
    * @param resource what is guarded
    * @param guard where its highest token is kept, for the message
-   * @param token the refused token
+   * @param token the rejected token
    * @param acceptedToken the higher token that was accepted before
    */
   public StaleTokenException(String resource, String guard, long token, long acceptedToken) {
@@ -36,7 +36,7 @@ public final class StaleTokenException extends HoldfastException {
   }
 
   /**
-   * The refused token.
+   * The rejected token.
    *
    * @return the token that the caller gave
    */
@@ -45,7 +45,7 @@ public final class StaleTokenException extends HoldfastException {
   }
 
   /**
-   * The token that stood in the way.
+   * The higher token that caused the rejection.
    *
    * @return the highest token that the guard had accepted
    */

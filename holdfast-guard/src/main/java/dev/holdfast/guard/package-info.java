@@ -1,6 +1,5 @@
 /**
- * Guards: code at a protected resource that refuses a stale fencing token, one lower than a token
- * that it has accepted.
+ * Guards protect a resource by rejecting fencing tokens lower than one they have accepted.
  *
  * <p>There is a guard for each kind of resource: databases in {@link dev.holdfast.guard.jdbc}, with
  * Spring in {@link dev.holdfast.guard.spring}; values in Redis in {@link dev.holdfast.guard.redis};

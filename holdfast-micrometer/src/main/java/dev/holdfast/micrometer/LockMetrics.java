@@ -21,18 +21,18 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The meters of one lock client:
+ * Micrometer meters for one lock client:
  *
  * <pre>{@code
  * new LockMetrics(registry, "redis").watch(client);
  * }</pre>
  *
- * <p>Names of locks are not tags, because their number has no bound: see {@link
- * #LockMetrics(MeterRegistry, String, Function)}. No meter ever asks the store.
+ * <p>Lock names are not tags by default, because their cardinality is unbounded: see {@link
+ * #LockMetrics(MeterRegistry, String, Function)}. No meter contacts the store.
  */
 public final class LockMetrics {
 
-  /** The value of the tag {@code lock} where names are not told apart. */
+  /** The value of the {@code lock} tag when names are not grouped. */
   public static final String NO_GROUP = "none";
 
   private static final List<LockKind> KINDS = List.of(LockKind.LOCK, LockKind.SEMAPHORE);
@@ -42,20 +42,20 @@ public final class LockMetrics {
   private final Function<String, String> groups;
 
   /**
-   * Meters that don't tell names apart.
+   * Creates meters that aggregate all lock names.
    *
-   * @param registry where the meters are
-   * @param store what to call the store: the value of the tag {@code store}
+   * @param registry the meter registry
+   * @param store the value of the tag {@code store}
    */
   public LockMetrics(MeterRegistry registry, String store) {
     this(registry, store, name -> NO_GROUP);
   }
 
   /**
-   * Meters that tell groups of names apart, by the tag {@code lock}.
+   * Creates meters whose {@code lock} tag is the group of the lock's name.
    *
-   * @param registry where the meters are
-   * @param store what to call the store: the value of the tag {@code store}
+   * @param registry the meter registry
+   * @param store the value of the tag {@code store}
    * @param groups maps a lock's name to its group. Each value is a time series of its own for every
    *     meter, so there must be few; where names are few it may return the name itself
    */
@@ -86,11 +86,10 @@ public final class LockMetrics {
   }
 
   /**
-   * Counts what happens to a client from now on, and adds the gauges, which read {@link
-   * LockClient#status()}. The registry keeps the client from being collected; a closed one reads
-   * zero.
+   * Starts recording a client's events, and registers gauges that read {@link LockClient#status()}.
+   * The registry keeps a strong reference to the client; a closed client reads zero.
    *
-   * @param client the client, which has no other meters with the same name of the store
+   * @param client the client, which must not already have meters with this {@code store} tag
    */
   public void watch(LockClient client) {
     client.addListener(new Events());

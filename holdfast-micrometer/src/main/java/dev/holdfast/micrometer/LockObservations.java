@@ -12,13 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for locks so that the wait shows in traces: as an observation {@code holdfast.lock.wait},
- * with {@code store} and {@code outcome} ({@code acquired}, {@code busy}, {@code error}; {@code
- * unknown} while it goes on) as tags, and {@code holdfast.lock.name} and {@code
- * holdfast.fencing.token} for the span alone.
+ * Records lock waits as the observation {@code holdfast.lock.wait}, for tracing. Its tags are
+ * {@code store} and {@code outcome} ({@code acquired}, {@code busy}, {@code error}, or {@code
+ * unknown} while waiting). Only the span has {@code holdfast.lock.name} and {@code
+ * holdfast.fencing.token}.
  *
- * <p>Its name is not that of a meter of {@link LockMetrics}, so both can be used together. Renewals
- * are not observed: they belong to no caller.
+ * <p>The name does not collide with {@link LockMetrics}, so both can be used together. Renewals are
+ * not observed, because they belong to no caller.
  */
 public final class LockObservations {
 
@@ -29,8 +29,8 @@ public final class LockObservations {
   /**
    * Observes with the default names.
    *
-   * @param registry told of every wait
-   * @param store what to call the store
+   * @param registry the observation registry
+   * @param store the store's label
    */
   public LockObservations(ObservationRegistry registry, String store) {
     this(registry, store, LockWaitConvention.DEFAULT);
@@ -39,9 +39,9 @@ public final class LockObservations {
   /**
    * Observes with other names.
    *
-   * @param registry told of every wait
-   * @param store what to call the store
-   * @param convention the names and key values; a global one of the registry wins
+   * @param registry the observation registry
+   * @param store the store's label
+   * @param convention the names and key values; the registry's global convention takes precedence
    */
   public LockObservations(
       ObservationRegistry registry, String store, LockWaitConvention convention) {
@@ -55,7 +55,7 @@ public final class LockObservations {
    *
    * @param lock the lock
    * @param wait the longest wait, not negative
-   * @return the lease; empty if somebody else held the lock all the time
+   * @return the lease; empty if the lock stayed busy
    * @throws InterruptedException if the thread was interrupted
    */
   public Optional<Lease> tryAcquire(DistributedLock lock, Duration wait)
@@ -75,11 +75,10 @@ public final class LockObservations {
   }
 
   /**
-   * Observes a wait that blocks no thread, from now until it ends.
+   * Observes an asynchronous acquisition until it completes.
    *
    * @param lockName the name of the lock that is waited for
-   * @param asked what {@link DistributedLock#acquireAsync} has returned; to cancel that ends the
-   *     wait
+   * @param asked the future from {@link DistributedLock#acquireAsync}; cancelling it ends the wait
    * @param parent the observation that the wait belongs to; null for the thread's current one
    * @return completes as {@code asked} does, when the observation has ended
    */

@@ -3,7 +3,7 @@ package dev.holdfast.micrometer;
 import io.micrometer.observation.Observation;
 import java.util.Objects;
 
-/** What is known of one wait for a lock while it is observed. */
+/** The observation context of one lock wait. */
 public final class LockWaitContext extends Observation.Context {
 
   private final String lockName;
@@ -13,21 +13,21 @@ public final class LockWaitContext extends Observation.Context {
 
   /** How a wait ended. */
   public enum Outcome {
-    /** It goes on. */
+    /** Still waiting. */
     UNKNOWN,
-    /** With the lock. */
+    /** The lock was acquired. */
     ACQUIRED,
-    /** Somebody else held it all the time. */
+    /** The lock stayed busy. */
     BUSY,
-    /** By an exception. */
+    /** The acquisition threw an exception. */
     ERROR
   }
 
   /**
-   * Begins with an outcome that is not known yet.
+   * Creates a context with an unknown outcome.
    *
    * @param lockName the name of the lock
-   * @param store what to call the store
+   * @param store the store's label
    */
   public LockWaitContext(String lockName, String store) {
     this.lockName = Objects.requireNonNull(lockName, "lockName");
@@ -44,9 +44,9 @@ public final class LockWaitContext extends Observation.Context {
   }
 
   /**
-   * Where the lock is.
+   * The lock's store.
    *
-   * @return what the store is called
+   * @return the store's label
    */
   public String store() {
     return store;
@@ -55,7 +55,7 @@ public final class LockWaitContext extends Observation.Context {
   /**
    * How it ended.
    *
-   * @return the outcome; an error once the observation was told of one
+   * @return the outcome; an error once the observation has recorded one
    */
   public Outcome outcome() {
     return getError() == null ? outcome : Outcome.ERROR;
@@ -71,7 +71,7 @@ public final class LockWaitContext extends Observation.Context {
   }
 
   /**
-   * The lock was granted.
+   * Records that the lock was acquired.
    *
    * @param token the lease's token; 0 if it has none of its own
    */
@@ -80,7 +80,7 @@ public final class LockWaitContext extends Observation.Context {
     fencingToken = token;
   }
 
-  /** Somebody else held the lock all the time. */
+  /** Records that the lock stayed busy. */
   public void busy() {
     outcome = Outcome.BUSY;
   }

@@ -6,7 +6,7 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 import java.util.Locale;
 
-/** How a wait for a lock is named and described; all may be changed by an implementation. */
+/** The name and key values of a lock wait's observation; all can be overridden. */
 public interface LockWaitConvention extends ObservationConvention<LockWaitContext> {
 
   /** The name, lock names and tokens as {@link LockObservations} describes them. */

@@ -1,4 +1,4 @@
-/** Meters of a lock client for Micrometer, and the wait for a lock as an observation. */
+/** Micrometer meters and observations for a lock client. */
 @NullMarked
 package dev.holdfast.micrometer;
 

@@ -40,7 +40,8 @@ class UnreachableServerTest {
         scheme + "://127.0.0.1:" + port,
         "Redis at 127.0.0.1:"
             + port
-            + " can't be reached: connection refused;" + " check the address and that the server is running");
+            + " can't be reached: connection refused;"
+            + " check the address and that the server is running");
   }
 
   @Test
@@ -105,7 +106,8 @@ class UnreachableServerTest {
           "rediss://" + at + "?connectTimeout=1s",
           "Redis at "
               + at
-              + " can't be reached: no answer in 1s;" + " check the address, the network, and that TLS is enabled on that port");
+              + " can't be reached: no answer in 1s;"
+              + " check the address, the network, and that TLS is enabled on that port");
     }
   }
 

@@ -11,14 +11,14 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
- * Lets ShedLock keep its locks with Holdfast: a job that is due in several processes runs in one.
+ * A ShedLock provider backed by Holdfast: a job that is due in several processes runs in one.
  *
  * <pre>{@code
  * LockClient client = LockClient.connect("redis://localhost:6379");
  * LockProvider provider = new HoldfastLockProvider(client, "jobs");
  * }</pre>
  *
- * <p>ShedLock's two times:
+ * <p>ShedLock's two durations:
  *
  * <ul>
  *   <li><b>{@code lockAtMostFor}</b> ends the lock of a job that hangs. When the process dies, the
@@ -29,8 +29,7 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * </ul>
  *
  * <p>A lock can be extended; a provider that keeps locks alive, such as ShedLock's {@code
- * KeepAliveLockProvider}, may be put around it. Thread-safe. The client remains the caller's, who
- * closes it.
+ * KeepAliveLockProvider}, may wrap it. Thread-safe. The caller must close the client.
  */
 public final class HoldfastLockProvider implements ExtensibleLockProvider {
 
@@ -38,9 +37,9 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   private final String prefix;
 
   /**
-   * A provider whose locks have the names that ShedLock gives.
+   * Creates a provider that uses ShedLock's lock names unchanged.
    *
-   * @param client where the locks are
+   * @param client the lock client
    */
   public HoldfastLockProvider(LockClient client) {
     this.client = Objects.requireNonNull(client, "client");
@@ -48,11 +47,11 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   }
 
   /**
-   * A provider whose locks have a prefix, to tell applications or environments apart that share a
+   * Creates a provider with a name prefix, to separate applications or environments that share a
    * store.
    *
-   * @param client where the locks are
-   * @param prefix stands before the name and a colon
+   * @param client the lock client
+   * @param prefix prepended to each name, with a colon
    */
   public HoldfastLockProvider(LockClient client, String prefix) {
     this.client = Objects.requireNonNull(client, "client");
@@ -60,12 +59,11 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   }
 
   /**
-   * Takes the lock if it is free. Never waits for another holder.
+   * Acquires the lock if it is free. Never waits for another holder.
    *
    * @param configuration the name and the times
-   * @return the lock; empty if somebody else holds it, or if the calling thread is interrupted and
-   *     so should begin nothing
-   * @throws dev.holdfast.StoreUnavailableException if the store did not answer
+   * @return the lock; empty if it is busy, or if the calling thread is interrupted
+   * @throws dev.holdfast.StoreUnavailableException if the store did not respond
    * @throws dev.holdfast.ClientClosedException if the client is closed
    */
   @Override

@@ -8,8 +8,8 @@ import java.lang.annotation.Target;
 import org.springframework.context.annotation.Import;
 
 /**
- * Switches {@link Locked} on, in an application without Spring Boot. There must be a bean of type
- * {@link dev.holdfast.LockClient}; a bean of type {@link LockedSettings} changes the defaults.
+ * Enables {@link Locked} without Spring Boot. Requires a {@link dev.holdfast.LockClient} bean; a
+ * {@link LockedSettings} bean overrides the defaults.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

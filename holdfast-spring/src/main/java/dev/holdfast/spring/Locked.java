@@ -12,8 +12,7 @@ import java.lang.annotation.Target;
 import org.springframework.core.annotation.AliasFor;
 
 /**
- * Runs a method under a distributed lock: for all calls in all processes that use the same store
- * and the same name, one at a time.
+ * Runs a method under a distributed lock, shared by all processes that use the same store and name.
  *
  * <pre>{@code
  * @Locked("order:#{#orderId}")
@@ -21,17 +20,16 @@ import org.springframework.core.annotation.AliasFor;
  * public void pay(String orderId, Lease lease) { ... lease.fencingToken() ... }
  * }</pre>
  *
- * <p>The lock is taken before a transaction of the method begins and released after it has ended. A
- * thread that has a lock by this annotation takes it again without waiting. A parameter of type
- * {@link Lease} gets the lease when the caller gives null; anywhere else in the thread there is
- * {@link Locks#currentLease()}. When the lock is lost before the method ends, the call ends by
- * {@link LockLostException}, even if its transaction has committed: use {@link #fenced} to protect
- * database writes.
+ * <p>The lock is acquired before the method's transaction begins, and released after it ends.
+ * Nested annotated calls on one thread are reentrant. A {@link Lease} parameter receives the lease
+ * if the caller passes null; {@link Locks#currentLease()} also returns it. By default, if the lock
+ * is lost before the method ends, the call throws {@link LockLostException}, even if its
+ * transaction has committed: use {@link #fenced} to protect database writes.
  *
- * <p>On a class it stands for all its public methods that have none of their own. A method that
- * returns a {@link java.util.concurrent.CompletionStage}, a {@code Mono} or a {@code Flux} holds
- * the lock until that ends. Only calls through the bean are locked, not those of the object to
- * itself: what can be seen of that at the start is warned of.
+ * <p>On a class, it applies to all public methods without their own annotation. A method that
+ * returns a {@link java.util.concurrent.CompletionStage}, {@code Mono} or {@code Flux} holds the
+ * lock until that completes. Self-invocation bypasses the proxy and takes no lock; detectable cases
+ * cause a warning at startup.
  */
 @Documented
 @Inherited
@@ -39,44 +37,41 @@ import org.springframework.core.annotation.AliasFor;
 @Target({ElementType.METHOD, ElementType.TYPE})
 public @interface Locked {
 
-  /** How others are excluded. */
+  /** The lock mode. */
   enum Mode {
-    /** Nobody else, reader or writer. */
+    /** Excludes all other readers and writers. */
     EXCLUSIVE,
-    /** Writers: any number of readers run together. */
+    /** Excludes writers; readers run concurrently. */
     READ,
     /** The same as {@link #EXCLUSIVE}, for the side that writes. */
     WRITE
   }
 
-  /** What is done when somebody else holds the lock all the time. */
+  /** What to do if the lock is not acquired within the wait. */
   enum IfBusy {
     /** {@link #SKIP} on methods that are {@code @Scheduled}, and {@link #THROW} on all others. */
     AUTO,
     /** Throws {@link LockNotAcquiredException}. */
     THROW,
     /**
-     * Does nothing and returns null, an empty {@code Optional}, or an empty publisher. Refused at
-     * the start on methods that return a primitive.
+     * Skips the method and returns null, an empty {@code Optional} or an empty publisher. Rejected
+     * at startup if the method returns a primitive.
      */
     SKIP
   }
 
-  /** What is done when the lock is lost while the method runs. */
+  /** What to do if the lock is lost while the method runs. */
   enum OnLost {
-    /** The method goes on, and its call ends by {@link LockLostException}. */
+    /** The method continues, and the call then throws {@link LockLostException}. */
     REPORT,
-    /** As {@link #REPORT}, and its thread is interrupted at once. */
+    /** Like {@link #REPORT}, and its thread is interrupted at once. */
     INTERRUPT,
-    /**
-     * The method goes on, its call ends as it does, and the loss is logged: for methods whose every
-     * write is checked by a guard, which refuses it if somebody else came in.
-     */
+    /** The loss is only logged. For methods whose writes are all checked by a guard. */
     LOG
   }
 
   /**
-   * The name, see {@link #name}.
+   * An alias for {@link #name}.
    *
    * @return the template
    */
@@ -104,8 +99,7 @@ public @interface Locked {
   String waitFor() default "";
 
   /**
-   * A bound of the lease, which is then not renewed: whatever happens, others get the lock after
-   * that time.
+   * A fixed lease time. The lease is not renewed, and expires even if the method is still running.
    *
    * @return a duration as for {@link #waitFor}; empty for a lease that is renewed until the method
    *     ends
@@ -114,7 +108,7 @@ public @interface Locked {
   String lease() default "";
 
   /**
-   * The same as {@link #lease}, the name that jobs know.
+   * An alias for {@link #lease}, for scheduled jobs.
    *
    * @return a duration as for {@link #waitFor}
    */
@@ -131,40 +125,39 @@ public @interface Locked {
   String atLeast() default "";
 
   /**
-   * How others are excluded.
+   * The lock mode.
    *
    * @return the mode
    */
   Mode mode() default Mode.EXCLUSIVE;
 
   /**
-   * Whether requests are served in strict order over all processes.
+   * Whether requests are served in strict FIFO order across all processes.
    *
    * @return true for strict order
    */
   boolean fair() default false;
 
   /**
-   * What is done when somebody else holds the lock all the time, unless there is a {@link
-   * #fallback}.
+   * What to do if the lock is not acquired within the wait and there is no {@link #fallback}.
    *
-   * @return what is done
+   * @return the policy
    */
   IfBusy ifBusy() default IfBusy.AUTO;
 
   /**
-   * A method of the same class that is called when somebody else holds the lock all the time. It
-   * has the same parameters, or these and a {@link LockNotAcquiredException}, and a result that
-   * fits.
+   * A method of the same class to call if the lock is not acquired within the wait. It must have
+   * the same parameters, optionally followed by a {@link LockNotAcquiredException}, and a
+   * compatible return type.
    *
    * @return the name of the method; empty for none
    */
   String fallback() default "";
 
   /**
-   * What is done when the lock is lost.
+   * What to do if the lock is lost while the method runs.
    *
-   * @return what is done
+   * @return the policy
    */
   OnLost onLost() default OnLost.REPORT;
 

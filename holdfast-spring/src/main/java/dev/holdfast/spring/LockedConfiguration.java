@@ -15,8 +15,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 
 /**
- * The beans behind {@link Locked}. Everything that an application may have changed is asked for
- * when it is first needed, because the advice is there before most beans.
+ * The infrastructure beans for {@link Locked}. Application beans are resolved lazily, because the
+ * advice is created before most of them.
  */
 @Configuration(proxyBeanMethods = false)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)

@@ -1,7 +1,8 @@
 package dev.holdfast.spring;
 
 /**
- * A {@link Locked} that can't work as it is written; the message names the method and the fault.
+ * A {@link Locked} declaration is invalid or cannot be fenced. The message names the method and the
+ * problem.
  */
 public final class LockedDeclarationException extends IllegalStateException {
 

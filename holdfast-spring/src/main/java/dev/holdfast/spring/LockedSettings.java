@@ -5,30 +5,29 @@ import java.util.Objects;
 import org.springframework.core.Ordered;
 
 /**
- * What holds for all {@link Locked} methods of an application. Declare a bean of it to change the
- * defaults.
+ * Settings for all {@link Locked} methods. Declare a bean of this type to override the defaults.
  *
- * @param keyPrefix what every name begins with; may be empty
- * @param defaultWait how long calls wait that name no wait
- * @param order where the lock stands among the advice of a method; transactions have {@link
- *     Ordered#LOWEST_PRECEDENCE}, so any smaller number is outside of them
- * @param warn whether methods that look guarded and are not are warned of
- * @param shutdownTimeout how long the end of the application waits for lock holders
+ * @param keyPrefix the prefix of all lock names; may be empty
+ * @param defaultWait the wait for calls that specify none
+ * @param order the order of the lock advice; transactions have {@link Ordered#LOWEST_PRECEDENCE},
+ *     so any lower value wraps them
+ * @param warn whether to warn about annotated methods that take no lock
+ * @param shutdownTimeout how long shutdown waits for lock holders
  */
 public record LockedSettings(
     String keyPrefix, Duration defaultWait, int order, boolean warn, Duration shutdownTimeout) {
 
-  /** Just outside of a transaction. */
+  /** The default advice order, just outside the transaction advice. */
   public static final int DEFAULT_ORDER = Ordered.LOWEST_PRECEDENCE - 1000;
 
   /**
    * Checks the settings.
    *
-   * @param keyPrefix what every name begins with
-   * @param defaultWait how long calls wait that name no wait
-   * @param order where the lock stands among the advice of a method
+   * @param keyPrefix the prefix of all lock names
+   * @param defaultWait the wait for calls that specify none
+   * @param order the order of the lock advice
    * @param warn whether to warn
-   * @param shutdownTimeout how long the end of the application waits
+   * @param shutdownTimeout how long shutdown waits
    */
   public LockedSettings {
     Objects.requireNonNull(keyPrefix, "keyPrefix");
@@ -38,8 +37,7 @@ public record LockedSettings(
   }
 
   /**
-   * What holds unless said otherwise: no prefix, waits of 30 seconds, warnings, 20 seconds for the
-   * end.
+   * The defaults: no prefix, a 30-second wait, warnings enabled, and a 20-second shutdown timeout.
    *
    * @return the defaults
    */

@@ -4,7 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.spring.intercept.HeldLocks;
 import java.util.Optional;
 
-/** What the calling thread holds by {@link Locked}. */
+/** Access to the lease that the calling thread holds through {@link Locked}. */
 public final class Locks {
 
   private Locks() {}

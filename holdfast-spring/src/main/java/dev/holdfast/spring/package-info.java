@@ -1,4 +1,6 @@
-/** Locks around methods of Spring beans: the annotation, its set-up, and the life cycle. */
+/**
+ * Declarative locking for Spring bean methods: the annotation, its configuration and life cycle.
+ */
 @NullMarked
 package dev.holdfast.spring;
 

@@ -1,30 +1,32 @@
 package dev.holdfast.tck;
 
-/** What not every store can do. */
+/** An optional feature of a store. */
 public enum Capability {
-  /** Waiters queue in the store and are served in the order in which they came. */
+  /** Waiters queue in the store in FIFO order. */
   QUEUE,
   /**
-   * Each request has a place of its own in that queue, also several of one session; and who holds
-   * is told when somebody begins to wait.
+   * Each request has its own queue position, even within one session, and holders are notified when
+   * a waiter arrives.
    */
   PLACES,
-  /** A release tells the next waiter by a message, so that nobody needs to ask. */
+  /** A release notifies the next waiter, without polling. */
   HANDOFF_MESSAGE,
-  /** The store knows its clients' sessions, and so everybody can see who a holder is. */
+  /** The store tracks sessions, so any client can identify a holder. */
   SESSIONS,
-  /** What is held can be listed by an operator, and taken away from its holder. */
+  /** Operators can list and revoke leases. */
   OPERATOR,
-  /** A session can be ended behind its client's back: {@link StoreUnderTest#endSession}. */
+  /** A session can be ended without its client's knowledge: {@link StoreUnderTest#endSession}. */
   END_SESSION,
-  /** When a session ends, the store itself serves who waits for what it held; nobody has to ask. */
+  /** When a session ends, the store grants its locks to the next waiters without polling. */
   SERVES_AT_END,
-  /** A lock's record can be taken away behind its holder's back: {@link StoreUnderTest#forget}. */
+  /**
+   * A lock's record can be deleted without its holder's knowledge: {@link StoreUnderTest#forget}.
+   */
   FORGET,
-  /** Several locks can be asked for in one step: {@code StoreSession.requestTogether}. */
+  /** Several locks can be requested in one step: {@code StoreSession.requestTogether}. */
   TOGETHER,
-  /** Several requests may hold a resource beside each other: shared locks and semaphores. */
+  /** A resource can have concurrent holders: read locks and semaphores. */
   UNITS,
-  /** There are count-down latches. */
+  /** The store supports countdown latches. */
   LATCHES
 }

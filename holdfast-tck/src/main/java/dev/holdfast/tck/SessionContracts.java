@@ -9,9 +9,9 @@ import org.junit.platform.suite.api.SelectPackages;
 import org.junit.platform.suite.api.Suite;
 
 /**
- * Runs only the contracts of a store's sessions, for a variant of a store that passes {@link
- * StoreContracts}: what differs in it lies below the engine. The annotated class is empty and names
- * the store in the same way.
+ * Runs only the session contracts, for a variant of a store that already passes {@link
+ * StoreContracts} and differs only below the engine. The annotated class is empty and names the
+ * store in the same way.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A running store that the contract suite is to be run against, seen past the library.
+ * A running store for the contract suite, with direct access to its state.
  *
- * <p>An implementation has a public constructor without parameters, which starts the store, and is
- * made once for a suite, or once per running test with {@link ConcurrentContracts}. Its methods may
- * be called by several threads.
+ * <p>An implementation needs a public no-argument constructor that starts the store. It is
+ * instantiated once per suite, or once per running test with {@link ConcurrentContracts}, and must
+ * be thread-safe.
  */
 public interface StoreUnderTest extends AutoCloseable {
 
@@ -31,28 +31,28 @@ public interface StoreUnderTest extends AutoCloseable {
   Set<Capability> capabilities();
 
   /**
-   * What the store keeps for locks: holders, queues, anything that is not documented to stay.
+   * Lists the remaining lock data: holders, queues and anything else not documented as permanent.
    *
-   * @return one text for each record, for people; empty when nothing is left
+   * @return a description of each record; empty when nothing is left
    */
   List<String> leftovers();
 
   /**
-   * The sessions that live.
+   * Lists the live sessions.
    *
    * @return their ids
    */
   List<String> sessions();
 
   /**
-   * Ends a session in the store as if its time to live had passed.
+   * Ends a session in the store as if its TTL had passed.
    *
    * @param sessionId the session's id
    */
   void endSession(String sessionId);
 
   /**
-   * Takes the record of a lock away, holder and queue.
+   * Deletes a lock's record, including its holder and queue.
    *
    * @param resource the lock
    */
@@ -69,7 +69,7 @@ public interface StoreUnderTest extends AutoCloseable {
   }
 
   /**
-   * Counts the sessions that the store is going to tell when the round of a latch has ended.
+   * Counts the sessions that the store will notify when a latch's round ends.
    *
    * @param latch the latch
    * @return how many live ones

@@ -6,13 +6,13 @@ import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import java.util.ServiceLoader;
 
-/** Makes stores as a client does, for tests that speak to a store without one. */
+/** Creates stores for tests that use the SPI without a client. */
 public final class Stores {
 
   private Stores() {}
 
   /**
-   * Makes a store. Does not connect.
+   * Creates a store without connecting.
    *
    * @param uri its address
    * @param context what it shares with its user

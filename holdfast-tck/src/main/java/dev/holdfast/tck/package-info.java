@@ -1,9 +1,9 @@
 /**
- * The contract of a store, as tests that each store runs.
+ * The contract tests that every store must pass.
  *
- * <p>A store describes itself by a {@link dev.holdfast.tck.StoreUnderTest} and names it in one test
- * class with the annotation {@link dev.holdfast.tck.StoreContracts}. The tests are final: a store
- * that differs declares so by the {@link dev.holdfast.tck.Capability}s that it lacks.
+ * <p>Implement {@link dev.holdfast.tck.StoreUnderTest}, and name it in a test class annotated with
+ * {@link dev.holdfast.tck.StoreContracts}. Tests cannot be overridden; a store opts out by omitting
+ * a {@link dev.holdfast.tck.Capability}.
  */
 @NullMarked
 package dev.holdfast.tck;

@@ -123,7 +123,8 @@ class ExitCodeTest {
         .isEqualTo(
             "holdfast: Redis at "
                 + nobody
-                + " can't be reached: connection refused;" + " check the address and that the server is running\n");
+                + " can't be reached: connection refused;"
+                + " check the address and that the server is running\n");
   }
 
   @Test

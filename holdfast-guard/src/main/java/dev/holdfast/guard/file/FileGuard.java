@@ -15,25 +15,23 @@ import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
 
 /**
- * Refuses stale fencing tokens for a file, and replaces it as a whole: a reader sees the old
- * content or the new one, whoever dies in between.
+ * Rejects stale fencing tokens for a file, and replaces its content atomically: readers see the old
+ * or the new content, even after a crash.
  *
- * <p>Beside the file {@code report} stand {@code report.fence} with the highest accepted token, and
- * {@code report.fence.lock}, which is empty and locked by the system while a writer is at work. The
- * token is written, and on the disk, before the content: a writer that dies in between has raised
- * the token and written nothing, so its successor passes and an earlier holder does not. Neither of
- * the two files may be deleted while anybody may write.
+ * <p>For a file {@code report}, {@code report.fence} stores the highest accepted token, and writers
+ * take an operating system lock on the empty {@code report.fence.lock}. Do not delete either while
+ * the file may be written. The token is flushed to disk before the content, so after a crash in
+ * between, later holders are accepted and earlier ones rejected.
  *
- * <p>Writers wait for each other, also those of other processes; a writer that is paused at its
- * work lets all others wait until it goes on or is killed. Interrupting a thread that waits ends
- * its wait with an {@link IOException}.
+ * <p>Writers are serialized across processes; a paused writer blocks the others until it resumes or
+ * is killed. Interrupting a waiting thread causes an {@link IOException}.
  *
- * <p>What it does not: it needs a file system on which locks of the system and atomic renames work
- * between all its writers, such as a local one. A file that others hold open, or a hard link to it,
- * keeps the old content. The owner of the file becomes the last writer. Its rights are kept, and
- * its group if the writer is a member; access control lists are not.
+ * <p><b>Limits.</b> The file system must support file locks and atomic renames among all writers,
+ * as local ones do. Open descriptors and hard links keep the old content. The last writer becomes
+ * the file's owner. Permissions are preserved, as is the group if the writer is a member; access
+ * control lists are not.
  *
- * <p>Immutable; safe for use by many threads, and by many objects for one file.
+ * <p>Immutable and thread-safe. Several instances may guard one file.
  */
 public final class FileGuard {
 
@@ -51,12 +49,12 @@ public final class FileGuard {
   }
 
   /**
-   * The guard of a file, which need not be there yet.
+   * Returns a guard for a file, which need not exist yet.
    *
-   * @param file its path; a symbolic link stands for what it leads to now, be that there or not
+   * @param file its path; a symbolic link is resolved now, even if its target does not exist
    * @return the guard
-   * @throws IOException if its folder is not there or can't be read
-   * @throws IllegalArgumentException if it is a folder or a device
+   * @throws IOException if its directory does not exist or cannot be read
+   * @throws IllegalArgumentException if it is a directory or a device
    */
   public static FileGuard of(Path file) throws IOException {
     Path target = file.toAbsolutePath();
@@ -83,10 +81,10 @@ public final class FileGuard {
   /**
    * Replaces the content. When it returns, the content is on the disk.
    *
-   * @param token the fencing token of the lease under which it is written
+   * @param token the fencing token of the writer's lease
    * @param content the whole new content
    * @throws StaleTokenException if a higher token was accepted before; nothing was written
-   * @throws IOException if it can't be written; the old content is still there, or the new one is
+   * @throws IOException if it cannot be written; the file has either the old or the new content
    * @throws IllegalArgumentException if the token is not positive
    */
   public void write(long token, byte[] content) throws IOException {
@@ -95,14 +93,14 @@ public final class FileGuard {
   }
 
   /**
-   * Replaces the content by one that is made of the present one. No other writer comes in between.
+   * Reads, transforms and replaces the content, excluding other writers throughout.
    *
-   * @param token the fencing token of the lease under which it is written
-   * @param change gets the present content, empty if there is no file, and makes the new one; must
-   *     not write to a guarded file
+   * @param token the fencing token of the writer's lease
+   * @param change gets the current content, empty if there is no file, and returns the new one;
+   *     must not write to a guarded file
    * @throws StaleTokenException if a higher token was accepted before; {@code change} was not
    *     called
-   * @throws IOException if it can't be read or written
+   * @throws IOException if it cannot be read or written
    * @throws IllegalArgumentException if the token is not positive
    */
   public void update(long token, UnaryOperator<byte[]> change) throws IOException {
@@ -111,12 +109,12 @@ public final class FileGuard {
   }
 
   /**
-   * Reads the content, and lets nobody with a lower token write from now on.
+   * Reads the content, and rejects lower tokens from now on.
    *
    * @param token the fencing token of the lease
    * @return the content; empty if there is no file
    * @throws StaleTokenException if a higher token was accepted before
-   * @throws IOException if it can't be read
+   * @throws IOException if it cannot be read
    * @throws IllegalArgumentException if the token is not positive
    */
   public Optional<byte[]> read(long token) throws IOException {
@@ -124,10 +122,10 @@ public final class FileGuard {
   }
 
   /**
-   * Looks up the highest accepted token. For people and tests: it is old when it is looked at.
+   * Returns the highest accepted token, for diagnostics and tests. The result may be stale.
    *
    * @return the token; empty if none was accepted
-   * @throws IOException if it can't be read, or is no token
+   * @throws IOException if it cannot be read, or is corrupt
    */
   public OptionalLong acceptedToken() throws IOException {
     String text;

@@ -13,28 +13,27 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table whose rows carry the highest fencing token that has written them, in a column of their
- * own. Writes a row only while no higher token has:
+ * Guards a table whose rows store their highest fencing token in a column. A row is written only if
+ * no higher token has written it:
  *
  * <pre>{@code
  * UPDATE report SET body = ?, fence = ? WHERE id = ? AND fence <= ?
  * }</pre>
  *
- * <p>The column must be {@code BIGINT NOT NULL DEFAULT 0}. An equal token passes: one lease may
- * write a row many times. Each call is one statement, so it may stand alone, with auto-commit on;
- * inside a transaction it is committed or rolled back with it. At READ COMMITTED and above, two
- * writers at once are put in order by the row's own lock.
+ * <p>The column must be {@code BIGINT NOT NULL DEFAULT 0}. An equal token is accepted, so one lease
+ * can write repeatedly. Each write is one statement, and works with auto-commit or as part of a
+ * transaction. At READ COMMITTED and above, the row lock serializes concurrent writers.
  *
- * <p>The first call also looks up the column's type, so keep the instance. A token that the column
- * cannot store exactly is refused with a {@link java.sql.SQLDataException}.
+ * <p>The first call also looks up the column's type, so reuse the instance. A token that the column
+ * cannot store exactly causes a {@link java.sql.SQLDataException}.
  *
- * <p>Where the new value depends on the old one, call {@link #check} in the same transaction before
- * reading: otherwise a late write of the holder before may come between reading and writing.
+ * <p>For read-modify-write, call {@link #check} in the same transaction before reading; otherwise
+ * the previous holder could write in between.
  *
- * <p>What it does not: a deleted row takes its fence with it, so a stale writer that makes the row
- * again is not refused. Where rows are made and deleted under the lock, use {@link JdbcGuard}.
+ * <p><b>Limit.</b> Deleting a row deletes its fence, so a stale writer can insert it again. If rows
+ * are inserted and deleted under the lock, use {@link JdbcGuard}.
  *
- * <p>Immutable; safe for use by many threads, each with a connection of its own.
+ * <p>Immutable and thread-safe, with one connection per thread.
  */
 public final class FencedTable {
 
@@ -53,13 +52,13 @@ public final class FencedTable {
   }
 
   /**
-   * Names a table and its columns. All three become part of statements.
+   * Returns a guard for a table. All three names are embedded in SQL.
    *
-   * @param table plain name, with the schema before it if need be
-   * @param keyColumn the column that tells rows apart; it is unique
+   * @param table unquoted name, optionally schema-qualified
+   * @param keyColumn a unique key column
    * @param fenceColumn the column that holds the highest token
    * @return the table
-   * @throws IllegalArgumentException if one is no plain name
+   * @throws IllegalArgumentException if one is not a valid unquoted name
    */
   public static FencedTable of(String table, String keyColumn, String fenceColumn) {
     return new FencedTable(
@@ -70,15 +69,15 @@ public final class FencedTable {
    * Writes columns of a row, and its fence, unless a higher token has written it.
    *
    * @param connection with auto-commit on or off
-   * @param key of the row
-   * @param token the fencing token of the lease under which it is written
-   * @param set what stands behind SET, such as {@code "body = ?, size = size + ?"}; part of the
-   *     statement, so never made of what users give
-   * @param values for its parameters, as many and in order; each may be null
+   * @param key the row's key
+   * @param token the fencing token of the writer's lease
+   * @param set the SET clause, such as {@code "body = ?, size = size + ?"}; embedded in SQL, so
+   *     never build it from user input
+   * @param values one per parameter, in order; each may be null
    * @return true if it was written; false if there is no such row
    * @throws StaleTokenException if a higher token has written the row
-   * @throws SQLException if the database refuses or fails, or leaves out a row whose fence would
-   *     let it be written, as a trigger can make it do
+   * @throws SQLException if a database error occurs, or the write is suppressed, for example by a
+   *     trigger
    * @throws IllegalStateException if the key is not unique or the row's fence is null; roll back
    * @throws IllegalArgumentException if the token is not positive, or there are more or fewer
    *     values than parameters
@@ -98,15 +97,15 @@ public final class FencedTable {
   }
 
   /**
-   * Raises the fence of a row and writes nothing else: for a transaction that reads the row before
-   * it writes. Until the transaction's end nobody else writes the row.
+   * Raises a row's fence and locks the row until the transaction ends. Call it before reading a row
+   * that the transaction will write.
    *
    * @param connection with auto-commit off
-   * @param key of the row
+   * @param key the row's key
    * @param token the fencing token of the lease
-   * @return true if the row is there; false if there is none
+   * @return true if the row exists; false if there is none
    * @throws StaleTokenException if a higher token has written the row
-   * @throws SQLException if the database refuses or fails
+   * @throws SQLException if a database error occurs
    * @throws IllegalStateException if auto-commit is on, the key is not unique, or the fence is null
    * @throws IllegalArgumentException if the token is not positive
    */
@@ -119,15 +118,15 @@ public final class FencedTable {
   }
 
   /**
-   * Deletes a row, unless a higher token has written it. Its fence goes with it.
+   * Deletes a row and its fence, unless a higher token has written it.
    *
    * @param connection with auto-commit on or off
-   * @param key of the row
+   * @param key the row's key
    * @param token the fencing token of the lease
    * @return true if it was deleted; false if there is no such row
    * @throws StaleTokenException if a higher token has written the row
-   * @throws SQLException if the database refuses or fails, or leaves out a row whose fence would
-   *     let it be deleted, as a trigger can make it do
+   * @throws SQLException if a database error occurs, or the deletion is suppressed, for example by
+   *     a trigger
    * @throws IllegalStateException if the key is not unique or the row's fence is null; roll back
    * @throws IllegalArgumentException if the token is not positive
    */

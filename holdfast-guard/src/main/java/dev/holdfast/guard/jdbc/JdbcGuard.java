@@ -9,8 +9,8 @@ import java.sql.Statement;
 import java.util.OptionalLong;
 
 /**
- * Refuses stale fencing tokens inside of the caller's own transaction, by a table with one row for
- * each resource.
+ * Rejects stale fencing tokens in the caller's transaction, using a table with one row per
+ * resource.
  *
  * <pre>{@code
  * connection.setAutoCommit(false);
@@ -19,32 +19,29 @@ import java.util.OptionalLong;
  * connection.commit();
  * }</pre>
  *
- * <p><b>What it promises.</b> A transaction that was checked with a token commits only if no
- * transaction that was checked with a higher one for the same resource had passed its check before.
- * So what a later holder reads after its check can't be changed any more by an earlier holder. This
- * needs READ COMMITTED or any higher isolation level, and a check that comes <b>first</b> in the
- * transaction: what was read before it may be old.
+ * <p><b>Guarantee.</b> A checked transaction commits only if no higher token was accepted for the
+ * resource before its check. An earlier holder therefore cannot change what a later holder reads
+ * after its check. This requires READ COMMITTED or above, and the check must come <b>first</b>:
+ * earlier reads may be stale.
  *
- * <p><b>What it costs.</b> The check locks the resource's row until the transaction ends, so
- * transactions of one resource run one after the other. A later holder waits at its check while an
- * earlier one, paused in the middle of its transaction, has not ended it: how long is decided by
- * the database's own time-outs, see {@code docs/guards.md}.
+ * <p><b>Cost.</b> The check locks the resource's row until the transaction ends, which serializes
+ * that resource's transactions. A holder paused in mid-transaction blocks the next holder's check,
+ * up to the database's timeouts; see {@code docs/guards.md}.
  *
- * <p><b>What it does not.</b> It guards only what is written in the same transaction, and only
- * against writers that check too.
+ * <p><b>Limit.</b> It protects only writes in the same transaction, and only against writers that
+ * also check.
  *
- * <p>A token equal to the highest accepted one passes: one lease may write in many transactions. If
- * the transaction is rolled back, so is what the check has done; also if it is rolled back to a
- * savepoint that was set before the check. The guard never commits, rolls back, or tries again;
- * errors of the database come through as {@link SQLException}, and a deadlock or serialization
- * failure (SQLState class 40) means, as ever, that the caller runs its transaction again. MariaDB's
- * error 1020 is reported as SQLState 40001.
+ * <p>An equal token is accepted, so one lease can span many transactions. A rollback undoes the
+ * check, as does a rollback to an earlier savepoint. The guard never commits, rolls back or
+ * retries. Database errors propagate as {@link SQLException}; retry the transaction after a
+ * deadlock or serialization failure (SQLState class 40). MariaDB's error 1020 is reported as
+ * SQLState 40001.
  *
- * <p>The first check also looks up the type of the token column, so keep the instance. A token that
- * the column cannot store exactly is refused with a {@link java.sql.SQLDataException}.
+ * <p>The first check also looks up the token column's type, so reuse the instance. A token that the
+ * column cannot store exactly causes a {@link java.sql.SQLDataException}.
  *
- * <p>Databases: PostgreSQL, MariaDB, MySQL, H2, SQLite. Immutable; safe for use by many threads,
- * each with a connection of its own.
+ * <p>Supports PostgreSQL, MariaDB, MySQL, H2 and SQLite. Immutable and thread-safe, with one
+ * connection per thread.
  */
 public final class JdbcGuard {
 
@@ -71,22 +68,21 @@ public final class JdbcGuard {
   }
 
   /**
-   * A guard that keeps its tokens in a table of another name.
+   * Returns a guard that stores its tokens in the given table.
    *
-   * @param table its plain name, with the schema before it if need be; case as the database takes
-   *     it without quotes
+   * @param table its unquoted name, optionally schema-qualified; the database's case folding
+   *     applies
    * @return a guard
-   * @throws IllegalArgumentException if it is no plain name
+   * @throws IllegalArgumentException if it is not a valid unquoted name
    */
   public static JdbcGuard inTable(String table) {
     return new JdbcGuard(SqlNames.table(table));
   }
 
   /**
-   * Makes the table, unless it is there. The same statement is documented in {@code
-   * docs/guards.md}, for those who make their tables otherwise.
+   * Creates the table if it does not exist. To use a migration instead, see {@code docs/guards.md}.
    *
-   * @param connection with auto-commit on, because some databases commit before they make a table
+   * @param connection with auto-commit on, because some databases commit before DDL
    * @throws SQLException if the database refuses it
    * @throws IllegalStateException if auto-commit is off
    */
@@ -123,22 +119,22 @@ public final class JdbcGuard {
   }
 
   /**
-   * Lets a token pass if no higher one was accepted for the resource, and makes it the highest.
+   * Accepts and records a token, unless a higher one was accepted for the resource.
    *
-   * <p>Waits, as any statement does, for a transaction that has checked a token for the same
-   * resource and has not ended. Afterwards the resource's row is locked by this transaction.
+   * <p>Waits for any open transaction that has checked the same resource, then locks the resource's
+   * row until this transaction ends.
    *
    * @param connection with auto-commit off; neither committed nor closed here
-   * @param resource what is to be written, by any name on which all writers agree; as a rule the
+   * @param resource what is to be written, by any name on which all writers agree; usually the
    *     lock's name. At most 1,024 bytes in UTF-8; PostgreSQL refuses the character NUL
-   * @param token the fencing token of the lease under which it is written
+   * @param token the fencing token of the writer's lease
    * @throws StaleTokenException if a higher token was accepted before. The transaction can still be
    *     used, but should be rolled back: this caller does not hold the lock any more
-   * @throws SQLException if the database refuses or fails; nothing is known about the token
+   * @throws SQLException if a database error occurs; nothing is known about the token
    * @throws IllegalStateException if auto-commit is on: the check would end with its own statement
    *     and protect nothing
    * @throws IllegalArgumentException if the token is not positive, or the name is empty, too long
-   *     or no valid Unicode
+   *     or not valid Unicode
    */
   public void check(Connection connection, String resource, long token) throws SQLException {
     check(connection, resource, token, token);
@@ -163,36 +159,34 @@ public final class JdbcGuard {
   }
 
   /**
-   * Lets the token of a read lock pass if no writer's higher one was accepted, and does not keep
-   * it: readers that are in together have tokens in no useful order, so none of them may stop
-   * another.
+   * Accepts a reader's token unless a writer's higher token was accepted. It is not recorded,
+   * because concurrent readers' tokens are unordered.
    *
-   * <p>Locks the resource's row as {@link #check(Connection, String, long)} does, until the
-   * transaction ends, so checked readers run one after the other too.
+   * <p>Locks the resource's row until the transaction ends, like {@link #check(Connection, String,
+   * long)}, so checked readers are serialized too.
    *
    * @param connection with auto-commit off
    * @param resource the name under which the writers check
    * @param token the fencing token of the read lease
    * @throws StaleTokenException if a writer's higher token was accepted before
-   * @throws SQLException if the database refuses or fails
+   * @throws SQLException if a database error occurs
    * @throws IllegalStateException if auto-commit is on
    * @throws IllegalArgumentException if the token is not positive, or the name is empty, too long
-   *     or no valid Unicode
+   *     or not valid Unicode
    */
   public void checkReader(Connection connection, String resource, long token) throws SQLException {
     check(connection, resource, token, NO_TOKEN);
   }
 
   /**
-   * Lets a lease pass as {@link #check(Connection, String, long)} does, with the lock's name as the
-   * name of the resource. A lease of several locks is checked for each, in their order, so that two
-   * such transactions never wait for each other. For a lease of a read lock see {@link
+   * Like {@link #check(Connection, String, long)}, with the lock's name as the resource. The
+   * members of a multi-lock are checked in order, to avoid deadlocks. For a read lock, use {@link
    * #checkReader}.
    *
    * @param connection with auto-commit off
    * @param lease of the lock that protects what is to be written
    * @throws StaleTokenException if a higher token was accepted before
-   * @throws SQLException if the database refuses or fails
+   * @throws SQLException if a database error occurs
    * @throws IllegalStateException if auto-commit is on
    */
   public void check(Connection connection, Lease lease) throws SQLException {
@@ -202,13 +196,13 @@ public final class JdbcGuard {
   }
 
   /**
-   * Looks up the highest token that was accepted for a resource, as this transaction sees it. For
-   * people and tests: it locks nothing, so it is old when it is looked at.
+   * Returns the highest accepted token visible to this transaction, for diagnostics and tests. It
+   * takes no lock, so the result may be stale.
    *
    * @param connection with auto-commit on or off
    * @param resource its name
    * @return the token; empty if none was accepted
-   * @throws SQLException if the database refuses or fails
+   * @throws SQLException if a database error occurs
    */
   public OptionalLong acceptedToken(Connection connection, String resource) throws SQLException {
     ResourceNames.check(resource);

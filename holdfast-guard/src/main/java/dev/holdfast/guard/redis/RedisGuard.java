@@ -14,26 +14,24 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses stale fencing tokens for values in Redis, each by one script: compare, keep the token,
- * and write, in one step that nobody comes between.
+ * Rejects stale fencing tokens for Redis values. One atomic script compares the token, records it
+ * and writes the value.
  *
- * <p>The token of the value {@code k} is kept in the key {@code {k}:fence}, and that of {@code
- * {a}:k}, which names its own hash slot, in {@code fence:{a}:k}: in the slot of the value, so that
- * it works in a Cluster. (There, Redis refuses the few keys with a closing brace that name no slot,
- * such as {@code a}b}, and the empty one.) It has no time to live, and outlives the value: delete
- * it when nobody writes the value any more. The value itself is an ordinary one, which anybody may
- * read with {@code GET}.
+ * <p>The token for the key {@code k} is stored in {@code {k}:fence}, and that for a key with a hash
+ * tag, {@code {a}:k}, in {@code fence:{a}:k}, so both are in one Cluster slot. A Cluster rejects
+ * the empty key, and keys that contain a closing brace but no hash tag. The token has no TTL and
+ * outlives the value: delete it when the value is no longer written. The value can be read with a
+ * plain {@code GET}.
  *
- * <p>What it does not: a Redis that forgets its data forgets the tokens with it, and a replica that
- * lagged forgets the last ones. Then a stale write can pass until the next rightful one. So it can
- * in a Redis that evicts keys without a time to live when its memory is full ({@code
- * maxmemory-policy allkeys-…}). And whoever writes the value by a plain {@code SET} is not stopped.
+ * <p><b>Limits.</b> Tokens can be lost through data loss, failover to a lagging replica, or
+ * eviction ({@code maxmemory-policy allkeys-…}). A stale write can then succeed until the next
+ * valid one. A plain {@code SET} bypasses the guard.
  *
- * <p>Where the new value depends on the old one, read with {@link #get} under the same token:
- * otherwise a late write of the holder before may come between reading and writing.
+ * <p>For read-modify-write, read with {@link #get} and the same token; otherwise the previous
+ * holder could write in between.
  *
- * <p>Exceptions of the application's client come through as they are. Immutable; as safe for use by
- * many threads as the client is.
+ * <p>Exceptions of the Redis client propagate unchanged. Immutable, and thread-safe if the client
+ * is.
  */
 public final class RedisGuard {
 
@@ -46,7 +44,7 @@ public final class RedisGuard {
   }
 
   /**
-   * A guard that talks through the application's client.
+   * Returns a guard that uses the application's Redis client.
    *
    * @param redis runs a script
    * @return a guard
@@ -56,10 +54,10 @@ public final class RedisGuard {
   }
 
   /**
-   * Writes a value without a time to live.
+   * Writes a value without a TTL.
    *
-   * @param key of the value
-   * @param token the fencing token of the lease under which it is written
+   * @param key the value's key
+   * @param token the fencing token of the writer's lease
    * @param value what to write
    * @throws StaleTokenException if a higher token was accepted before; nothing was written
    * @throws IllegalArgumentException if the token is not positive
@@ -69,12 +67,12 @@ public final class RedisGuard {
   }
 
   /**
-   * Writes a value that ends by itself. Its token stays.
+   * Writes a value with a TTL. Its token does not expire.
    *
-   * @param key of the value
-   * @param token the fencing token of the lease under which it is written
+   * @param key the value's key
+   * @param token the fencing token of the writer's lease
    * @param value what to write
-   * @param ttl how long it lives, from 1 millisecond
+   * @param ttl the value's TTL, at least 1 millisecond
    * @throws StaleTokenException if a higher token was accepted before; nothing was written
    * @throws IllegalArgumentException if the token is not positive, or the time too short
    */
@@ -90,7 +88,7 @@ public final class RedisGuard {
   /**
    * Deletes a value. Its token stays.
    *
-   * @param key of the value
+   * @param key the value's key
    * @param token the fencing token of the lease under which it is deleted
    * @throws StaleTokenException if a higher token was accepted before; nothing was deleted
    * @throws IllegalArgumentException if the token is not positive
@@ -100,9 +98,9 @@ public final class RedisGuard {
   }
 
   /**
-   * Reads a value, and lets nobody with a lower token write it from now on.
+   * Reads a value, and rejects lower tokens from now on.
    *
-   * @param key of the value
+   * @param key the value's key
    * @param token the fencing token of the lease
    * @return the value; empty if there is none
    * @throws StaleTokenException if a higher token was accepted before

@@ -9,8 +9,8 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcOperations;
 
 /**
- * A {@link JdbcGuard} on the connection of Spring's present transaction, whether that was begun by
- * {@code @Transactional} or by a {@code TransactionTemplate}:
+ * A {@link JdbcGuard} for Spring's current transaction, whether started by {@code @Transactional}
+ * or a {@code TransactionTemplate}:
  *
  * <pre>{@code
  * transactions.executeWithoutResult(status -> {
@@ -19,12 +19,11 @@ import org.springframework.jdbc.core.JdbcOperations;
  * });
  * }</pre>
  *
- * <p>Errors of the database come as Spring's {@code DataAccessException}s. A {@link
- * StaleTokenException} is unchecked, so it rolls the transaction back. A nested transaction ({@code
- * PROPAGATION_NESTED}) that is rolled back takes its own checks with it: check in the outer one.
- * All else is as with {@link JdbcGuard}.
+ * <p>Database errors are translated to {@code DataAccessException}. {@link StaleTokenException} is
+ * unchecked, so it rolls the transaction back. Rolling back a nested transaction ({@code
+ * PROPAGATION_NESTED}) undoes its checks, so check in the outer one.
  *
- * <p>Immutable; safe for use by many threads.
+ * <p>Immutable and thread-safe.
  */
 public final class JdbcTemplateGuard {
 
@@ -44,7 +43,7 @@ public final class JdbcTemplateGuard {
    * Uses a guard with a table of its own.
    *
    * @param jdbc a {@code JdbcTemplate} for the data source of the guarded transactions
-   * @param guard what decides
+   * @param guard the guard to delegate to
    */
   public JdbcTemplateGuard(JdbcOperations jdbc, JdbcGuard guard) {
     this.jdbc = jdbc;
@@ -52,26 +51,26 @@ public final class JdbcTemplateGuard {
   }
 
   /**
-   * As {@link JdbcGuard#check(Connection, String, long)}.
+   * Like {@link JdbcGuard#check(Connection, String, long)}.
    *
    * @param resource what is to be written
-   * @param token the fencing token of the lease under which it is written
+   * @param token the fencing token of the writer's lease
    * @throws StaleTokenException if a higher token was accepted before
-   * @throws org.springframework.dao.DataAccessException if the database refuses or fails
+   * @throws org.springframework.dao.DataAccessException if a database error occurs
    * @throws IllegalStateException if there is no transaction
    * @throws IllegalArgumentException if the token is not positive, or the name is empty, too long
-   *     or no valid Unicode
+   *     or not valid Unicode
    */
   public void check(String resource, long token) {
     inTransaction(connection -> guard.check(connection, resource, token));
   }
 
   /**
-   * As {@link JdbcGuard#check(Connection, Lease)}.
+   * Like {@link JdbcGuard#check(Connection, Lease)}.
    *
    * @param lease of the lock that protects what is to be written
    * @throws StaleTokenException if a higher token was accepted before
-   * @throws org.springframework.dao.DataAccessException if the database refuses or fails
+   * @throws org.springframework.dao.DataAccessException if a database error occurs
    * @throws IllegalStateException if there is no transaction
    */
   public void check(Lease lease) {
@@ -79,15 +78,15 @@ public final class JdbcTemplateGuard {
   }
 
   /**
-   * As {@link JdbcGuard#checkReader(Connection, String, long)}, for the token of a read lock.
+   * Like {@link JdbcGuard#checkReader(Connection, String, long)}, for the token of a read lock.
    *
    * @param resource the name under which the writers check
    * @param token the fencing token of the read lease
    * @throws StaleTokenException if a writer's higher token was accepted before
-   * @throws org.springframework.dao.DataAccessException if the database refuses or fails
+   * @throws org.springframework.dao.DataAccessException if a database error occurs
    * @throws IllegalStateException if there is no transaction
    * @throws IllegalArgumentException if the token is not positive, or the name is empty, too long
-   *     or no valid Unicode
+   *     or not valid Unicode
    */
   public void checkReader(String resource, long token) {
     inTransaction(connection -> guard.checkReader(connection, resource, token));

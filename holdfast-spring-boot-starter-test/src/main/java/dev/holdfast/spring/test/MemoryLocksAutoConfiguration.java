@@ -9,9 +9,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Keeps the locks of each application context of the tests in a memory of its own, whatever its
- * properties say. A bean of type {@link HoldfastConnectionDetails} or {@code LockClient} in the
- * tests wins; {@code holdfast.test.memory=false} switches it off.
+ * Gives each test application context its own in-memory store, regardless of the configured one. A
+ * {@link HoldfastConnectionDetails} or {@code LockClient} bean takes precedence; {@code
+ * holdfast.test.memory=false} disables it.
  */
 @AutoConfiguration(before = HoldfastAutoConfiguration.class)
 public class MemoryLocksAutoConfiguration {

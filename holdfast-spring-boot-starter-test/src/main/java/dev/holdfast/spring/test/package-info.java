@@ -1,4 +1,4 @@
-/** Locks in memory for the tests of an application. */
+/** In-memory locks for application tests. */
 @NullMarked
 package dev.holdfast.spring.test;
 

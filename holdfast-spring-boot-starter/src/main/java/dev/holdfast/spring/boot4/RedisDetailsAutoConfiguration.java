@@ -13,7 +13,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
 import org.springframework.context.annotation.Bean;
 
-/** The Redis that the application has from Spring Data Redis, for its locks. */
+/** Derives the lock store from the application's Spring Data Redis connection. */
 @AutoConfiguration(
     before = HoldfastAutoConfiguration.class,
     afterName = "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration")

@@ -1,4 +1,4 @@
-/** What the auto-configuration needs of Spring Boot 4 alone. */
+/** Auto-configuration specific to Spring Boot 4. */
 @NullMarked
 package dev.holdfast.spring.boot4;
 

@@ -5,7 +5,7 @@ import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 
-/** Refuses the other line of Spring Boot, whose classes have moved. */
+/** Fails startup if this starter does not match Spring Boot's major version. */
 @AutoConfiguration(before = HoldfastAutoConfiguration.class)
 public class BootLineAutoConfiguration {
 

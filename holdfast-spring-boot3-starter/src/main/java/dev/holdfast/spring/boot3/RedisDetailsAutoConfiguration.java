@@ -15,7 +15,7 @@ import org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.context.annotation.Bean;
 
-/** The Redis that the application has from Spring Data Redis, for its locks. */
+/** Derives the lock store from the application's Spring Data Redis connection. */
 @AutoConfiguration(
     before = HoldfastAutoConfiguration.class,
     afterName = "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration")

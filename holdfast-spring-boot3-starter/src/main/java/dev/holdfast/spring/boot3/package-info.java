@@ -1,4 +1,4 @@
-/** What the auto-configuration needs of Spring Boot 3.5 alone. */
+/** Auto-configuration specific to Spring Boot 3.5. */
 @NullMarked
 package dev.holdfast.spring.boot3;
 

@@ -11,28 +11,27 @@ import org.springframework.scheduling.TaskScheduler;
 import org.springframework.util.ClassUtils;
 
 /**
- * Lets Spring Integration keep its locks with Holdfast: those of aggregators, of file handlers, of
- * leader initiators, and whatever else takes a lock registry.
+ * A Spring Integration lock registry backed by Holdfast, for aggregators, file handlers, leader
+ * initiators and other components.
  *
- * <p>One jar for Spring Integration 6.5 and 7. In 6.5 a registry has no type parameter, so this
- * class gives none; in 7 it is a {@code LockRegistry<DistributedLock>}, and the compiler warns of
- * an unchecked conversion where it is assigned to one.
+ * <p>Supports Spring Integration 6.5 and 7. It implements the raw registry types, because 6.5 has
+ * no type parameter; in 7, assigning it to {@code LockRegistry<DistributedLock>} causes an
+ * unchecked warning.
  *
- * <p><b>Locks</b> belong to the thread that locked them and are reentrant. Two registries are two
- * owners, as with Spring's own, even on one client. A lock is held until it is unlocked, however
- * long that takes, and ends within the client's session TTL when the process dies: there is no time
- * after which a lock expires under a thread that works, unless one was given for it or for the
- * registry and no {@linkplain #setRenewalTaskScheduler renewal scheduler} is set. Failures:
+ * <p>Locks are reentrant and owned by the locking thread. As with Spring's own registries, two
+ * registries are separate owners, even on one client. A lock is renewed until it is unlocked, and
+ * expires within the session TTL if the process dies. It has a fixed expiry only if the lock or the
+ * registry specifies one and no {@linkplain #setRenewalTaskScheduler renewal scheduler} is set.
  *
  * <ul>
  *   <li>{@code unlock()} throws {@link java.util.ConcurrentModificationException} if the lock was
- *       lost or has expired, and {@link IllegalStateException} if the thread does not own it;
- *   <li>locking methods throw {@code org.springframework.dao.CannotAcquireLockException} when the
- *       store can't be reached, and on the first re-entry after a loss that the thread was not
+ *       lost or has expired, and {@link IllegalStateException} if the thread does not own it.
+ *   <li>Locking methods throw {@code org.springframework.dao.CannotAcquireLockException} if the
+ *       store is unreachable, and on the first reentry after a loss that the thread was not
  *       notified of.
  * </ul>
  *
- * <p>Thread-safe. The client remains the caller's, who closes it after all that uses this.
+ * <p>Thread-safe. The caller must close the client after the registry's users have stopped.
  */
 @SuppressWarnings("rawtypes")
 public final class HoldfastLockRegistry implements ExpirableLockRegistry, RenewableLockRegistry {
@@ -48,11 +47,11 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   private final Expiry expiry;
 
   /**
-   * A registry whose locks have a prefix, to tell registries apart that share a store.
+   * Creates a registry with a name prefix, to separate registries that share a store.
    *
-   * @param client where the locks are
-   * @param registryKey stands before each key and a colon; registries of all processes with the
-   *     same one exclude each other
+   * @param client the lock client
+   * @param registryKey prepended to each key, with a colon; registries with the same prefix share
+   *     their locks across processes
    */
   public HoldfastLockRegistry(LockClient client, String registryKey) {
     this(client, registryKey, Expiry.NEVER);
@@ -61,9 +60,9 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   /**
    * A registry whose locks expire, so that a thread that hangs does not keep its lock.
    *
-   * @param client where the locks are
+   * @param client the lock client
    * @param registryKey the prefix of the lock names
-   * @param expireAfter the time to live of locks that are acquired without one
+   * @param expireAfter the TTL of locks that are acquired without one
    * @throws IllegalArgumentException if {@code expireAfter} is not positive
    */
   public HoldfastLockRegistry(LockClient client, String registryKey, Duration expireAfter) {
@@ -73,11 +72,11 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   }
 
   /**
-   * The lock of a key. Costs nothing and keeps nothing, so there is no limit to their number.
+   * Returns the lock for a key. Nothing is cached, so the number of keys is unlimited.
    *
-   * @param lockKey a text; other processes know the key by nothing else
+   * @param lockKey a string that identifies the lock across processes
    * @return the lock; with Spring Integration 7 a {@code DistributedLock}
-   * @throws IllegalArgumentException if the key is no {@link String}, or too long: with the
+   * @throws IllegalArgumentException if the key is not a {@link String}, or too long: with the
    *     registry's key at most 1,024 bytes in UTF-8
    */
   @Override
@@ -110,11 +109,10 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   }
 
   /**
-   * Lets a lock that was taken for a time last as long again from now on. Any other is renewed by
-   * its client, so that nothing is left to do here.
+   * Restarts a lock's TTL. Has no effect on a lock without one, which the client renews.
    *
    * @param lockKey the key of a lock that the calling thread owns
-   * @throws IllegalStateException if it does not, or not any more
+   * @throws IllegalStateException if the thread does not own the lock, or has lost it
    */
   @Override
   public void renewLock(Object lockKey) {
@@ -123,11 +121,11 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   }
 
   /**
-   * Lets a lock last for a time from now on, whether that is shorter or longer than what was left.
+   * Sets a lock's remaining TTL, which may shorten or extend it.
    *
    * @param lockKey the key of a lock that the calling thread owns
    * @param ttl the time, not negative
-   * @throws IllegalStateException if it does not, or not any more
+   * @throws IllegalStateException if the thread does not own the lock, or has lost it
    */
   @Override
   public void renewLock(Object lockKey, Duration ttl) {
@@ -136,7 +134,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
 
   /**
    * Turns on automatic renewal: locks acquired or renewed from now on are held until they are
-   * unlocked, whatever their time to live. The client renews them; no task is scheduled.
+   * unlocked, whatever their TTL. The client renews them; no task is scheduled.
    *
    * @param renewalTaskScheduler any scheduler; null turns automatic renewal off
    */

@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
-/** One lock client, and {@code @Locked} methods. */
+/** Configures a lock client and support for {@code @Locked} methods. */
 @AutoConfiguration
 @ConditionalOnProperty(prefix = "holdfast", name = "enabled", matchIfMissing = true)
 @EnableConfigurationProperties({HoldfastProperties.class, HoldfastJdbcProperties.class})

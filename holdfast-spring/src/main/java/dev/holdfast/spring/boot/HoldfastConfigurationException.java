@@ -1,6 +1,6 @@
 package dev.holdfast.spring.boot;
 
-/** A setting that can't work; the message says what is wrong, the action what to write. */
+/** An invalid setting. The message describes the problem, and {@link #action()} the fix. */
 public final class HoldfastConfigurationException extends IllegalStateException {
 
   private static final long serialVersionUID = 1L;

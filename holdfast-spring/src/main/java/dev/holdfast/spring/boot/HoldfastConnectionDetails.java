@@ -5,8 +5,8 @@ import org.springframework.boot.autoconfigure.service.connection.ConnectionDetai
 import org.springframework.boot.ssl.SslBundle;
 
 /**
- * Where the locks are. A bean of it wins over the property {@code holdfast.url} and over the Redis
- * of the application: for Testcontainers, Docker Compose, or a platform that hands out addresses.
+ * Connection details of the lock store, for Testcontainers, Docker Compose or a service binding. A
+ * bean of this type overrides {@code holdfast.url} and the application's Redis.
  */
 public interface HoldfastConnectionDetails extends ConnectionDetails {
 
@@ -20,7 +20,8 @@ public interface HoldfastConnectionDetails extends ConnectionDetails {
   /**
    * The certificates for its connections.
    *
-   * @return a bundle for an address over TLS; null for what the address and the JVM say
+   * @return a bundle for an address over TLS; null to use the address's options and the JVM's
+   *     defaults
    */
   default @Nullable SslBundle sslBundle() {
     return null;

@@ -9,7 +9,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.core.annotation.Order;
 
-/** Says what to change when an application can't start because of its locks. */
+/** Explains startup failures caused by Holdfast, and how to fix them. */
 @Order(0) // Before Boot's analyzers, which print property values.
 public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
 

@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.util.PatternMatchUtils;
 
-/** Meters and observations of the lock client, where the application has a registry for them. */
+/** Configures meters and observations if the application has a registry for them. */
 @AutoConfiguration(
     after = HoldfastAutoConfiguration.class,
     afterName = {

@@ -9,25 +9,25 @@ import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties {@code holdfast.*}.
+ * The {@code holdfast.*} properties.
  *
- * @param enabled Whether to configure a lock client. Without it guarded methods run without locks.
- * @param url Address of the store, such as redis://localhost:6379. Without it the Redis of the
- *     application is used, as spring.data.redis says.
- * @param username User at the store of the address. Empty for the default one.
- * @param password Password at the store of the address, as it is.
- * @param ssl What concerns encrypted connections to the address.
- * @param clientName Name under which operators see this application. Its spring.application.name
- *     when empty.
- * @param keyPrefix Text that the names of the locks of all guarded methods begin with.
- * @param failFast Whether the application must not start without its store.
- * @param defaultWait Time that calls wait for a lock when they name no wait.
- * @param shutdownTimeout Time that the end of the application waits for lock holders.
- * @param session What concerns the session in the store.
- * @param redis What only a Redis has.
- * @param spring What concerns proxies.
- * @param metrics What the meters tell apart.
- * @param observations What shows in traces.
+ * @param enabled Whether to configure a lock client. If false, annotated methods run without locks,
+ *     and fenced methods fail startup.
+ * @param url Address of the store, such as redis://localhost:6379, etcd://localhost:2379 or
+ *     zookeeper://h1:2181,h2:2181/chroot. Defaults to the Redis configured by spring.data.redis.
+ * @param username User name for the store at holdfast.url. Empty for the default user.
+ * @param password Password for the store at holdfast.url, without URL encoding.
+ * @param ssl TLS settings for holdfast.url.
+ * @param clientName Client name shown to operators. Defaults to spring.application.name.
+ * @param keyPrefix Prefix for the lock names of all annotated methods.
+ * @param failFast Whether startup fails if the store is unavailable.
+ * @param defaultWait How long to wait for a lock if a call specifies no wait.
+ * @param shutdownTimeout How long shutdown waits for lock holders.
+ * @param session Session settings.
+ * @param redis Redis settings.
+ * @param spring Proxy settings.
+ * @param metrics Metrics settings.
+ * @param observations Tracing settings.
  */
 @ConfigurationProperties("holdfast")
 public record HoldfastProperties(
@@ -54,24 +54,24 @@ public record HoldfastProperties(
   }
 
   /**
-   * What concerns encrypted connections to the address.
+   * TLS settings for {@code holdfast.url}.
    *
    * @param bundle Name of the SSL bundle with the certificates.
    */
   public record Ssl(@Nullable String bundle) {}
 
   /**
-   * What concerns the session in the store.
+   * Session settings.
    *
-   * @param ttl Time that a session lives without a renewal, and so a crash can hold others up.
+   * @param ttl How long a session lasts without renewal, and so how long locks outlive a crash.
    */
   public record Session(@Nullable Duration ttl) {}
 
   /**
-   * What only a Redis has.
+   * Redis settings.
    *
-   * @param minReplicas Number of replicas that must have a grant before it counts.
-   * @param minReplicasTimeout Time that they may take.
+   * @param minReplicas Number of replicas that must acknowledge each grant.
+   * @param minReplicasTimeout How long to wait for replicas to acknowledge.
    * @param eviction What to do if Redis may evict locks. Overrides the option in the address.
    * @param layout Whether locks are shared with Redisson. Overrides the option in the address.
    */
@@ -122,38 +122,37 @@ public record HoldfastProperties(
   }
 
   /**
-   * What concerns proxies.
+   * Proxy settings.
    *
-   * @param order Order of the lock among the advice of a method. Smaller ones are further outside.
-   * @param warnOnUnproxied Whether methods that look guarded and are not are warned of at the
-   *     start.
+   * @param order Order of the lock advice. Advice with a lower value runs first.
+   * @param warnOnUnproxied Whether to warn at startup about annotated methods that take no lock.
    */
   public record Spring(
       @DefaultValue("2147482647") int order, @DefaultValue("true") boolean warnOnUnproxied) {}
 
-  /** How the names of locks become tags of meters. */
+  /** How lock names map to meter tags. */
   public enum LockNames {
-    /** Not at all. */
+    /** Names are not tagged. */
     NONE,
-    /** By groups. */
+    /** The tag is the name's group. */
     GROUP,
-    /** As they are: only where they are few. */
+    /** The tag is the name itself. Use only with few distinct names. */
     ALL
   }
 
   /**
-   * What the meters tell apart.
+   * Metrics settings.
    *
-   * @param lockNames What of the names of locks becomes a tag.
-   * @param groups Groups by patterns of names, in which an asterisk stands for any text.
+   * @param lockNames How lock names map to meter tags.
+   * @param groups Groups by lock name pattern, in which an asterisk matches any string.
    */
   public record Metrics(
       @DefaultValue("none") LockNames lockNames, @DefaultValue Map<String, String> groups) {}
 
   /**
-   * What shows in traces.
+   * Tracing settings.
    *
-   * @param enabled Whether the waits of guarded methods are observed.
+   * @param enabled Whether to observe the lock waits of annotated methods.
    */
   public record Observations(@DefaultValue("true") boolean enabled) {}
 }

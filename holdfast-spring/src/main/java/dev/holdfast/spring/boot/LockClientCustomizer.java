@@ -2,14 +2,14 @@ package dev.holdfast.spring.boot;
 
 import dev.holdfast.LockClientBuilder;
 
-/** Changes the client that is configured before it connects; a bean of it is found. */
+/** A bean that customizes the auto-configured client before it connects. */
 @FunctionalInterface
 public interface LockClientCustomizer {
 
   /**
-   * Changes the client.
+   * Customizes the builder.
    *
-   * @param builder has the settings of the application already
+   * @param builder the builder, with the application's properties applied
    */
   void customize(LockClientBuilder builder);
 }

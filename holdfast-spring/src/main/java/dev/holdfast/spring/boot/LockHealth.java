@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How healthy a lock client is. What is held stays valid for a while without the store, so it is
- * down only when the store can't be reached and no session is valid any more.
+ * The health of a lock client. Leases survive a short outage, so it is down only if the store is
+ * unreachable and no session is still valid.
  *
  * @param up whether locks can be used
  * @param details what to show
@@ -21,7 +21,7 @@ public record LockHealth(boolean up, Map<String, Object> details) {
   private static final String PROBE = "holdfast:health";
 
   /**
-   * Looks at a client, and asks its store one question.
+   * Checks a client's health, with one query to its store.
    *
    * @param client the client
    * @return its health

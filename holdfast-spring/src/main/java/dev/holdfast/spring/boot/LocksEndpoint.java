@@ -20,8 +20,8 @@ import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
 /**
- * The endpoint {@code locks}: what this process holds and waits for, what the store knows of one
- * name, and, where writing is allowed, the release of a lease by its token.
+ * The Actuator endpoint {@code locks}. It shows this process's leases and waiters, inspects a name
+ * in the store and, with write access, revokes a lease by its token.
  */
 @Endpoint(id = "locks", defaultAccess = Access.READ_ONLY)
 public class LocksEndpoint {
@@ -33,7 +33,7 @@ public class LocksEndpoint {
   private final LockClient client;
 
   /**
-   * Shows a client.
+   * Creates the endpoint.
    *
    * @param client the client
    */
@@ -42,7 +42,7 @@ public class LocksEndpoint {
   }
 
   /**
-   * What this process holds and waits for, or what the store knows of one name.
+   * Returns this process's leases and waiters, or the store's view of one name.
    *
    * @param name the name of a lock; null for all of this process
    * @return a map for JSON; null if nobody holds the name or waits for it
@@ -143,12 +143,12 @@ public class LocksEndpoint {
   }
 
   /**
-   * Takes a lease away from its holder.
+   * Revokes a lease.
    *
    * @param name the name of the lock
    * @param token the lease's token, as shown here
-   * @return a map for JSON that tells what became of it
-   * @throws IllegalArgumentException if the token is none
+   * @return a map for JSON with the outcome
+   * @throws IllegalArgumentException if the token is invalid
    * @throws InterruptedException if the thread was interrupted
    */
   @DeleteOperation

@@ -9,8 +9,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
 /**
- * The endpoint {@code locks} over HTTP: what can't be done is answered by a status, and by the
- * reason in words.
+ * The HTTP extension of the {@code locks} endpoint. Maps failures to a status code and a reason.
  */
 @EndpointWebExtension(endpoint = LocksEndpoint.class)
 public class LocksEndpointWebExtension {
@@ -18,7 +17,7 @@ public class LocksEndpointWebExtension {
   private final LocksEndpoint endpoint;
 
   /**
-   * Answers as an endpoint does.
+   * Creates the extension.
    *
    * @param endpoint the endpoint
    */
@@ -33,10 +32,10 @@ public class LocksEndpointWebExtension {
   }
 
   /**
-   * As {@link LocksEndpoint#locks}.
+   * Like {@link LocksEndpoint#locks}.
    *
    * @param name the name of a lock; null for all of this process
-   * @return the answer; 404 if nobody holds the name or waits for it
+   * @return the response; 404 if nobody holds the name or waits for it
    * @throws InterruptedException if the thread was interrupted
    */
   @ReadOperation
@@ -54,11 +53,11 @@ public class LocksEndpointWebExtension {
   }
 
   /**
-   * As {@link LocksEndpoint#release}.
+   * Like {@link LocksEndpoint#release}.
    *
    * @param name the name of the lock
    * @param token the lease's token
-   * @return the answer
+   * @return the response
    * @throws InterruptedException if the thread was interrupted
    */
   @DeleteOperation

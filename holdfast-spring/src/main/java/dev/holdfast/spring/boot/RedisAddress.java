@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
 
 /**
- * A Redis, to be written as the address of a store.
+ * Redis connection settings that can be formatted as a store address.
  *
  * @param kind one server, Sentinel or Cluster
  * @param nodes hosts with their ports
@@ -19,7 +19,7 @@ import org.springframework.boot.ssl.SslBundle;
  * @param password the password; null for none
  * @param sentinelUsername the user at the sentinels; null for the default one
  * @param sentinelPassword the password at the sentinels; null for none
- * @param ssl the certificates for encrypted connections; null for connections that are not
+ * @param ssl the certificates for encrypted connections; null for plaintext
  */
 public record RedisAddress(
     Kind kind,
@@ -32,20 +32,20 @@ public record RedisAddress(
     @Nullable String sentinelPassword,
     @Nullable SslBundle ssl) {
 
-  /** How its servers are arranged. */
+  /** The Redis topology. */
   public enum Kind {
     /** One server. */
     STANDALONE,
-    /** Servers that sentinels watch over. */
+    /** Servers monitored by Sentinel. */
     SENTINEL,
     /** A Cluster. */
     CLUSTER
   }
 
   /**
-   * One of the {@link #nodes()}.
+   * Formats an element of {@link #nodes()}.
    *
-   * @param host a name or an address; one of IPv6 with brackets or without
+   * @param host a name or an address; brackets around an IPv6 address are optional
    * @param port the port
    * @return both, as they are written in an address
    */

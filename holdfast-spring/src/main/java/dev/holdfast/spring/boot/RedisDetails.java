@@ -1,8 +1,8 @@
 package dev.holdfast.spring.boot;
 
 /**
- * The Redis of the application, as its line of Spring Boot knows it. Used when nothing else says
- * where the locks are.
+ * The application's Redis connection, independent of the Spring Boot version. Used if no other lock
+ * store is configured.
  */
 @FunctionalInterface
 public interface RedisDetails {

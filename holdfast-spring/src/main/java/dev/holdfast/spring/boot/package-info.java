@@ -1,4 +1,4 @@
-/** The auto-configuration, as far as it is the same for both lines of Spring Boot. */
+/** Auto-configuration shared by Spring Boot 3.5 and 4. */
 @NullMarked
 package dev.holdfast.spring.boot;
 
