@@ -3,10 +3,12 @@ package dev.holdfast.benchmarks;
 import static dev.holdfast.benchmarks.BenchStore.ETCD;
 import static dev.holdfast.benchmarks.BenchStore.REDIS;
 import static dev.holdfast.benchmarks.BenchStore.REDLOCK;
+import static dev.holdfast.benchmarks.BenchStore.ZOOKEEPER;
 import static dev.holdfast.benchmarks.Comparison.with;
 import static dev.holdfast.benchmarks.Scenario.Cycles.CALM;
 import static dev.holdfast.benchmarks.Scenario.Cycles.oneKey;
 import static dev.holdfast.benchmarks.Scenario.Cycles.ownKey;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.CURATOR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_FAIR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.JETCD;
@@ -62,7 +64,14 @@ public enum BenchCase {
   ETCD_HELD_5(ETCD, oneKey(4, 1).paced(5, 0), with(JETCD)),
   ETCD_HELD_50(ETCD, oneKey(4, 1).paced(50, 0), with(JETCD)),
   ETCD_HELD_150(ETCD, oneKey(4, 1).paced(150, 0), with(JETCD)),
-  ETCD_RECOVERY(ETCD, new Scenario.Recovery());
+  ETCD_RECOVERY(ETCD, new Scenario.Recovery()),
+
+  ZOOKEEPER_OWN_KEY_64(ZOOKEEPER, ownKey(64), with(CURATOR)),
+  ZOOKEEPER_OWN_KEY_1(ZOOKEEPER, ownKey(1), with(CURATOR, 1.2)),
+  ZOOKEEPER_ONE_KEY_8(ZOOKEEPER, oneKey(1, 8), with(CURATOR, 20)),
+  ZOOKEEPER_HANDOFF(ZOOKEEPER, oneKey(4, 1), with(CURATOR, 1)),
+  ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, CALM),
+  ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery());
 
   private final BenchStore store;
   private final Scenario scenario;

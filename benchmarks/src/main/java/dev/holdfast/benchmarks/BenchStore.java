@@ -10,7 +10,10 @@ public enum BenchStore {
   REDLOCK("Redlock"),
 
   /** One etcd, which syncs each write to disk as it does in production. */
-  ETCD("etcd");
+  ETCD("etcd"),
+
+  /** One ZooKeeper, which also syncs each write to disk, with ticks of 2 s. */
+  ZOOKEEPER("ZooKeeper");
 
   private final String title;
 

@@ -55,13 +55,14 @@ public record Settings(
   }
 
   /**
-   * The servers that the cases need.
+   * The servers that the cases need, except ZooKeeper, which runs from the class path.
    *
    * @return programs
    */
   public List<String> programs() {
     return cases.stream()
         .map(BenchCase::store)
+        .filter(store -> store != BenchStore.ZOOKEEPER)
         .map(store -> store == BenchStore.ETCD ? "etcd" : redis.toString())
         .distinct()
         .toList();

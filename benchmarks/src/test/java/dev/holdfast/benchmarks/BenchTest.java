@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,7 +28,7 @@ class BenchTest {
     List<String> report =
         quickRun(
             "--case",
-            "own-key-1",
+            "own-key-1,semaphore-1,read-1",
             "--contestant",
             "raw,redisson,redisson-fair,spring,holdfast,holdfast-fair,holdfast-lease");
 
@@ -41,6 +42,9 @@ class BenchTest {
             "holdfast",
             "holdfast-fair",
             "holdfast-lease");
+    assertThat(report)
+        .filteredOn(line -> line.matches("holdfast / redisson, cycles/s: [0-9].*"))
+        .hasSize(3);
   }
 
   @Test
@@ -66,12 +70,15 @@ class BenchTest {
   }
 
   @Test
-  void locksInEtcd_areMeasuredBesideThoseOfItsServer() throws IOException {
-    List<String> report = quickRun("--case", "etcd-held-5");
+  void redisThatDoesNotStart_leavesTheEtcdCaseMeasuredAndSaved() throws IOException {
+    List<String> report =
+        quickRun(1, "--redis", "/usr/bin/false", "--case", "own-key-1,etcd-held-5");
 
     assertThat(rows(report, "cycles/s")).map(BenchTest::name).containsExactly("jetcd", "holdfast");
     assertThat(rows(report, "handoffs/s")).allMatch(row -> row.endsWith(" 0"));
-    assertThat(report).anyMatch(line -> line.startsWith("holdfast / jetcd, cycles/s: "));
+    assertThat(report).anyMatch(line -> line.startsWith("own-key-1 failed: "));
+    assertThat(folder.resolve("report.md")).content().contains("| not measured |", "/s | jetcd |");
+    assertThat(folder.resolve("report.svg")).content().contains("jetcd").doesNotContain("Redisson");
   }
 
   @ParameterizedTest
@@ -90,14 +97,21 @@ class BenchTest {
   }
 
   private List<String> quickRun(String... arguments) throws IOException {
-    Path file = folder.resolve("report.txt");
-    String[] all = new String[arguments.length + 3];
-    all[0] = "--quick";
-    all[1] = "--out";
-    all[2] = file.toString();
-    System.arraycopy(arguments, 0, all, 3, arguments.length);
+    return quickRun(0, arguments);
+  }
 
-    assertThat(Bench.run(all)).isZero();
+  private List<String> quickRun(int exitCode, String... arguments) throws IOException {
+    Path file = folder.resolve("report.txt");
+    Stream<String> cheap =
+        Stream.of(
+            "--quick",
+            "--slice=100ms",
+            "--warm-up=100ms",
+            "--jvm-option=-XX:TieredStopAtLevel=1",
+            "--out=" + file);
+
+    assertThat(Bench.run(Stream.concat(cheap, Stream.of(arguments)).toArray(String[]::new)))
+        .isEqualTo(exitCode);
 
     return Files.readAllLines(file);
   }

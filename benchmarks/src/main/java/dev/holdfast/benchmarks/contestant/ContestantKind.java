@@ -24,6 +24,9 @@ public enum ContestantKind {
   /** The lock of etcd's own server, as the Java client gives it. */
   JETCD("jetcd", "jetcd"),
 
+  /** Curator's InterProcessMutex. */
+  CURATOR("curator", "Curator"),
+
   /** Ours, as a {@code java.util.concurrent.locks.Lock}. */
   HOLDFAST("holdfast", "Holdfast"),
 
@@ -84,6 +87,7 @@ public enum ContestantKind {
       case HOLDFAST_PLAIN ->
           bench.store() == BenchStore.REDIS || bench.store() == BenchStore.REDLOCK;
       case JETCD -> bench.store() == BenchStore.ETCD;
+      case CURATOR -> bench.store() == BenchStore.ZOOKEEPER;
       case RAW -> bench.store() == BenchStore.REDIS && !cycles.contended();
       case REDISSON, REDISSON_FAIR, SPRING -> bench.store() == BenchStore.REDIS;
     };
@@ -101,7 +105,7 @@ public enum ContestantKind {
   /**
    * Connects it.
    *
-   * @param uri {@code redis://host:port} or {@code etcd://host:port}
+   * @param uri the server's address, such as {@code redis://host:port}
    * @return the client, to be closed by the caller
    */
   public Contestant connect(String uri) {
@@ -110,6 +114,7 @@ public enum ContestantKind {
       case REDISSON -> RedissonContestant.plain(uri);
       case REDISSON_FAIR -> RedissonContestant.fair(uri);
       case SPRING -> new SpringContestant(uri);
+      case CURATOR -> new CuratorContestant(uri);
       case JETCD -> new JetcdContestant(uri);
       case HOLDFAST -> HoldfastContestant.plain(uri);
       case HOLDFAST_FAIR -> HoldfastContestant.fair(uri);

@@ -45,12 +45,12 @@ final class SliceRunner {
       threads.add(new Thread(worker, WORKERS + "-" + threads.size()));
     }
     Map<Long, ThreadUse> before = ThreadUse.ofLivingThreads();
-    long jitBefore = ThreadUse.jitNanos();
+    long jitBefore = JitTime.nanos();
     long cpuBefore = ThreadUse.processCpuNanos();
     threads.forEach(Thread::start);
     threads.forEach(SliceRunner::join);
     long cpu = ThreadUse.processCpuNanos() - cpuBefore;
-    long jit = ThreadUse.jitNanos() - jitBefore;
+    long jit = JitTime.nanos() - jitBefore;
     workers.forEach(SliceRunner::rethrow);
     ProcessUse use = use(cpu, jit, workers, before, ThreadUse.ofLivingThreads());
     List<Holds> holds = workers.stream().map(Worker::holds).filter(Objects::nonNull).toList();

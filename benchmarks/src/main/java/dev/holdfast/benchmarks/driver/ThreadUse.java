@@ -6,7 +6,6 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
  * What a thread has used since it was started.
@@ -42,11 +41,6 @@ record ThreadUse(String threads, long cpuNanos, long allocatedBytes) {
       }
     }
     return uses;
-  }
-
-  static long jitNanos() {
-    return TimeUnit.MILLISECONDS.toNanos(
-        ManagementFactory.getCompilationMXBean().getTotalCompilationTime());
   }
 
   static long processCpuNanos() {

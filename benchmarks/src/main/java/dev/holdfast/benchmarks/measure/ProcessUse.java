@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * @param cpuNanosByThreads CPU time of the Java threads, by a name for those of one kind; compiler
  *     and collector are in the whole only
  * @param allocatedBytes heap that the Java threads allocated
- * @param jitNanos elapsed time of the JIT compilations that finished
+ * @param jitNanos how long the JIT compilers were busy
  */
 public record ProcessUse(
     long cpuNanos, Map<String, Long> cpuNanosByThreads, long allocatedBytes, long jitNanos) {

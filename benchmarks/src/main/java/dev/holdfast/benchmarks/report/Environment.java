@@ -15,6 +15,10 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.zookeeper.Version;
 import org.redisson.api.RedissonClient;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 
@@ -23,6 +27,8 @@ public final class Environment {
 
   private static final DateTimeFormatter MINUTES =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm 'UTC'");
+
+  private static final Pattern JAR_VERSION = Pattern.compile("-([0-9][^/]*)\\.jar$");
 
   private Environment() {}
 
@@ -49,16 +55,20 @@ public final class Environment {
       lines.add("server    " + version(server));
     }
     lines.add(
-        "clients   Holdfast %s, Redisson %s, Lettuce %s, Spring Integration %s, jetcd %s"
+        ("clients   Holdfast %s, Redisson %s, Lettuce %s, Spring Integration %s, jetcd %s, Curator %s,"
+                + " ZooKeeper %s (also the server)")
             .formatted(
                 holdfast(),
                 version(RedissonClient.class),
                 version(RedisClient.class),
                 version(RedisLockRegistry.class),
-                version(Client.class)));
+                version(Client.class),
+                version(CuratorFramework.class),
+                Version.getVersion()));
     lines.add(
         "JVMs      %s; with several JVMs also %s"
-            .formatted(String.join(" ", Testbed.HEAP), Testbed.C1_ONLY));
+            .formatted(
+                String.join(" ", Testbed.COMMON_OPTIONS), String.join(" ", Testbed.EARLY_C1)));
     String warmUp =
         settings
             .warmUp()
@@ -105,8 +115,11 @@ public final class Environment {
     }
   }
 
+  /** From the jar's name, since not every manifest has it. */
   private static String version(Class<?> type) {
-    return Optional.ofNullable(type.getPackage().getImplementationVersion()).orElse("unknown");
+    Matcher jar =
+        JAR_VERSION.matcher(type.getProtectionDomain().getCodeSource().getLocation().getPath());
+    return jar.find() ? jar.group(1) : "unknown";
   }
 
   /** The script that starts us knows the commit; classes do not. */

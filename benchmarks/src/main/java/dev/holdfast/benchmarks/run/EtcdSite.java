@@ -42,22 +42,6 @@ final class EtcdSite implements Site {
   }
 
   @Override
-  public Tap tap() {
-    ServerUse before = use();
-    return new Tap() {
-      @Override
-      public Map<String, Long> end() {
-        Map<String, Long> sent = new TreeMap<>();
-        use().since(before).commands().forEach((name, calls) -> sent.put(name, calls.calls()));
-        return sent;
-      }
-
-      @Override
-      public void close() {}
-    };
-  }
-
-  @Override
   public void close() {
     server.close();
   }

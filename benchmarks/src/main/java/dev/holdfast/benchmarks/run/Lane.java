@@ -31,10 +31,10 @@ final class Lane {
   private static final String OWN_KEYS = "-";
 
   private static final Duration WARM_UP_STEP = Duration.ofSeconds(1);
-  private static final int NEW_JVM_STEPS_MAX = 30;
-  private static final int REUSED_JVM_STEPS_MAX = 10;
+  private static final int NEW_JVM_STEPS_MAX = 40;
+  private static final int REUSED_JVM_STEPS_MAX = 15;
   private static final int IDLE_STEPS = 2;
-  private static final double IDLE_JIT_SHARE = 0.05;
+  private static final double IDLE_JIT_SHARE = 0.1;
 
   private final ContestantKind kind;
   private final BenchCase bench;

@@ -32,8 +32,7 @@ public final class RecoveryRun {
     try (LockClient waiter = LockClient.connect(uri)) {
       waiter.lock("recovery").acquire().close();
       for (int round = 0; round < rounds; round++) {
-        try (DriverProcess holder =
-            testbed.start(ContestantKind.HOLDFAST, List.of(Testbed.C1_ONLY))) {
+        try (DriverProcess holder = testbed.start(ContestantKind.HOLDFAST, Testbed.EARLY_C1)) {
           String prefix = "recovery:" + round + ":";
           holder.call("connect", uri + "&ttl=" + ttl.toMillis() + "ms");
           holder.call("hold", prefix, 1);

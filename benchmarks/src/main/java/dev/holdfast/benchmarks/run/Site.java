@@ -5,6 +5,7 @@ import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.measure.ServerUse;
 import java.io.IOException;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** The server that keeps the locks of all contestants, and what it has used. For one thread. */
 interface Site extends AutoCloseable {
@@ -13,6 +14,7 @@ interface Site extends AutoCloseable {
   static Site start(BenchStore store, Settings settings) {
     return switch (store) {
       case REDIS -> new RedisSite(settings.redis());
+      case ZOOKEEPER -> new ZooKeeperSite();
       case ETCD -> new EtcdSite();
       case REDLOCK -> new RedlockSite(settings.redis());
     };
@@ -24,8 +26,23 @@ interface Site extends AutoCloseable {
   /** What it has used since its start. */
   ServerUse use();
 
-  /** Begins to count what clients send. It may slow the server down. */
-  Tap tap() throws IOException;
+  /**
+   * Begins to count what clients send, by default from {@link #use}. It may slow the server down.
+   */
+  default Tap tap() throws IOException {
+    ServerUse before = use();
+    return new Tap() {
+      @Override
+      public Map<String, Long> end() {
+        Map<String, Long> sent = new TreeMap<>();
+        use().since(before).commands().forEach((name, calls) -> sent.put(name, calls.calls()));
+        return sent;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
 
   @Override
   void close();

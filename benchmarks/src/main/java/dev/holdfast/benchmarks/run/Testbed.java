@@ -15,14 +15,19 @@ import org.jspecify.annotations.Nullable;
 /** The server and client JVMs of the current store, kept warm between cases. For one thread. */
 public final class Testbed implements AutoCloseable {
 
-  /** The options of every JVM that runs cycles. */
-  public static final List<String> HEAP = List.of("-Xms128m", "-Xmx512m");
+  /**
+   * The options of every JVM that runs cycles. A compiler thread that ended would take its share of
+   * the JIT time with it.
+   */
+  public static final List<String> COMMON_OPTIONS =
+      List.of("-Xms128m", "-Xmx512m", "-XX:-UseDynamicNumberOfCompilerThreads");
 
   /**
    * Added in cases with several JVMs. Each of them gets so few cycles that C2 would compete with
-   * the benchmark for many minutes, while C1 finishes in seconds.
+   * the benchmark for many minutes, while C1 with low thresholds finishes in seconds.
    */
-  public static final String C1_ONLY = "-XX:TieredStopAtLevel=1";
+  public static final List<String> EARLY_C1 =
+      List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.2");
 
   private record Pool(ContestantKind host, boolean severalJvms) {
     static Pool of(ContestantKind kind, Scenario.Cycles cycles) {
@@ -67,9 +72,9 @@ public final class Testbed implements AutoCloseable {
 
   /** Returns a contestant's JVMs, starting those that are missing. */
   List<DriverProcess> drivers(ContestantKind kind, Scenario.Cycles cycles) throws IOException {
-    List<String> options = new ArrayList<>(HEAP);
+    List<String> options = new ArrayList<>(COMMON_OPTIONS);
     if (cycles.hasHandoffs()) {
-      options.add(C1_ONLY);
+      options.addAll(EARLY_C1);
     }
     List<DriverProcess> pool =
         pools.computeIfAbsent(Pool.of(kind, cycles), key -> new ArrayList<>());

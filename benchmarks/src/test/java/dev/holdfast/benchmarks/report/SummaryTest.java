@@ -1,0 +1,69 @@
+package dev.holdfast.benchmarks.report;
+
+import static dev.holdfast.benchmarks.report.CaseReportTest.result;
+import static dev.holdfast.benchmarks.report.CaseReportTest.round;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.benchmarks.BenchCase;
+import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.measure.Holds;
+import dev.holdfast.benchmarks.measure.Round;
+import dev.holdfast.benchmarks.run.ManyLocksRun;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class SummaryTest {
+
+  private final Summary summary = new Summary(Duration.ofSeconds(5));
+
+  @Test
+  void tables_showMediansRangesAndGaps() {
+    summary.addCycles(
+        BenchCase.OWN_KEY_64,
+        List.of(
+            result(ContestantKind.RAW, round(1_000, 1), round(2_000, 1)),
+            result(ContestantKind.HOLDFAST, round(500, 1), round(1_400, 1))));
+    summary.addRecovery(BenchCase.RECOVERY, Stream.of(5, 3, 4).map(Duration::ofSeconds).toList());
+
+    assertThat(summary.markdown())
+        .contains(
+            "| Redis: own lock, 64 threads | 950/s | raw commands | 1,500 | 0.60 (0.50 to 0.70)"
+                + " | 1.2, missed |",
+            "| Redis: own lock, 64 threads |  | Redisson |  | not measured |  |",
+            "| Redis | not measured | not measured | 950 (500 to 1,400) | 4.00 (3.00 to 5.00) |");
+  }
+
+  @Test
+  void overlappingHolds_areNotPublished() {
+    Holds holds = new Holds();
+    holds.add(1, 5, 6);
+    Round overlapping = round(1_000, 1);
+    overlapping.handoffs().add(List.of(List.of(holds), List.of(holds)));
+
+    summary.addCycles(
+        BenchCase.ETCD_HANDOFF,
+        List.of(
+            result(ContestantKind.JETCD, round(100, 1)),
+            result(ContestantKind.HOLDFAST, overlapping)));
+
+    assertThat(summary.markdown())
+        .contains("| etcd: one lock, 8 JVMs |  | jetcd |  | not measured |  |");
+    assertThat(summary.chart()).doesNotContain("jetcd");
+  }
+
+  @Test
+  void manyLocks_areJudgedAgainstUpperBounds() {
+    ManyLocksRun.Result result =
+        new ManyLocksRun.Result(
+            1_000, 601, Duration.ofMillis(200), Duration.ofSeconds(2), 7, Duration.ofSeconds(45));
+
+    assertThat(summary.addManyLocks(result))
+        .containsExactly(
+            "client heap per held lock: 601 bytes, target 600, missed",
+            "`close()` with 1,000 locks, free for others: 0.20 s, target 1, met",
+            "`close()` with 1,000 locks, returns: 2.00 s",
+            "`close()` with 1,000 locks, keys left: 7 after 45.0 s, target 0, missed");
+  }
+}
