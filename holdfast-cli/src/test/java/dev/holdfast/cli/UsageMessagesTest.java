@@ -87,7 +87,7 @@ class UsageMessagesTest {
   @Test
   void completion_namesTheShells() {
     assertThat(messageOf(new CompletionCommand(), "fish"))
-        .isEqualTo("SHELL is bash or zsh, not 'fish'");
+        .isEqualTo("SHELL must be bash or zsh, not 'fish'");
   }
 
   @ParameterizedTest

@@ -45,7 +45,7 @@ class PauseAndQueueTest {
     try (Demo demo = Demo.start(folder, "queue", "--out", "pictures")) {
       assertThat(demo.end()).as(demo.output() + demo.errors()).isZero();
 
-      assertThat(demo.output().lines().filter(line -> line.contains("20 got in"))).hasSize(2);
+      assertThat(demo.output().lines().filter(line -> line.contains("20 acquired"))).hasSize(2);
       assertThat(demo.errors()).isEmpty();
       Pictures.check(folder.resolve("pictures/queue.svg"), "queue");
     }

@@ -74,7 +74,7 @@ class FencedTableTest {
       for (Object[] values : new Object[][] {{}, {"new", 77}}) {
         assertThatThrownBy(() -> reports.update(connection, ID, 33, "body = ?", values))
             .isInstanceOf(IllegalArgumentException.class)
-            .hasMessageContaining("1 parameters, but " + values.length);
+            .hasMessageContaining("expected 1, got " + values.length);
       }
       assertThat(body(connection)).isEqualTo("by ?");
       assertThat(reports.update(connection, 33, 1, "body = ?", "untouched")).isTrue();
