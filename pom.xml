@@ -690,7 +690,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <excludePackageNames>*.engine:*.engine.*:*.memory:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:*.cli.*:*.demo.*</excludePackageNames>
+              <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:*.cli.*:*.demo.*</excludePackageNames>
               <!-- The compiler checks the comments. -->
               <doclint>none</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>

@@ -1,0 +1,182 @@
+package dev.holdfast.zookeeper.connection;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreFinding;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.LinkageErrors;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.TlsManagers;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import javax.security.auth.login.Configuration;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.client.HostProvider;
+import org.jspecify.annotations.Nullable;
+
+/** Opens the sessions of one store. Thread-safe; no method blocks. */
+public final class Connector {
+
+  /** A short-lived thread per task: only connecting and disconnecting block, and both are rare. */
+  static final Executor BLOCKING =
+      task -> {
+        Thread thread = new Thread(null, task, "holdfast-zookeeper-connect", 0, false);
+        thread.setDaemon(true);
+        thread.start();
+      };
+
+  private final ZooKeeperOptions options;
+  private final StoreContext context;
+  private final ZooKeeperErrors errors;
+  private final @Nullable Tls tls;
+  private final Set<Runnable> aborts = ConcurrentHashMap.newKeySet();
+  private final Set<Handle> handles = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  /**
+   * Does not connect.
+   *
+   * @throws IllegalArgumentException if the certificates or the JAAS section are unusable
+   */
+  public Connector(ZooKeeperOptions options, StoreContext context) {
+    this.options = options;
+    this.context = context;
+    errors = new ZooKeeperErrors(options);
+    Optional<TlsManagers> managers = context.tlsFor(options.tls());
+    tls = options.tls() ? new Tls(options, managers) : null;
+    options.sasl().ifPresent(Connector::checkJaasSection);
+  }
+
+  private static void checkJaasSection(String section) {
+    try {
+      if (Configuration.getConfiguration().getAppConfigurationEntry(section) != null) {
+        return;
+      }
+    } catch (SecurityException unreadable) {
+      // Not passed on: a syntax error quotes the file, which contains passwords.
+    }
+    throw new IllegalArgumentException(
+        "The JAAS section '"
+            + section
+            + "' is missing or unreadable; check sasl= and -Djava.security.auth.login.config=FILE");
+  }
+
+  /** The translator for this store's failures. */
+  public ZooKeeperErrors errors() {
+    return errors;
+  }
+
+  /**
+   * Opens and authenticates a new session and checks the chroot, within the connect timeout.
+   *
+   * @param stateWatcher gets the session's state changes once it is open
+   * @return fails with a {@link HoldfastException}
+   */
+  public CompletableFuture<Handle> open(Duration ttl, Watcher stateWatcher) {
+    return open(options.endpoints(), errors, ttl, stateWatcher, reply -> {});
+  }
+
+  CompletableFuture<Handle> open(
+      List<Endpoint> servers,
+      ZooKeeperErrors errors,
+      Duration ttl,
+      Watcher stateWatcher,
+      Consumer<ServerProbe.Reply> onFound) {
+    CompletableFuture<Handle> result = new CompletableFuture<>();
+    Runnable abort = () -> result.completeExceptionally(closedFailure());
+    aborts.add(abort);
+    if (closed) {
+      aborts.remove(abort);
+      return CompletableFuture.failedFuture(closedFailure());
+    }
+    ServerProbe probe = new ServerProbe(options, tls);
+    ServerSearch search = new ServerSearch(probe, errors, context.scheduler());
+    Duration limit = options.connectTimeout();
+    Scheduler.Timer timer =
+        context
+            .scheduler()
+            .schedule(() -> result.completeExceptionally(search.timedOut(limit)), limit.toNanos());
+    var unused =
+        result.whenComplete(
+            (handle, failure) -> {
+              timer.cancel();
+              probe.close();
+              aborts.remove(abort);
+            });
+    unused =
+        search
+            .start(servers)
+            .thenComposeAsync(
+                reply -> {
+                  onFound.accept(reply);
+                  checkServer(reply, servers.size(), errors);
+                  return create(new ServerRotation(servers, reply.address()), errors, ttl, result)
+                      .establish(stateWatcher);
+                },
+                BLOCKING)
+            .whenComplete(
+                (handle, failure) -> {
+                  if (failure == null) {
+                    result.complete(handle);
+                  } else {
+                    result.completeExceptionally(errors.of(failure, ""));
+                  }
+                });
+    return result;
+  }
+
+  private static void checkServer(ServerProbe.Reply reply, int listed, ZooKeeperErrors errors) {
+    if (reply.version().matches("3\\.[0-5]\\..*")) {
+      throw errors.refused(
+          "version " + reply.version() + " is too old; upgrade to 3.6 or later", "");
+    }
+    if (listed > 1 && reply.mode().equals("standalone")) {
+      throw errors.refused(
+          "%s:%d is a standalone server, so the others could grant the same lock; list only the members of one ensemble"
+              .formatted(reply.address().getHostString(), reply.address().getPort()),
+          "");
+    }
+  }
+
+  /** Creates a handle that is closed if {@code result} fails or is cancelled. */
+  private Handle create(
+      HostProvider servers, ZooKeeperErrors errors, Duration ttl, CompletionStage<Handle> result) {
+    try {
+      Handle handle =
+          new Handle(options, context, errors, ttl, servers, new ClientConfig(options, tls));
+      handles.add(handle);
+      handle.stopped().thenRun(() -> handles.remove(handle));
+      result.exceptionallyCompose(failure -> handle.close().thenApply(done -> handle));
+      return handle;
+    } catch (IOException e) {
+      throw LinkageErrors.explain(e, "", options.address())
+          .map(HoldfastException.class::cast)
+          .orElseGet(() -> errors.unavailable("can't be reached: " + e.getMessage(), ""));
+    }
+  }
+
+  /** Checks each server, and that all belong to one ensemble. */
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return new ZooKeeperDoctor(this, options, context, ttl).run();
+  }
+
+  /** Stops all clients. Sessions that were not closed are left to expire. */
+  public CompletableFuture<Void> close() {
+    closed = true;
+    aborts.forEach(Runnable::run);
+    return CompletableFuture.allOf(
+        handles.stream().map(Handle::abandon).toArray(CompletableFuture<?>[]::new));
+  }
+
+  private HoldfastException closedFailure() {
+    return errors.unavailable("is disconnected: the client was closed", "");
+  }
+}

@@ -1,0 +1,244 @@
+package dev.holdfast.zookeeper.connection;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.Watcher.Event.KeeperState;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.HostProvider;
+import org.apache.zookeeper.data.ACL;
+import org.jspecify.annotations.Nullable;
+
+/** One ZooKeeper session and the Apache client that owns it. Thread-safe; no method blocks. */
+public final class Handle {
+
+  private static final System.Logger LOG = System.getLogger(Handle.class.getName());
+
+  private static final class Client extends ZooKeeper {
+    Client(String address, Duration ttl, Watcher watcher, HostProvider servers, ClientConfig config)
+        throws IOException {
+      super(
+          address,
+          (int) Math.min(ttl.toMillis(), Integer.MAX_VALUE / 4),
+          watcher,
+          false,
+          servers,
+          config);
+    }
+
+    void disconnect() {
+      cnxn.disconnect();
+    }
+  }
+
+  private final ZooKeeperOptions options;
+  private final Scheduler scheduler;
+  private final ZooKeeperErrors errors;
+  private final long openedAtNanos;
+  private final Client client;
+  private final AccessControl access;
+  private final CompletableFuture<Void> connected = new CompletableFuture<>();
+  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+  private final AtomicBoolean stopping = new AtomicBoolean();
+  private volatile @Nullable Watcher watcher;
+  private volatile Scheduler.@Nullable Timer refresh;
+  private volatile Duration sessionTimeout = Duration.ZERO;
+  private volatile boolean refreshRefused;
+  private volatile boolean abandoned;
+
+  Handle(
+      ZooKeeperOptions options,
+      StoreContext context,
+      ZooKeeperErrors errors,
+      Duration ttl,
+      HostProvider servers,
+      ClientConfig config)
+      throws IOException {
+    this.options = options;
+    this.scheduler = context.scheduler();
+    this.errors = errors;
+    openedAtNanos = context.time().nanos();
+    client = new Client(options.hosts() + options.chroot(), ttl, this::onEvent, servers, config);
+    access = new AccessControl(client, options, context, errors);
+  }
+
+  /** Runs on the client's event thread. */
+  private void onEvent(WatchedEvent event) {
+    KeeperState state = event.getState();
+    if (stopping.get()) {
+      if (state == KeeperState.SyncConnected
+          && event.getType() == Watcher.Event.EventType.None
+          && abandoned) {
+        // A handshake that races with disconnect() revives the client.
+        Connector.BLOCKING.execute(client::disconnect);
+      }
+      return;
+    }
+    if (state == KeeperState.SyncConnected) {
+      connected.complete(null);
+    } else if (state == KeeperState.AuthFailed) {
+      connected.completeExceptionally(failure(Code.AUTHFAILED, "/", ""));
+    }
+    Watcher current = watcher;
+    if (current != null) {
+      current.process(event);
+    }
+  }
+
+  /** Completes when the session is usable; {@code stateWatcher} gets the events after that. */
+  CompletableFuture<Handle> establish(Watcher stateWatcher) {
+    return connected
+        .thenCompose(done -> checkAccess())
+        .thenApply(
+            done -> {
+              watcher = stateWatcher;
+              // Cached, because the client resets it when the session expires.
+              sessionTimeout = Duration.ofMillis(client.getSessionTimeout());
+              if (sessionTimeout.isZero() || !client.getState().isAlive()) {
+                throw failure(Code.SESSIONEXPIRED, "/", "");
+              }
+              scheduleRefresh();
+              return this;
+            });
+  }
+
+  private CompletionStage<Void> checkAccess() {
+    return access
+        .refresh()
+        .exceptionallyCompose(
+            failure -> {
+              boolean lost =
+                  Futures.cause(failure) instanceof KeeperException.ConnectionLossException;
+              if (lost && options.sasl().isPresent()) {
+                throw errors.unavailable(
+                    "closed the connection during SASL authentication; check the JAAS section '"
+                        + options.sasl().get()
+                        + "'",
+                    "");
+              }
+              // The client holds the retry back until it has reconnected.
+              return lost && !stopping.get()
+                  ? checkAccess()
+                  : CompletableFuture.failedFuture(failure);
+            });
+  }
+
+  private void scheduleRefresh() {
+    if (access.canChange() && !stopping.get()) {
+      refresh = scheduler.schedule(this::refreshAccess, sessionTimeout.toNanos());
+    }
+  }
+
+  private void refreshAccess() {
+    if (stopping.get() || !client.getState().isAlive()) {
+      return;
+    }
+    access
+        .refresh()
+        .whenComplete(
+            (done, failure) -> {
+              if (failure == null) {
+                refreshRefused = false;
+              } else if (!refreshRefused
+                  && errors.of(failure, "") instanceof StoreRefusedException refused) {
+                refreshRefused = true;
+                LOG.log(System.Logger.Level.WARNING, refused.getMessage());
+              }
+              scheduleRefresh();
+            });
+  }
+
+  /** The Apache client; its paths are relative to the chroot. */
+  public ZooKeeper zk() {
+    return client;
+  }
+
+  /** The ACL for a node that is created now. */
+  public List<ACL> acl() {
+    return access.acl();
+  }
+
+  /** The session timeout that the server granted when the session was opened. */
+  public Duration sessionTimeout() {
+    return sessionTimeout;
+  }
+
+  /** A time before the session was requested. */
+  public long openedAtNanos() {
+    return openedAtNanos;
+  }
+
+  /** Translates a result code. */
+  public HoldfastException failure(Code code, @Nullable String path, String lockName) {
+    return errors.of(code, path, lockName);
+  }
+
+  /**
+   * Moves the session to another server, if there is one; pending calls fail with a connection
+   * loss. On its own, the client waits for a silent server for two thirds of the session timeout.
+   */
+  public void failover() {
+    if (options.endpoints().size() > 1 && client.getState().isConnected()) {
+      Connector.BLOCKING.execute(
+          () -> {
+            try {
+              client.getTestable().closeSocket();
+            } catch (IOException alreadyBroken) {
+              // The client reconnects in either case.
+            }
+            // The send thread notices a closed socket only when it has something to send.
+            client.exists("/", false, (code, path, unused, stat) -> {}, null);
+          });
+    }
+  }
+
+  /** Ends the session if a server responds in time, and stops the client. Never fails. */
+  public CompletableFuture<Void> close() {
+    return stop(false);
+  }
+
+  /** Stops the client and leaves the session to expire. Never fails. */
+  public CompletableFuture<Void> abandon() {
+    return stop(true);
+  }
+
+  CompletionStage<Void> stopped() {
+    return stopped;
+  }
+
+  private CompletableFuture<Void> stop(boolean abandon) {
+    if (stopping.compareAndSet(false, true)) {
+      abandoned = abandon;
+      Scheduler.Timer timer = refresh;
+      if (timer != null) {
+        timer.cancel();
+      }
+      Connector.BLOCKING.execute(
+          () -> {
+            try {
+              if (!abandon) {
+                client.close();
+              }
+              client.disconnect();
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            } finally {
+              stopped.complete(null);
+            }
+          });
+    }
+    return stopped.copy();
+  }
+}

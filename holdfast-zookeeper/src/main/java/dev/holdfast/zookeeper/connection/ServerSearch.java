@@ -1,0 +1,116 @@
+package dev.holdfast.zookeeper.connection;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.Scheduler;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a server that accepts sessions, by probing every address of every host at once. Each lookup
+ * and each probe has its own thread; the monitor guards the mutable fields.
+ */
+final class ServerSearch {
+
+  private static final long RETRY_NANOS = Duration.ofMillis(200).toNanos();
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  private final ServerProbe probe;
+  private final ZooKeeperErrors errors;
+  private final Scheduler scheduler;
+  private final CompletableFuture<ServerProbe.Reply> found = new CompletableFuture<>();
+  private int pending;
+  private boolean noQuorum;
+  private @Nullable HoldfastException failure;
+
+  ServerSearch(ServerProbe probe, ZooKeeperErrors errors, Scheduler scheduler) {
+    this.probe = probe;
+    this.errors = errors;
+    this.scheduler = scheduler;
+  }
+
+  /** Completes with the first serving server, or fails once every probe has failed. */
+  CompletableFuture<ServerProbe.Reply> start(List<Endpoint> endpoints) {
+    // Shuffled, so that sessions spread over the ensemble.
+    List<Endpoint> shuffled = new ArrayList<>(endpoints);
+    Collections.shuffle(shuffled);
+    expect(shuffled.size());
+    shuffled.forEach(endpoint -> run(() -> resolve(endpoint)));
+    return found;
+  }
+
+  private void resolve(Endpoint endpoint) throws IOException {
+    for (InetAddress address : InetAddress.getAllByName(endpoint.host())) {
+      expect(1);
+      run(() -> query(new InetSocketAddress(address, endpoint.port())));
+    }
+  }
+
+  private void query(InetSocketAddress address) throws IOException {
+    ServerProbe.Reply reply = probe.query(address);
+    if (reply.serving()) {
+      found.complete(reply);
+    } else {
+      // Usually a leader election, which is worth waiting for.
+      synchronized (this) {
+        noQuorum = true;
+        pending++;
+      }
+      scheduler.schedule(() -> run(() -> query(address)), RETRY_NANOS);
+    }
+  }
+
+  private synchronized void expect(int steps) {
+    pending += steps;
+  }
+
+  private void run(Step step) {
+    Connector.BLOCKING.execute(
+        () -> {
+          try {
+            step.run();
+            finished(null);
+          } catch (IOException e) {
+            finished(probe.explain(e, errors));
+          } catch (RuntimeException | LinkageError e) {
+            finished(errors.of(e, ""));
+          }
+        });
+  }
+
+  private void finished(@Nullable HoldfastException error) {
+    HoldfastException result;
+    synchronized (this) {
+      // A rejected certificate says more than a server that is down.
+      if (error != null && !(failure instanceof StoreRefusedException)) {
+        failure = error;
+      }
+      result = --pending == 0 ? failure : null;
+    }
+    if (result != null) {
+      found.completeExceptionally(result);
+    }
+  }
+
+  /** The best explanation when the time is up. */
+  synchronized HoldfastException timedOut(Duration limit) {
+    if (!found.isDone() && noQuorum) {
+      return errors.unavailable(
+          "has no quorum; check that a majority of the servers is running and connected", "");
+    }
+    return !found.isDone() && failure instanceof StoreRefusedException refused
+        ? refused
+        : errors.timedOut(limit, "");
+  }
+}

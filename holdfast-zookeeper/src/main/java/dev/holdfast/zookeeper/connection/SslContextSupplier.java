@@ -1,0 +1,27 @@
+package dev.holdfast.zookeeper.connection;
+
+import java.util.Objects;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+
+/**
+ * Passes a per-client TLS context to the Apache client, which accepts only a class name. It reads
+ * that name from its configuration, then instantiates and calls the class on the same thread.
+ */
+public final class SslContextSupplier implements Supplier<SSLContext> {
+
+  private static final ThreadLocal<SSLContext> OFFERED = new ThreadLocal<>();
+
+  /** Returns the name of a class that supplies the context to this thread, once. */
+  static String offer(SSLContext context) {
+    OFFERED.set(context);
+    return SslContextSupplier.class.getName();
+  }
+
+  @Override
+  public SSLContext get() {
+    SSLContext context = OFFERED.get();
+    OFFERED.remove();
+    return Objects.requireNonNull(context, "No TLS context was offered on this thread");
+  }
+}

@@ -1,0 +1,210 @@
+package dev.holdfast.zookeeper.connection;
+
+import dev.holdfast.spi.AddressOptions;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.apache.zookeeper.common.PathUtils;
+
+/** A validated ZooKeeper address. Not a record, so that no text form shows the password. */
+public final class ZooKeeperOptions {
+
+  private static final List<String> KNOWN =
+      List.of(
+          "ttl",
+          "timeout",
+          "connectTimeout",
+          "layout",
+          "prefix",
+          "acl",
+          "sasl",
+          "maxBuffer",
+          "ca",
+          "cert",
+          "key");
+  private static final int PORT = 2181;
+  private static final int PREFIX_MAX = 64;
+  private static final int BUFFER_MIN = 1 << 10;
+  private static final int BUFFER_MAX = 1 << 28;
+
+  /** Where the ACL of new nodes comes from. */
+  enum AclMode {
+    INHERIT,
+    CREATOR,
+    OPEN
+  }
+
+  private final StoreAddress address;
+  private final AddressOptions options;
+  private final List<Endpoint> endpoints;
+  private final boolean digest;
+  private final AclMode aclMode;
+  private final int maxBuffer;
+
+  private ZooKeeperOptions(StoreAddress address, boolean hasSupplier) {
+    this.address = address;
+    options = AddressOptions.of(address, tls(), "ZooKeeper", KNOWN);
+    endpoints = address.endpoints(PORT);
+    require(Set.copyOf(endpoints).size() == endpoints.size(), "The address lists a server twice");
+    digest = hasSupplier || address.password().isPresent();
+    require(
+        hasSupplier || address.user().isEmpty() == address.password().isEmpty(),
+        "Digest authentication needs a user and a password: zookeeper://user:password@host:2181");
+    require(
+        !sasl().equals(Optional.of("")),
+        "sasl needs the name of a JAAS section, as in sasl=Client");
+    require(
+        options.text("layout").orElse("curator").equals("curator"),
+        "Unknown layout; use layout=curator to share locks with Curator, or omit the option");
+    checkPath("chroot", chroot());
+    require(
+        prefix().length() <= PREFIX_MAX && (curatorLayout() || !prefix().isEmpty()),
+        "prefix must have 1 to " + PREFIX_MAX + " characters");
+    if (!prefix().isEmpty()) {
+      checkPath("prefix", chroot() + "/" + prefix());
+    }
+    aclMode =
+        switch (options.text("acl").orElse("inherit")) {
+          case "inherit" -> AclMode.INHERIT;
+          case "creator" -> AclMode.CREATOR;
+          case "open" -> AclMode.OPEN;
+          default -> throw new IllegalArgumentException("acl must be inherit, creator or open");
+        };
+    require(
+        aclMode != AclMode.CREATOR || authenticated() || tls(),
+        "acl=creator needs an identity: a user and password, sasl, or a client certificate");
+    maxBuffer =
+        options
+            .text("maxBuffer")
+            .map(ZooKeeperOptions::bytes)
+            .orElseGet(
+                () ->
+                    Integer.getInteger(
+                        ZKClientConfig.JUTE_MAXBUFFER,
+                        ZKClientConfig.CLIENT_MAX_PACKET_LENGTH_DEFAULT));
+  }
+
+  /**
+   * Validates an address, which needs no password if there is a credentials supplier.
+   *
+   * @throws IllegalArgumentException if it is invalid; the message has no secrets
+   */
+  public static ZooKeeperOptions of(StoreAddress address, boolean hasSupplier) {
+    return new ZooKeeperOptions(address, hasSupplier);
+  }
+
+  private static void require(boolean valid, String message) {
+    if (!valid) {
+      throw new IllegalArgumentException(message);
+    }
+  }
+
+  private static void checkPath(String what, String path) {
+    try {
+      PathUtils.validatePath(path.isEmpty() ? "/" : path);
+    } catch (IllegalArgumentException quotesThePath) {
+      throw new IllegalArgumentException(
+          "The "
+              + what
+              + " is not a valid ZooKeeper path; write it as apps/locks, without empty, '.' or '..' segments and without control characters");
+    }
+    require(
+        !(path + "/").startsWith("/zookeeper/"), "/zookeeper is reserved; choose another " + what);
+  }
+
+  private static int bytes(String text) {
+    int bytes = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
+    require(
+        bytes >= BUFFER_MIN && bytes <= BUFFER_MAX,
+        "maxBuffer must be a number of bytes from " + BUFFER_MIN + " to " + BUFFER_MAX);
+    return bytes;
+  }
+
+  /** The address without secrets. */
+  public String address() {
+    return address.withoutSecrets();
+  }
+
+  /** The servers, separated by commas. */
+  public String hosts() {
+    return String.join(",", endpoints.stream().map(Endpoint::toString).toList());
+  }
+
+  /** What messages call the store. */
+  public String description() {
+    return "ZooKeeper at " + hosts();
+  }
+
+  /** Empty, or a path with a leading slash. */
+  public String chroot() {
+    return address.path().isEmpty() ? "" : "/" + address.path();
+  }
+
+  /** The path of all nodes below the chroot, without a slash at either end; may be empty. */
+  public String prefix() {
+    return options.text("prefix").orElse(curatorLayout() ? "" : "hf");
+  }
+
+  /** Whether locks are shared with Curator's {@code InterProcessMutex}. */
+  public boolean curatorLayout() {
+    return options.text("layout").isPresent();
+  }
+
+  /** The time limit of a call, including retries. */
+  public Duration timeout() {
+    return options.timeout();
+  }
+
+  /** The time limit for opening a session. */
+  public Duration connectTimeout() {
+    return options.connectTimeout();
+  }
+
+  /** The size of the largest reply that the client accepts, in bytes. */
+  public int maxBuffer() {
+    return maxBuffer;
+  }
+
+  List<Endpoint> endpoints() {
+    return endpoints;
+  }
+
+  AclMode aclMode() {
+    return aclMode;
+  }
+
+  /** The JAAS section to log in with. */
+  Optional<String> sasl() {
+    return options.text("sasl");
+  }
+
+  boolean authenticated() {
+    return digest || sasl().isPresent() || file("cert").isPresent();
+  }
+
+  String user() {
+    return address.user();
+  }
+
+  Optional<String> password() {
+    return address.password();
+  }
+
+  boolean tls() {
+    return address.scheme().equals("zookeepers");
+  }
+
+  Optional<Path> file(String option) {
+    return options.file(option);
+  }
+
+  @Override
+  public String toString() {
+    return address();
+  }
+}
