@@ -21,7 +21,7 @@ class RefusalTest {
         "64 | failover --url redis://localhost:6379 | kills servers",
         "64 | pause --url rediss://localhost:6379 | --url must be redis://HOST:PORT",
         "64 | pause --url redis-cluster://localhost:6379 | --url must be redis://HOST:PORT",
-        "64 | stop | NAME is crash or overrun or failover or pause or queue or all, not 'stop'",
+        "64 | stop | NAME must be crash or overrun or failover or pause or queue or all, not 'stop'",
         "64 | pause --out /dev/null/here | --out can't be used",
         "64 | pause --out /proc | --out can't be used",
         "69 | pause --url redis://127.0.0.1:1 | The store at redis://127.0.0.1:1 can't be used",
