@@ -18,7 +18,8 @@ final class InstalledProviders implements Iterable<LockStoreProvider> {
           "dev.holdfast.memory.MemoryStoreProvider",
           "dev.holdfast.redis.RedisStoreProvider",
           "dev.holdfast.redis.redlock.RedlockStoreProvider",
-          "dev.holdfast.etcd.EtcdStoreProvider");
+          "dev.holdfast.etcd.EtcdStoreProvider",
+          "dev.holdfast.zookeeper.ZooKeeperStoreProvider");
 
   private final ClassLoader loader = LockStoreProvider.class.getClassLoader();
 

@@ -21,7 +21,8 @@ final class StoreProviders {
     }
     String advice =
         advice(known, "redis", "Redis", "dev.holdfast:holdfast-redis")
-            + advice(known, "etcd", "etcd", "dev.holdfast:holdfast-etcd");
+            + advice(known, "etcd", "etcd", "dev.holdfast:holdfast-etcd")
+            + advice(known, "zookeeper", "ZooKeeper", "dev.holdfast:holdfast-zookeeper");
     throw new IllegalArgumentException(
         "There is no store for the scheme '"
             + address.scheme()
@@ -39,6 +40,7 @@ final class StoreProviders {
         switch (written) {
           case "http" -> "etcd";
           case "https" -> "etcds";
+          case "zk" -> "zookeeper";
           default -> written;
         };
     return Stream.concat(Stream.of(meant), known.stream())

@@ -47,7 +47,7 @@ final class AddressParser {
     String written = start.group(1).toLowerCase(Locale.ROOT);
     scheme = written.matches("valkey" + VARIANTS) ? written.replace("valkey", "redis") : written;
     redis = scheme.matches("redlocks?|redis" + VARIANTS);
-    strict = redis || scheme.matches("etcds?");
+    strict = redis || scheme.matches("(etcd|zookeeper)s?");
   }
 
   StoreAddress parse() {
