@@ -31,7 +31,7 @@ public final class AddressOptions {
     this.connectTimeout = timeout("connectTimeout", CONNECT_TIMEOUT);
     if (text("cert").isPresent() != text("key").isPresent()) {
       throw new IllegalArgumentException(
-          "The options cert and key belong together: the client's certificate and its private key");
+          "The options cert and key must both be set (client certificate and private key)");
     }
     file("ca").ifPresent(path -> PemFile.checkCertificates("ca", path));
     file("cert").ifPresent(path -> PemFile.checkCertificates("cert", path));
@@ -54,7 +54,7 @@ public final class AddressOptions {
     for (String name : address.options().keySet()) {
       if (!known.contains(name)) {
         throw new IllegalArgumentException(
-            "Unknown option %s for %s; known are %s"
+            "Unknown option %s for %s; supported: %s"
                 .formatted(
                     Secrets.optionName(name, address.options().keySet()),
                     store,
@@ -62,7 +62,7 @@ public final class AddressOptions {
       }
       if (!encrypted && TLS_ONLY.contains(name)) {
         throw new IllegalArgumentException(
-            "Option '%s' is about TLS; write %s:// instead of %s:// to use it"
+            "Option '%s' requires TLS; write %s:// instead of %s:// to use it"
                 .formatted(name, overTls(address.scheme()), address.scheme()));
       }
     }

@@ -128,7 +128,7 @@ public final class DurationText {
     Duration value = parse(what, text);
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(
-          "%s=%s is outside of the allowed range of %s to %s"
+          "%s=%s is outside the allowed range of %s to %s"
               .formatted(what, of(value), of(min), of(max)));
     }
     return value;

@@ -35,8 +35,7 @@ public record Endpoint(String host, int port) {
     boolean hasPort = rest.startsWith(":") && rest.indexOf(':', 1) < 0;
     if ((bracketed && hostEnd == 0) || !(rest.isEmpty() || hasPort)) {
       throw new IllegalArgumentException(
-          "What stands between '//' and the next '/' is not a host, or a host and a port, or several"
-              + " of them with commas between; an IPv6 address stands in brackets");
+          "The host list is malformed; write HOST[:PORT],... with IPv6 addresses in brackets");
     }
     String name = bracketed ? host.substring(1, host.length() - 1) : host;
     return new Endpoint(
@@ -48,7 +47,7 @@ public record Endpoint(String host, int port) {
     if (port < 1 || port > 65_535) {
       // Not repeated: with a '/' in a password that is not written as %2F it is a part of that.
       throw new IllegalArgumentException(
-          "What stands between a host's ':' and the next ',' or '/' is not a port from 1 to 65535");
+          "The value after a host's ':' is not a port from 1 to 65535");
     }
     return port;
   }

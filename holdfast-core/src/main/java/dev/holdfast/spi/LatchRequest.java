@@ -87,7 +87,7 @@ public sealed interface LatchRequest {
     public SetCount {
       check(latch);
       if (round < 0 || count < 0 || count > DistributedCountDownLatch.COUNT_MAX) {
-        throw new IllegalArgumentException("Not a round or count: " + round + ", " + count);
+        throw new IllegalArgumentException("Invalid round or count: " + round + ", " + count);
       }
     }
   }
@@ -144,7 +144,7 @@ public sealed interface LatchRequest {
 
   private static void checkPositive(long round) {
     if (round < 1) {
-      throw new IllegalArgumentException("Not a round: " + round);
+      throw new IllegalArgumentException("Invalid round: " + round);
     }
   }
 }

@@ -35,7 +35,7 @@ public final class PemFile {
       // Said below; its text names nothing that could be changed.
     }
     throw new IllegalArgumentException(
-        option + "=" + path + " has no certificate in it; it has to be a file in the form PEM");
+        option + "=" + path + " contains no certificate; use a PEM file");
   }
 
   /**
@@ -49,15 +49,15 @@ public final class PemFile {
     String text = new String(read(option, path), StandardCharsets.ISO_8859_1);
     if (!text.contains("PRIVATE KEY-----")) {
       throw new IllegalArgumentException(
-          option + "=" + path + " has no private key in it; it has to be a file in the form PEM");
+          option + "=" + path + " contains no private key; use a PEM file");
     }
     if (text.contains("ENCRYPTED")) {
       throw new IllegalArgumentException(
-          option + "=" + path + " is encrypted; name a file with the key as it is");
+          option + "=" + path + " is encrypted; use an unencrypted key");
     }
     if (!text.contains("-----BEGIN PRIVATE KEY-----")) {
       throw new IllegalArgumentException(
-          "%s=%s has a key in an older form; write it anew by: openssl pkcs8 -topk8 -nocrypt -in %s"
+          "%s=%s is not in PKCS #8 format; convert it with: openssl pkcs8 -topk8 -nocrypt -in %s"
               .formatted(option, path, path));
     }
   }
@@ -67,7 +67,7 @@ public final class PemFile {
       return Files.readAllBytes(path);
     } catch (IOException unreadable) {
       throw new IllegalArgumentException(
-          option + "=" + path + " is not a file that can be read", unreadable);
+          option + "=" + path + " is not a readable file", unreadable);
     }
   }
 }

@@ -48,10 +48,10 @@ public record PermitsChange(
       throw new IllegalArgumentException("Not a semaphore: " + semaphore);
     }
     if (permits < 0 && action != Action.ADD) {
-      throw new IllegalArgumentException("Not a number of permits: " + permits);
+      throw new IllegalArgumentException("Invalid number of permits: " + permits);
     }
     if (age.isNegative()) {
-      throw new IllegalArgumentException("Not an age: " + DurationText.of(age));
+      throw new IllegalArgumentException("Negative age: " + DurationText.of(age));
     }
   }
 

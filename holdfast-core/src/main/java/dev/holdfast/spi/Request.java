@@ -48,7 +48,7 @@ public record Request(
    */
   public Request {
     if (units < (resource.kind() == ResourceKind.LOCK ? 1 : WHAT_IS_FREE)) {
-      throw new IllegalArgumentException("Not a number of units: " + units + " of " + resource);
+      throw new IllegalArgumentException("Invalid number of units: " + units + " of " + resource);
     }
   }
 

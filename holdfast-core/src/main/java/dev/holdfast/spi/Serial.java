@@ -48,7 +48,7 @@ public final class Serial {
     try {
       task.run();
     } catch (RuntimeException | Error failure) {
-      LOGGER.log(Level.ERROR, "A task of a store failed", failure);
+      LOGGER.log(Level.ERROR, "A store task failed", failure);
     }
   }
 }

@@ -66,8 +66,8 @@ public record StoreContext(
   public Optional<TlsManagers> tlsFor(boolean encrypted) {
     if (tls.isPresent() && !encrypted) {
       throw new IllegalArgumentException(
-          "There are certificates for TLS, and the address asks for none: write rediss in place of"
-              + " redis or etcds in place of etcd, or leave the certificates out");
+          "TLS certificates are configured, but the address does not enable TLS; use a TLS scheme"
+              + " such as rediss or etcds, or remove the certificates");
     }
     return tls;
   }

@@ -106,7 +106,7 @@ public interface StoreSession {
   default CompletionStage<List<RequestAnswer>> requestTogether(
       List<Request> requests, boolean allOrNone) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException("This store takes one lock at a time"));
+        new UnsupportedOperationException("This store does not support batch acquisition"));
   }
 
   /**

@@ -44,15 +44,15 @@ class AddressOptionsTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "store://h?colour=s3cret | Unknown option 'colour' for Store; known are timeout, connect",
-        "store://h?timeout=49ms | timeout=49ms is outside of the allowed range of 50ms to 5m",
-        "store://h?connectTimeout=301s | connectTimeout=301s is outside of the allowed range",
+        "store://h?colour=s3cret | Unknown option 'colour' for Store; supported: timeout, connect",
+        "store://h?timeout=49ms | timeout=49ms is outside the allowed range of 50ms to 5m",
+        "store://h?connectTimeout=301s | connectTimeout=301s is outside the allowed range",
         "store://h?timeout=2 | timeout=2 is not a duration",
-        "store://h?ca=/x | 'ca' is about TLS; write stores:// instead of store:// to use it",
+        "store://h?ca=/x | 'ca' requires TLS; write stores:// instead of store:// to use it",
         "store-group://h?key=/x | write stores-group:// instead of store-group:// to use it",
-        "stores://h?cert=/x | The options cert and key belong together",
-        "stores://h?key=/x | The options cert and key belong together",
-        "stores://h?ca=/no/such/file | ca=/no/such/file is not a file that can be read",
+        "stores://h?cert=/x | The options cert and key must both be set",
+        "stores://h?key=/x | The options cert and key must both be set",
+        "stores://h?ca=/no/such/file | ca=/no/such/file is not a readable file",
       })
   void whatCannotBe_throwsIllegalArgumentException_thatNamesTheOption(String uri, String message) {
     assertThatThrownBy(() -> options(uri.replace("//h", "//me:s3cret@h")))

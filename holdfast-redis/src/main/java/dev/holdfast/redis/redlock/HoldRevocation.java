@@ -31,7 +31,7 @@ final class HoldRevocation {
     }
     if (!found.hasHold() || !(found.leaseEnded() || force)) {
       throw RedlockParts.unsupported(
-          "way to reach a holder"
+          "notifying a holder"
               + (found.hasHold() ? " (revoke by force, or after its lease has ended)" : ""),
           lockName,
           parts.options().toString());

@@ -19,22 +19,22 @@ final class Layout {
       warnings.add(
           "Redlock over "
               + nodes.size()
-              + " nodes survives the loss of none. Name three or five, or redis-plain:// for one.");
+              + " nodes tolerates no node failure. Use three or five, or redis-plain:// for one.");
     } else if (nodes.size() % 2 == 0) {
       warnings.add(
           "Redlock over "
               + nodes.size()
-              + " nodes survives the loss of no more of them than over "
+              + " nodes tolerates no more failures than over "
               + (nodes.size() - 1)
-              + ". Name an odd number.");
+              + ". Use an odd number.");
     }
     Set<String> hosts = new HashSet<>();
     for (String node : nodes) {
       if (!hosts.add(node.substring(0, node.lastIndexOf(':')))) {
         warnings.add(
-            "Redlock nodes share the address of "
+            "Redlock nodes share the host of "
                 + node
-                + ", and fail together with it. Name servers on machines of their own.");
+                + " and would fail together. Use a separate machine for each node.");
         break;
       }
     }

@@ -48,7 +48,7 @@ final class RedlockOptions {
     for (String name : address.options().keySet()) {
       if (!OWN.contains(name) && !SHARED.contains(name)) {
         throw new IllegalArgumentException(
-            "Unknown option '%s' for %s; known are %s, %s"
+            "Unknown option '%s' for %s; supported: %s, %s"
                 .formatted(
                     name, address.scheme(), String.join(", ", SHARED), String.join(", ", OWN)));
       }
@@ -105,14 +105,13 @@ final class RedlockOptions {
     List<String> nodes = redis.serverNames();
     if (isPlain() && nodes.size() > 1) {
       throw new IllegalArgumentException(
-          "A plain lock is kept in one Redis, and the address names "
+          "redis-plain:// takes one server, but the address lists "
               + nodes.size()
-              + "; several independent ones are redlock://");
+              + "; use redlock:// for several independent servers");
     }
     if (new HashSet<>(nodes).size() < nodes.size()) {
       throw new IllegalArgumentException(
-          "The address names a node twice, which would have two votes: "
-              + String.join(", ", nodes));
+          "The address lists a node twice; remove the duplicate: " + String.join(", ", nodes));
     }
   }
 
@@ -124,9 +123,9 @@ final class RedlockOptions {
   void checkTtl(Duration ttl) {
     if (!longestTtl.isZero() && ttl.compareTo(longestTtl) > 0) {
       throw new IllegalArgumentException(
-          "The TTL %s is longer than longestTtl=%s, for which a node that was restarted has no vote;"
+          "The TTL %s exceeds longestTtl=%s, the time for which a restarted node cannot vote;"
                   .formatted(DurationText.of(ttl), DurationText.of(longestTtl))
-              + " set longestTtl to the longest TTL of all clients, in all of them");
+              + " in every client, set longestTtl to the longest TTL that any client uses");
     }
   }
 

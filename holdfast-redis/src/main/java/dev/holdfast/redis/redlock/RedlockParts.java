@@ -120,7 +120,11 @@ final class RedlockParts {
     String key = options.prefix() + name;
     if (key.startsWith(COUNTERS)) {
       throw new StoreRefusedException(
-          "The keys that begin with " + COUNTERS + " number the leases (lock '" + name + "')",
+          "Keys starting with "
+              + COUNTERS
+              + " are reserved for token counters (lock '"
+              + name
+              + "')",
           name,
           options.toString(),
           null);
@@ -155,7 +159,7 @@ final class RedlockParts {
       return reasons.get(0);
     }
     String message =
-        "%s has no quorum: %d of %d nodes take part, %d are needed. %s%s"
+        "%s has no quorum: %d of %d nodes available, %d required. %s%s"
             .formatted(
                 description(),
                 answered,
@@ -184,9 +188,9 @@ final class RedlockParts {
   /** What the format can't carry. */
   static StoreRefusedException unsupported(String what, String lockName, String address) {
     return new StoreRefusedException(
-        "The format SET NX PX, which other programs share, has no "
+        "Plain and Redlock locks do not support "
             + what
-            + "; a store of redis:// has (lock '"
+            + "; use a redis:// address (lock '"
             + lockName
             + "')",
         lockName,
@@ -209,8 +213,8 @@ final class RedlockParts {
     if (known > 1) {
       LOGGER.log(
           Level.WARNING,
-          "{0} is the same server as another node of {1}, and both have one vote. Name servers"
-              + " that share nothing.",
+          "{0} is the same server as another node of {1}, so they share one vote. Use"
+              + " independent servers.",
           node.name(),
           description());
     }

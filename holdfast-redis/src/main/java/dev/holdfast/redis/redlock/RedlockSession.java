@@ -139,10 +139,10 @@ final class RedlockSession implements StoreSession {
       return CompletableFuture.completedFuture(new RequestAnswer.Gone());
     }
     if (request.fair()) {
-      return refused("queue, and so no strict order", name);
+      return refused("fair (FIFO) ordering", name);
     }
     if (request.units() != Request.ALL) {
-      return refused("shared locks and no semaphores", name);
+      return refused("shared locks or semaphores", name);
     }
     parts.key(name);
     Claim claim = claims.computeIfAbsent(request.id(), same -> new Claim(parts, this, request));

@@ -122,7 +122,7 @@ final class RedlockStore implements LockStore {
 
   @Override
   public String elsewhere() {
-    return "a store of redis:// has them";
+    return "use a redis:// address";
   }
 
   @Override
@@ -163,7 +163,7 @@ final class RedlockStore implements LockStore {
       if (parts.nodes().size() > 1 && !closed) {
         LOGGER.log(
             Level.WARNING,
-            "{0} takes no part in {1} yet. {2}",
+            "{0} is unavailable; {1} starts without it. {2}",
             node.name(),
             description(),
             why.getMessage());

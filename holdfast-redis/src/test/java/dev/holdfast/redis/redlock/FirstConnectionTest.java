@@ -39,7 +39,7 @@ class FirstConnectionTest {
   private AbstractThrowableAssert<?, ?> assertNoQuorum(LockClientStart start) {
     return assertThatThrownBy(start::connect)
         .isInstanceOf(StoreUnavailableException.class)
-        .hasMessageContaining("has no quorum: 2 of 5 nodes take part, 3 are needed")
+        .hasMessageContaining("has no quorum: 2 of 5 nodes available, 3 required")
         .hasMessageContainingAll(reached(0), reached(1), reached(2))
         .hasMessageNotContainingAny(reached(3), reached(4));
   }

@@ -224,7 +224,7 @@ class RedlockTest {
       assertThatThrownBy(() -> client.lock("k3").tryLock(1, TimeUnit.SECONDS))
           .isInstanceOf(StoreUnavailableException.class)
           .hasMessageContaining("no quorum")
-          .hasMessageContaining("2 of 5 nodes take part, 3 are needed");
+          .hasMessageContaining("2 of 5 nodes available, 3 required");
       assertThat(millisSince(noneNanos)).isGreaterThan(800);
       await().until(() -> nodes.holding("k3") == 0);
     } finally {
@@ -264,7 +264,7 @@ class RedlockTest {
               }
             })
         .isInstanceOf(StoreUnavailableException.class)
-        .hasMessageContaining("0 of 5 nodes take part")
+        .hasMessageContaining("0 of 5 nodes available")
         .hasMessageContaining("may have forgotten locks");
     assertThat(nodes.holding("v")).isZero();
   }

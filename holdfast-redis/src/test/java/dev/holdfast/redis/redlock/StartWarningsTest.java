@@ -64,15 +64,15 @@ class StartWarningsTest {
     assertThat(Layout.warnings(List.of("a:1", "b:1")))
         .singleElement()
         .asString()
-        .contains("over 2 nodes survives the loss of none");
+        .contains("over 2 nodes tolerates no node failure");
     assertThat(Layout.warnings(List.of("a:1", "b:1", "c:1", "d:1")))
         .singleElement()
         .asString()
-        .contains("Name an odd number");
+        .contains("Use an odd number");
     assertThat(Layout.warnings(List.of("a:1", "b:1", "a:2")))
         .singleElement()
         .asString()
-        .contains("share the address of a:2");
+        .contains("share the host of a:2");
   }
 
   @Test
@@ -90,7 +90,7 @@ class StartWarningsTest {
       client.lock("n").unlock();
       other.kill();
       assertThatThrownBy(() -> client.lock("n").tryLock())
-          .hasMessageContaining("1 of 3 nodes take part, 2 are needed")
+          .hasMessageContaining("1 of 3 nodes available, 2 required")
           .hasMessageContaining("is the same server as another node, and has no vote");
     }
   }
@@ -107,7 +107,7 @@ class StartWarningsTest {
                   warnings.stream()
                       .anyMatch(
                           text ->
-                              text.startsWith("127.0.0.1:" + replica.port() + " takes no part")
+                              text.startsWith("127.0.0.1:" + replica.port() + " is unavailable")
                                   && text.contains("is a replica")));
       assertThat(client.lock("n").tryLock()).isTrue();
       client.lock("n").unlock();
