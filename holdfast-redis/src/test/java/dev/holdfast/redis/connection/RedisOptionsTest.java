@@ -98,10 +98,10 @@ class RedisOptionsTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "redis://h?color=red | Unknown option 'color' for Redis; known are ttl, timeout,",
+        "redis://h?color=red | Unknown option 'color' for Redis; supported: ttl, timeout,",
         "redis://h?timeout=2 | timeout=2 is not a duration",
-        "redis://h?timeout=1ms | timeout=1ms is outside of the allowed range of 50ms to 5m",
-        "redis://h?connectTimeout=1h | connectTimeout=1h is outside of the allowed range",
+        "redis://h?timeout=1ms | timeout=1ms is outside the allowed range of 50ms to 5m",
+        "redis://h?connectTimeout=1h | connectTimeout=1h is outside the allowed range",
         "redis://u@h | The address names a user without a password: write USER:PASSWORD@HOST",
         "redis-cluster://u@h | The address names a user without a password",
         "redis://h?prefix=a%7Bb | prefix=a{b is not allowed",
@@ -109,9 +109,9 @@ class RedisOptionsTest {
         "redis://h?prefix=a%20b | prefix=a b is not allowed",
         "redis://h?protocol=3 | protocol=3 is not one of auto, resp2",
         "rediss://h?verify=no | verify=no is not one of full, ca, none",
-        "redis://h?ca=/x | Option 'ca' is about TLS; write rediss://",
-        "rediss://h?ca=/no/such/file | ca=/no/such/file is not a file that can be read",
-        "rediss://h?cert=/x | The options cert and key belong together",
+        "redis://h?ca=/x | Option 'ca' requires TLS; write rediss://",
+        "rediss://h?ca=/no/such/file | ca=/no/such/file is not a readable file",
+        "rediss://h?cert=/x | The options cert and key must both be set",
         "redis://h/first | The database 'first' is not a number",
         "redis://h/1?db=2 | The address names two databases, 1 in the path and db=2",
         "redis://h:0 | is not a port from 1 to 65535",
@@ -124,10 +124,10 @@ class RedisOptionsTest {
         "redis://h?sentinelPassword=p | Option 'sentinelPassword' applies only to Sentinel",
         "redis-cluster://h/1 | A Cluster has no database numbers",
         "redis-cluster://h?db=0 | A Cluster has no database numbers",
-        "redis://[::1 | is not a host, or a host and a port",
+        "redis://[::1 | The host list is malformed",
         "redis://h?minReplicas=one | minReplicas=one is not a number of replicas, 0 to 99",
         "redis://h?minReplicas=-1 | minReplicas=-1 is not a number of replicas",
-        "redis://h?minReplicas=1&minReplicasTimeout=0s | minReplicasTimeout=0ms is outside of",
+        "redis://h?minReplicas=1&minReplicasTimeout=0s | minReplicasTimeout=0ms is outside",
         "redis://h?minReplicasTimeout=1s | minReplicasTimeout requires minReplicas",
       })
   void malformed_throwsIllegalArgumentException(String uri, String message) {
@@ -172,11 +172,11 @@ class RedisOptionsTest {
     Path encrypted =
         Files.writeString(
             folder.resolve("encrypted.pem"), "-----BEGIN ENCRYPTED PRIVATE KEY-----\n");
-    assertRefused("ca=" + empty, "ca=" + empty + " has no certificate in it");
-    assertRefused("ca=" + files.clientKey(), "has no certificate in it");
-    assertRefused("ca=", "is not a file that can be read");
+    assertRefused("ca=" + empty, "ca=" + empty + " contains no certificate");
+    assertRefused("ca=" + files.clientKey(), "contains no certificate");
+    assertRefused("ca=", "is not a readable file");
     String both = "cert=" + files.clientCertificate() + "&key=";
-    assertRefused(both + empty, "key=" + empty + " has no private key in it");
+    assertRefused(both + empty, "key=" + empty + " contains no private key");
     assertRefused(both + encrypted, "key=" + encrypted + " is encrypted");
     Path older =
         Files.writeString(folder.resolve("older.pem"), "-----BEGIN RSA PRIVATE KEY-----\n");
