@@ -2,6 +2,7 @@ package dev.holdfast.spi;
 
 import dev.holdfast.spi.SessionListener.Known;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -195,4 +196,22 @@ public interface StoreSession {
    * @return completes when the store has confirmed
    */
   CompletionStage<Void> close();
+
+  /**
+   * Ends the session together with locks that it still holds. By default each is released first; a
+   * store may instead free them in one step and remove their data later. Requests that are known to
+   * have waiters should be released beforehand.
+   *
+   * @param unreleased granted lock requests with no call in flight; iterated at most once, on any
+   *     thread
+   * @return completes when the store has confirmed
+   */
+  default CompletionStage<Void> closeHolding(Iterable<Known> unreleased) {
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+    for (Known held : unreleased) {
+      calls.add(release(held.resource(), held.id()).toCompletableFuture());
+    }
+    calls.add(close().toCompletableFuture());
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
+  }
 }
