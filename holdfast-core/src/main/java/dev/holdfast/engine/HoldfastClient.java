@@ -20,7 +20,6 @@ import dev.holdfast.engine.election.Candidate;
 import dev.holdfast.engine.latch.EngineLatch;
 import dev.holdfast.engine.latch.Latches;
 import dev.holdfast.engine.lease.LeaseServices;
-import dev.holdfast.engine.lease.LockOptions;
 import dev.holdfast.engine.lease.MinimumHolds;
 import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.EngineReadWriteLock;
@@ -29,6 +28,7 @@ import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LeakDetector;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
+import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.queue.LostHolds;
 import dev.holdfast.engine.queue.QueueServices;
 import dev.holdfast.engine.queue.ThreadHold;
@@ -48,7 +48,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -138,7 +137,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     if (Objects.requireNonNull(candidate, "candidate").isEmpty()) {
       throw new IllegalArgumentException("A candidate's text must not be empty");
     }
-    return candidate(name, new LockOptions(true, Optional.empty(), candidate, Duration.ZERO));
+    return candidate(name, LockOptions.NONE.withNote(candidate));
   }
 
   private void checkName(String name) {
@@ -148,7 +147,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   private LeaderElection candidate(String name, LockOptions options) {
     checkName(name);
-    return new Candidate(this, new ResourceId(ResourceKind.LOCK, name), options.note());
+    return new Candidate(this, new ResourceId(ResourceKind.LOCK, name), options);
   }
 
   @Override

@@ -3,10 +3,8 @@ package dev.holdfast.engine.admin;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
-import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.SessionServices;
-import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -94,14 +92,6 @@ public final class Diagnosis {
   <T> T await(CompletionStage<T> call) {
     CompletableFuture<T> answer = call.toCompletableFuture();
     Duration limit = store.commandTimeout().multipliedBy(TIMEOUTS_MAX).plusMinutes(1);
-    try {
-      if (Blocking.await(answer, limit.toNanos(), client.context().time())) {
-        return answer.join();
-      }
-    } catch (RuntimeException failure) {
-      throw Failures.of(failure, store.address());
-    }
-    throw new StoreUnavailableException(
-        store.description() + " did not answer", "", store.address(), null);
+    return StoreQueries.await(client, answer, limit);
   }
 }

@@ -53,7 +53,7 @@ final class HandoffProbe implements AutoCloseable {
 
   void run() throws GrantedTwiceException {
     undo.push(diagnosis.await(store.prepareCleanup(lock)));
-    long startNanos = client.context().time().nanos();
+    long startNanos = client.nanos();
     StoreSession holder = open();
     StoreSession waiter = open();
     RequestId held = client.nextRequestId();
@@ -62,7 +62,7 @@ final class HandoffProbe implements AutoCloseable {
         "a free lock was not granted");
     RequestAnswer second = request(waiter, client.nextRequestId(), true);
     expect(
-        client.context().time().nanos() - startNanos < holder.ttl().toNanos(),
+        client.nanos() - startNanos < holder.ttl().toNanos(),
         "acquiring took longer than the session TTL");
     if (second instanceof RequestAnswer.Granted) {
       throw new GrantedTwiceException();

@@ -1,13 +1,12 @@
 package dev.holdfast.engine.admin;
 
 import dev.holdfast.LockSummary;
-import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.request.RetryingQuery;
-import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.SessionServices;
-import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -68,15 +67,7 @@ final class LockIterator implements Iterator<LockSummary> {
     client.checkOpen();
     CompletableFuture<ListPage> asked =
         RetryingQuery.run(client, () -> client.context().store().list(pattern, from));
-    long limit = client.context().store().commandTimeout().toNanos() * TIMEOUTS_PER_PAGE;
-    try {
-      if (Blocking.await(asked, limit, client.context().time())) {
-        return asked.join();
-      }
-    } catch (RuntimeException failure) {
-      throw Failures.of(failure, client.store());
-    }
-    throw new StoreUnavailableException(
-        "The store " + client.store() + " did not list its locks", "", client.store(), null);
+    Duration limit = client.context().store().commandTimeout().multipliedBy(TIMEOUTS_PER_PAGE);
+    return StoreQueries.await(client, asked, limit);
   }
 }

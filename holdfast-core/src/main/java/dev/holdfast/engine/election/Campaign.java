@@ -1,7 +1,6 @@
 package dev.holdfast.engine.election;
 
 import dev.holdfast.AcquireOutcome;
-import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.PendingAcquisition;
@@ -50,40 +49,29 @@ final class Campaign {
   }
 
   private void ended(Waiter waiter) {
-    switch (waiter.state()) {
-      case GIVEN -> given(waiter);
-      case NOT_ACQUIRED -> {
-        over(AcquireOutcome.NOT_ACQUIRED);
-        elected.complete(Optional.empty());
-      }
-      case WITHDRAWN -> {
-        over(AcquireOutcome.CANCELLED);
-        elected.completeExceptionally(cancelled());
-      }
-      default -> {
-        over(AcquireOutcome.FAILED);
-        HoldfastException failure = waiter.failure();
-        elected.completeExceptionally(
-            failure == null ? new IllegalStateException("failed without a cause") : failure);
-      }
+    if (waiter.state() == Waiter.State.GIVEN) {
+      given(waiter);
+      return;
+    }
+    var unused = candidate.ended(this, null);
+    pending.report();
+    if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
+      elected.complete(Optional.empty());
+    } else {
+      elected.completeExceptionally(waiter.failure() == null ? cancelled() : waiter.failure());
     }
   }
 
   private void given(Waiter waiter) {
     LeaseHandle term = new LeaseHandle(candidate.client(), waiter.lease());
     if (candidate.ended(this, term)) {
-      pending.reportGranted();
+      pending.report();
       elected.complete(Optional.of(term));
     } else {
       term.giveBack();
-      pending.tell(AcquireOutcome.CANCELLED);
+      pending.report(AcquireOutcome.CANCELLED);
       elected.completeExceptionally(cancelled());
     }
-  }
-
-  private void over(AcquireOutcome outcome) {
-    var unused = candidate.ended(this, null);
-    pending.tell(outcome);
   }
 
   private CancellationException cancelled() {

@@ -12,6 +12,7 @@ import dev.holdfast.engine.lease.PendingAcquisition;
 import dev.holdfast.engine.lock.ThreadOwnership;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.LockMode;
+import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.Failures;
@@ -19,13 +20,13 @@ import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -47,7 +48,7 @@ public final class Candidate implements LeaderElection {
 
   private final LeaseServices client;
   private final ResourceId resource;
-  private final String note;
+  private final LockOptions options;
   private final ThreadOwnership ownership;
 
   private final ReentrantLock mutex = new ReentrantLock();
@@ -59,10 +60,10 @@ public final class Candidate implements LeaderElection {
   private boolean closed;
   private final Set<LeaderPoller> watches = ConcurrentHashMap.newKeySet();
 
-  public Candidate(LeaseServices client, ResourceId resource, String note) {
+  public Candidate(LeaseServices client, ResourceId resource, LockOptions options) {
     this.client = client;
     this.resource = resource;
-    this.note = note;
+    this.options = options.withFair(client.context().store().keepsOrder());
     this.ownership = new ThreadOwnership(client, resource, LockMode.WRITE);
   }
 
@@ -114,15 +115,9 @@ public final class Candidate implements LeaderElection {
     }
     Campaign begun = begin(spec(Waits.MAX.toNanos()));
     CompletableFuture<Lease> elected =
-        begun
-            .elected()
-            .handle(
-                (lease, failure) -> {
-                  if (failure == null) {
-                    return lease.orElseThrow();
-                  }
-                  throw new CompletionException(named(Failures.cause(failure)));
-                });
+        Futures.mapFailure(begun.elected(), this::named)
+            .thenApply(Optional::orElseThrow)
+            .toCompletableFuture();
     return CallbackFutures.of(elected, client.context().callbacks(), begun::giveUp);
   }
 
@@ -158,18 +153,7 @@ public final class Candidate implements LeaderElection {
   }
 
   private AcquireSpec spec(long waitNanos) {
-    Thread thread = Thread.currentThread();
-    return new AcquireSpec(
-        Request.ALL,
-        waitNanos > 0,
-        waitNanos >= Waits.MAX.toNanos(),
-        client.context().time().nanos() + waitNanos,
-        client.context().store().keepsOrder(),
-        Optional.empty(),
-        null,
-        thread,
-        thread.getName(),
-        note);
+    return AcquireSpec.of(Request.ALL, waitNanos, client.nanos(), options, false);
   }
 
   /** A campaign is over; false if it was won and nobody wants the term any more. */

@@ -9,8 +9,8 @@ import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.Scheduler.Timer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -31,14 +31,13 @@ final class LeaderPoller implements LeaderElection.Observation {
   private final long intervalNanos;
   private final LeaderListener listener;
   private final Consumer<LeaderPoller> onEnd;
+  private final TimerSlot timer;
   private final Runnable closingTask = this::close;
 
   // Confined to the one look that is under way. What the listener was told last: null for nothing.
   private @Nullable Told told;
   // Written by any thread that ends it.
   private volatile boolean ended;
-  // Written by the callback that ends a look; end() may cancel a timer that has just run.
-  private volatile @Nullable Timer timer;
 
   /** What a listener can know: somebody, nobody, or nothing. */
   private record Told(boolean known, Optional<Long> token) {
@@ -58,6 +57,7 @@ final class LeaderPoller implements LeaderElection.Observation {
     this.intervalNanos = interval.toNanos();
     this.listener = listener;
     this.onEnd = onEnd;
+    this.timer = new TimerSlot(context.scheduler());
   }
 
   void start() {
@@ -99,7 +99,7 @@ final class LeaderPoller implements LeaderElection.Observation {
         tell(view, failure);
       }
     } finally {
-      lookAgain();
+      timer.schedule(this::look, intervalNanos);
     }
   }
 
@@ -125,26 +125,10 @@ final class LeaderPoller implements LeaderElection.Observation {
     }
   }
 
-  private void lookAgain() {
-    if (!ended) {
-      timer = context.scheduler().schedule(this::look, intervalNanos);
-      if (ended) {
-        cancelTimer();
-      }
-    }
-  }
-
-  private void cancelTimer() {
-    Timer last = timer;
-    if (last != null) {
-      last.cancel();
-    }
-  }
-
   @Override
   public void close() {
     ended = true;
-    cancelTimer();
+    timer.close();
     client.closingTasks().remove(closingTask);
     onEnd.accept(this);
   }

@@ -8,6 +8,7 @@ import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
@@ -90,7 +91,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
   }
 
   private LatchCommand begin(LatchOperation operation) {
-    latches.checkOpen(resource);
+    client.checkOpen(resource);
     return latches.begin(resource, operation);
   }
 
@@ -104,23 +105,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   @Override
   public CompletableFuture<Void> countDownAsync() {
-    CompletableFuture<Void> result = new CompletableFuture<>();
-    var unused =
-        begin(new LatchOperation.CountDown())
-            .outcome()
-            .whenComplete(
-                (outcome, failure) ->
-                    context
-                        .callbacks()
-                        .run(
-                            () -> {
-                              if (failure == null) {
-                                result.complete(null);
-                              } else {
-                                result.completeExceptionally(forCaller(failure));
-                              }
-                            }));
-    return result;
+    return deliver(begin(new LatchOperation.CountDown()).outcome(), outcome -> null);
   }
 
   // ---- awaiting ----------------------------------------------------------------------------
@@ -145,13 +130,13 @@ public final class EngineLatch implements DistributedCountDownLatch {
       throw new InterruptedException("Interrupted before awaiting '" + name() + "'");
     }
     long round = own.get();
-    LatchWait wait = new LatchWait(client, latches, resource, round, waitNanos);
+    Wait wait = beginWait(round, waitNanos);
     try {
-      boolean ended = wait.begin().get();
+      boolean ended = wait.done().get();
       forgetIf(ended, round);
       return ended;
     } catch (InterruptedException interrupt) {
-      wait.withdraw();
+      wait.cancel().run();
       throw interrupt;
     } catch (ExecutionException failure) {
       throw forCaller(failure);
@@ -167,43 +152,72 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   @Override
   public CompletableFuture<Void> awaitAsync() {
-    CompletableFuture<Void> result = new CompletableFuture<>();
-    start(Waits.MAX.toNanos(), result, ended -> null);
-    return result;
+    return start(Waits.MAX.toNanos(), ended -> null);
   }
 
   @Override
   public CompletableFuture<Boolean> awaitAsync(Duration wait) {
-    CompletableFuture<Boolean> result = new CompletableFuture<>();
-    start(Waits.checkedNanos(wait), result, ended -> ended);
+    return start(Waits.checkedNanos(wait), ended -> ended);
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> start(
+      long waitNanos, Function<Boolean, T> value) {
+    long round = own.get();
+    Wait wait = beginWait(round, waitNanos);
+    CompletableFuture<T> result =
+        deliver(
+            wait.done(),
+            ended -> {
+              forgetIf(ended, round);
+              return value.apply(ended);
+            });
+    // The application may cancel the future or complete it, as orTimeout does.
+    var unused = result.whenComplete((ended, failure) -> wait.cancel().run());
     return result;
   }
 
-  private <T extends @Nullable Object> void start(
-      long waitNanos, CompletableFuture<T> result, Function<Boolean, T> value) {
-    long round = own.get();
-    LatchWait wait = new LatchWait(client, latches, resource, round, waitNanos);
-    var unused =
-        wait.begin()
-            .whenComplete(
-                (ended, failure) ->
-                    context
-                        .callbacks()
-                        .run(
-                            () -> {
-                              if (failure != null) {
-                                result.completeExceptionally(forCaller(failure));
-                              } else {
-                                forgetIf(ended, round);
-                                result.complete(value.apply(ended));
-                              }
-                            }));
-    withdrawWhenDone(result, wait);
+  private record Wait(CompletableFuture<Boolean> done, Runnable cancel) {}
+
+  private Wait beginWait(long round, long waitNanos) {
+    client.checkOpen(resource);
+    LatchAwaiter awaiter = new LatchAwaiter(round, waitNanos >= Waits.MAX.toNanos());
+    LatchWatch watch = latches.enter(resource, awaiter);
+    TimerSlot timer = new TimerSlot(context.scheduler());
+    var unused = awaiter.done().whenComplete((ended, failure) -> timer.close());
+    Runnable onDeadline =
+        () -> {
+          if (!watch.waitOver(awaiter)) {
+            timer.schedule(() -> watch.fail(awaiter), client.graceNanos());
+          }
+        };
+    if (waitNanos == 0) {
+      onDeadline.run();
+    } else if (!awaiter.unlimited()) {
+      timer.schedule(onDeadline, waitNanos);
+    }
+    return new Wait(
+        awaiter.done(),
+        () -> {
+          timer.close();
+          watch.withdraw(awaiter);
+        });
   }
 
-  private static void withdrawWhenDone(CompletableFuture<?> result, LatchWait wait) {
-    // Cancelled, or completed by the application in another way, as orTimeout does.
-    var unused = result.whenComplete((ended, failure) -> wait.withdraw());
+  /** Completes on the callback executor. */
+  private <S, T extends @Nullable Object> CompletableFuture<T> deliver(
+      CompletableFuture<S> source, Function<S, T> mapper) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    var unused =
+        source.whenCompleteAsync(
+            (value, failure) -> {
+              if (failure == null) {
+                result.complete(mapper.apply(value));
+              } else {
+                result.completeExceptionally(forCaller(failure));
+              }
+            },
+            context.callbacks()::run);
+    return result;
   }
 
   private HoldfastException forCaller(Throwable failure) {

@@ -3,26 +3,20 @@ package dev.holdfast.engine.latch;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.request.Effects;
-import dev.holdfast.engine.session.ClientSession;
-import dev.holdfast.engine.session.EngineContext;
-import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.request.RequestDriver;
 import dev.holdfast.engine.session.OutageTracker;
 import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.engine.session.SessionServices;
-import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.LatchRequest;
-import dev.holdfast.spi.ReleaseAnswer;
-import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.StoreSession;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Brings to the store what one {@link User} wants of a latch, under one request id.
@@ -40,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in the user, whose methods are
  * called under it; what they want done outside goes into the {@link Effects}.
  */
-final class LatchChannel implements SessionMember {
+final class LatchChannel extends RequestDriver implements SessionMember {
 
   private enum State {
     OPEN,
@@ -64,53 +58,31 @@ final class LatchChannel implements SessionMember {
     void onFailure(HoldfastException failure, Effects effects);
 
     /** There is still no connection; told every few seconds. */
-    void onStillDetached(Effects effects);
+    default void onStillDetached(Effects effects) {}
 
     /** Messages may have been lost, or the time has come to ask again. */
-    void onDoubt();
+    default void onDoubt() {}
 
     /** The session is lost, and what was remembered with it; another one will be opened. */
-    void onSessionLost();
+    default void onSessionLost() {}
 
     /** The store says that a round is over. */
-    void onLatchEnded(long round, LatchEnd end, Effects effects);
+    default void onLatchEnded(long round, LatchEnd end, Effects effects) {}
   }
 
-  private final EngineContext context;
-  private final ResourceId latch;
-  private final RequestId id;
   private final User user;
-  private final LineCalls calls;
   private final ReentrantLock mutex = new ReentrantLock();
-  private final OutageTracker outage = new OutageTracker();
+
   // Completed by whoever makes the last transition; waited for by the closing client.
   private final CompletableFuture<Boolean> over = new CompletableFuture<>();
 
   private State state = State.OPEN;
-  private @Nullable ClientSession session;
-  private boolean inFlight;
-  // Tells the answer to the present call from those to calls that were given up.
-  private int lastCall;
-  private int failures;
   // Whether the store may remember that the session awaits the latch.
   private boolean awaits;
 
   LatchChannel(SessionServices client, ResourceId latch, User user) {
-    this.context = client.context();
-    this.latch = latch;
-    this.id = client.nextRequestId();
+    super(client, client.nextRequestId(), latch, new OutageTracker());
     this.user = user;
-    this.calls = new LineCalls(client, this);
-  }
-
-  @Override
-  public RequestId id() {
-    return id;
-  }
-
-  @Override
-  public ResourceId resource() {
-    return latch;
   }
 
   /** Completes when the store has nothing of it left, or nothing can be done about it. */
@@ -118,8 +90,8 @@ final class LatchChannel implements SessionMember {
     return over;
   }
 
-  /** Makes a transition under the mutex, and then what it wants done. */
-  void step(Consumer<Effects> transition) {
+  @Override
+  protected void step(Consumer<Effects> transition) {
     Boolean unused =
         call(
             effects -> {
@@ -144,154 +116,86 @@ final class LatchChannel implements SessionMember {
 
   // ---- for the user, under the mutex -------------------------------------------------------
 
-  /** Sends what is wanted now, if nothing is on its way. */
-  void go(Effects effects) {
-    if (inFlight || state == State.OVER) {
-      return;
-    }
-    ClientSession joined = session;
-    if (state == State.LEAVING) {
-      if (joined == null || !awaits) {
-        finish(effects);
-      } else {
-        int call = begin();
-        effects.add(() -> calls.leave(joined, call));
-      }
-      return;
-    }
-    Optional<LatchRequest> next = user.next();
-    if (next.isEmpty()) {
-      return;
-    }
-    int call = begin();
-    if (joined == null) {
-      effects.add(() -> calls.open(call));
-    } else {
-      user.onSending();
-      awaits |= next.get() instanceof LatchRequest.Await;
-      effects.add(() -> calls.send(joined, next.get(), call));
-    }
-  }
-
-  /** Nothing more is wanted; takes back what the store may remember. */
-  void end(Effects effects) {
-    if (state == State.OPEN) {
-      state = State.LEAVING;
-      ClientSession joined = session;
-      if (joined != null) {
-        joined.unwatch(id);
-      }
-      go(effects);
-    }
-  }
-
   /** The store has said that it does not remember the session. */
   void awaitsNothing() {
     awaits = false;
   }
 
-  /** Asks the user again after a while. */
+  /** Ends the request, and cancels its subscription in the store. */
+  void end(Effects effects) {
+    if (state == State.OPEN) {
+      state = State.LEAVING;
+      stopPolling();
+      advance(effects);
+    }
+  }
+
   void checkLater() {
-    ClientSession joined = session;
-    if (joined != null) {
-      joined.watch(this, joined.ttl());
-    }
+    session().watch(this, session().ttl());
   }
 
-  /** Whether the store can't be reached at present. */
-  boolean failing() {
-    ClientSession joined = session;
-    return failures > 0 || (joined != null && !joined.attached());
+  @Override
+  protected SessionMember memberToJoin() {
+    return this;
   }
 
-  OutageTracker outage() {
-    return outage;
-  }
-
-  // ---- calls -------------------------------------------------------------------------------
-
-  private int begin() {
-    inFlight = true;
-    lastCall++;
-    return lastCall;
-  }
-
-  /** The session to ask on is there; or there is none, and why. */
-  void onSession(
-      int call, @Nullable ClientSession opened, @Nullable Throwable failure, Effects effects) {
-    if (call != lastCall || state == State.OVER) {
-      return;
-    }
-    inFlight = false;
-    if (opened == null) {
-      failed(failure, effects);
-    } else if (opened.join(this)) {
-      session = opened;
-      go(effects);
-    } else {
-      // It ended in this very moment; the keeper is about to forget it.
-      calls.retryLater(failures);
-    }
-  }
-
-  /** The store has answered that it remembers nothing, or not. */
-  void onLeft(
-      int call, @Nullable ReleaseAnswer left, @Nullable Throwable failure, Effects effects) {
-    if (call != lastCall || state == State.OVER) {
-      return;
-    }
-    inFlight = false;
-    if (left == null) {
-      failed(failure, effects);
-    } else {
+  @Override
+  protected void sendNext(Effects effects) {
+    if (state == State.OPEN) {
+      user.next().ifPresent(request -> sendRequest(request, effects));
+    } else if (state == State.LEAVING && awaits) {
+      StoreSession store = session().store();
+      send(
+          Call.RELEASE,
+          () -> store.release(resource(), id()),
+          (answer, next) -> finish(next),
+          effects);
+    } else if (state == State.LEAVING) {
       finish(effects);
     }
   }
 
-  /** The store has answered what was asked, or not. */
-  void onAnswer(
-      int call, @Nullable LatchAnswer answer, @Nullable Throwable failure, Effects effects) {
-    if (call != lastCall || state == State.OVER) {
+  private void sendRequest(LatchRequest request, Effects effects) {
+    if (!joined()) {
+      openSession(effects);
       return;
     }
-    inFlight = false;
-    if (answer == null) {
-      failed(failure, effects);
-      return;
-    }
-    failures = 0;
-    outage.reset();
-    ClientSession joined = session;
-    if (answer instanceof LatchAnswer.Gone && joined != null) {
-      effects.add(() -> joined.lose(LossReason.STORE_SAID));
+    user.onSending();
+    awaits |= request instanceof LatchRequest.Await;
+    StoreSession store = session().store();
+    send(Call.REQUEST, () -> store.latch(request), this::onAnswer, effects);
+  }
+
+  private void onAnswer(LatchAnswer answer, Effects effects) {
+    if (answer instanceof LatchAnswer.Gone) {
+      sessionGone(effects);
       return;
     }
     if (state == State.OPEN) {
       user.onAnswer(answer, effects);
     }
-    go(effects);
+    advance(effects);
   }
 
-  private void failed(@Nullable Throwable failure, Effects effects) {
-    failures++;
-    HoldfastException known = Failures.of(failure, context.store().address());
-    effects.add(outage.failed(context.store(), latch, context.time().nanos(), known));
+  @Override
+  protected void onFailure(Call call, HoldfastException failure, Effects effects) {
+    effects.add(outage().failed(client.context().store(), resource(), client.nanos(), failure));
     if (state == State.OPEN) {
-      user.onFailure(known, effects);
+      user.onFailure(failure, effects);
     }
-    ClientSession joined = session;
-    if (!inFlight && state != State.OVER && (joined == null || joined.attached())) {
-      calls.retryLater(failures);
+    if (idle() && state != State.OVER) {
+      retry();
     }
   }
 
   private void finish(Effects effects) {
     state = State.OVER;
-    ClientSession joined = session;
-    if (joined != null) {
-      joined.leave(id);
-    }
+    leaveSession();
     effects.add(() -> over.complete(true));
+  }
+
+  HoldfastException unreachable() {
+    return outage().failure(client.context().store(), resource(), "");
   }
 
   // ---- events of the session ---------------------------------------------------------------
@@ -302,14 +206,14 @@ final class LatchChannel implements SessionMember {
         effects -> {
           if (state == State.OPEN) {
             user.onLatchEnded(round, end, effects);
-            go(effects);
+            advance(effects);
           }
         });
   }
 
   @Override
   public void onDetached() {
-    step(effects -> outage.begin(context.time().nanos()));
+    step(effects -> outage().begin(client.nanos()));
   }
 
   @Override
@@ -327,9 +231,9 @@ final class LatchChannel implements SessionMember {
     step(
         effects -> {
           if ((state == State.LEAVING) == (phase == Phase.RELEASES)) {
-            outage.reset();
+            outage().reset();
             user.onDoubt();
-            go(effects);
+            advance(effects);
           }
         });
   }
@@ -339,7 +243,7 @@ final class LatchChannel implements SessionMember {
     step(
         effects -> {
           user.onDoubt();
-          go(effects);
+          advance(effects);
         });
   }
 
@@ -350,48 +254,9 @@ final class LatchChannel implements SessionMember {
           if (state == State.OVER) {
             return;
           }
-          session = null;
           awaits = false;
-          inFlight = false;
-          lastCall++;
           user.onSessionLost();
-          go(effects);
+          replaceSession(effects);
         });
-  }
-
-  @Override
-  public Optional<Known> known() {
-    // A store that has changed its process is asked anew once the connection is attached.
-    return Optional.empty();
-  }
-
-  @Override
-  public void onGrant(Grant grant) {
-    // A latch grants nothing.
-  }
-
-  @Override
-  public void onOthersWait() {
-    // Nor does anybody hold it,
-  }
-
-  @Override
-  public void onMissing() {
-    // so that nothing of it can be missing,
-  }
-
-  @Override
-  public boolean holdsAll() {
-    return false;
-  }
-
-  @Override
-  public void onFoundMissing() {
-    // renewals do not look after it,
-  }
-
-  @Override
-  public void onConfirmed() {
-    // and nothing is held back while its session is suspect: a count stays what it is.
   }
 }

@@ -6,7 +6,6 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.LatchAnswer;
-import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.LatchState;
 import dev.holdfast.spi.LatchState.Standing;
@@ -66,7 +65,7 @@ public final class LatchCommand implements LatchChannel.User {
   }
 
   void start() {
-    channel.step(channel::go);
+    channel.step(channel::advance);
   }
 
   /** Completes when the store has confirmed, or it can't be done. */
@@ -81,7 +80,7 @@ public final class LatchCommand implements LatchChannel.User {
 
   /** The caller has given up: nothing is sent any more. */
   public void abandon() {
-    channel.step(effects -> fail(unreachable(), effects));
+    channel.step(effects -> fail(channel.unreachable(), effects));
   }
 
   @Override
@@ -135,7 +134,7 @@ public final class LatchCommand implements LatchChannel.User {
     boolean lost = state.standingOf(round) == Standing.LOST;
     boolean nothingNewer = state.round() < round;
     if (operation instanceof LatchOperation.CountDown && lost && (nothingNewer || !first)) {
-      fail(LatchFailures.lost(latch, address()), effects);
+      fail(LatchFailures.lost(latch, client.store()), effects);
     } else if (first && (operation instanceof LatchOperation.SetCount || !nothingNewer)) {
       learn(state, effects);
     } else {
@@ -151,8 +150,8 @@ public final class LatchCommand implements LatchChannel.User {
       // A refused sending has changed nothing, one without an answer perhaps.
       boolean unknown =
           operation instanceof LatchOperation.CountDown && sendings > (refused ? 1 : 0);
-      HoldfastException plain = refused ? failure : LatchFailures.closed(latch, address());
-      fail(unknown ? LatchFailures.unknown(latch, address(), plain) : plain, effects);
+      HoldfastException plain = refused ? failure : client.closedFailure(latch.name());
+      fail(unknown ? LatchFailures.unknown(latch, client.store(), plain) : plain, effects);
     }
   }
 
@@ -170,33 +169,5 @@ public final class LatchCommand implements LatchChannel.User {
       effects.add(() -> outcome.completeExceptionally(failure));
       channel.end(effects);
     }
-  }
-
-  private HoldfastException unreachable() {
-    return LatchFailures.unreachable(latch, client.context().store(), channel.outage().reason());
-  }
-
-  private String address() {
-    return client.context().store().address();
-  }
-
-  @Override
-  public void onStillDetached(Effects effects) {
-    // Whoever waits for the outcome has a limit of its own.
-  }
-
-  @Override
-  public void onDoubt() {
-    // What has no answer is sent again anyway.
-  }
-
-  @Override
-  public void onSessionLost() {
-    // The next session goes on with the same id.
-  }
-
-  @Override
-  public void onLatchEnded(long ended, LatchEnd end, Effects effects) {
-    // It awaits nothing.
   }
 }

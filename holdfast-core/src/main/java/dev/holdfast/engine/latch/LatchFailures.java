@@ -1,11 +1,8 @@
 package dev.holdfast.engine.latch;
 
-import dev.holdfast.ClientClosedException;
 import dev.holdfast.CountDownUnknownException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LatchLostException;
-import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
 import org.jspecify.annotations.Nullable;
 
@@ -13,10 +10,6 @@ import org.jspecify.annotations.Nullable;
 public final class LatchFailures {
 
   private LatchFailures() {}
-
-  static HoldfastException closed(ResourceId latch, String store) {
-    return new ClientClosedException("The lock client is closed", latch.name(), store, null);
-  }
 
   static HoldfastException lost(ResourceId latch, String store) {
     return new LatchLostException(
@@ -27,15 +20,6 @@ public final class LatchFailures {
         latch.name(),
         store,
         null);
-  }
-
-  static HoldfastException unreachable(
-      ResourceId latch, LockStore store, @Nullable HoldfastException cause) {
-    String what =
-        cause == null
-            ? store.description() + " can't be reached: it gave no answer"
-            : String.valueOf(cause.getMessage());
-    return new StoreUnavailableException(what, latch.name(), store.address(), cause);
   }
 
   /** Whether a count-down was carried out is unknown. */

@@ -74,7 +74,7 @@ final class LatchWatch implements LatchChannel.User {
           awaiter.enter(asked);
           awaiting.add(awaiter);
           toAsk = true;
-          channel.go(effects);
+          channel.advance(effects);
           return true;
         });
   }
@@ -96,7 +96,7 @@ final class LatchWatch implements LatchChannel.User {
             return false;
           }
           if (channel.failing()) {
-            fail(awaiter, unreachable(), effects);
+            fail(awaiter, channel.unreachable(), effects);
           } else {
             end(awaiter, false, effects);
           }
@@ -109,7 +109,7 @@ final class LatchWatch implements LatchChannel.User {
     channel.step(
         effects -> {
           if (awaiting.contains(awaiter)) {
-            fail(awaiter, unreachable(), effects);
+            fail(awaiter, channel.unreachable(), effects);
           }
         });
   }
@@ -126,7 +126,7 @@ final class LatchWatch implements LatchChannel.User {
 
   /** The client closes. */
   void close() {
-    channel.step(effects -> failAll(a -> true, LatchFailures.closed(latch, address()), effects));
+    channel.step(effects -> failAll(a -> true, client.closedFailure(latch.name()), effects));
   }
 
   private void end(LatchAwaiter awaiter, boolean ended, Effects effects) {
@@ -218,7 +218,7 @@ final class LatchWatch implements LatchChannel.User {
     if (standing == Standing.ENDED) {
       end(awaiter, true, effects);
     } else {
-      fail(awaiter, LatchFailures.lost(latch, address()), effects);
+      fail(awaiter, LatchFailures.lost(latch, client.store()), effects);
     }
   }
 
@@ -242,21 +242,21 @@ final class LatchWatch implements LatchChannel.User {
   @Override
   public void onFailure(HoldfastException failure, Effects effects) {
     toAsk = true;
-    long nowNanos = client.context().time().nanos();
+    long nowNanos = client.nanos();
     if (client.closed() || failure instanceof ClientClosedException) {
-      failAll(awaiter -> true, LatchFailures.closed(latch, address()), effects);
+      failAll(awaiter -> true, client.closedFailure(latch.name()), effects);
     } else if (failure instanceof StoreRefusedException) {
       failAll(awaiter -> true, failure, effects);
     } else {
       boolean tooLong = channel.outage().tooLong(nowNanos);
-      failAll(a -> a.late() || (a.unlimited() && tooLong), unreachable(), effects);
+      failAll(a -> a.late() || (a.unlimited() && tooLong), channel.unreachable(), effects);
     }
   }
 
   @Override
   public void onStillDetached(Effects effects) {
-    if (channel.outage().tooLong(client.context().time().nanos())) {
-      failAll(LatchAwaiter::unlimited, unreachable(), effects);
+    if (channel.outage().tooLong(client.nanos())) {
+      failAll(LatchAwaiter::unlimited, channel.unreachable(), effects);
     }
   }
 
@@ -269,13 +269,5 @@ final class LatchWatch implements LatchChannel.User {
   public void onSessionLost() {
     toAsk = true;
     expected = 0;
-  }
-
-  private HoldfastException unreachable() {
-    return LatchFailures.unreachable(latch, client.context().store(), channel.outage().reason());
-  }
-
-  private String address() {
-    return client.context().store().address();
   }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.engine.latch;
 
-import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ResourceId;
 import java.util.ArrayList;
@@ -24,14 +23,6 @@ public final class Latches {
     this.client = client;
   }
 
-  /** Refuses to begin anything when the client is closed. */
-  public void checkOpen(ResourceId latch) {
-    if (client.closed()) {
-      throw Failures.forCaller(
-          LatchFailures.closed(latch, client.context().store().address()), latch);
-    }
-  }
-
   /** Begins to do something to a latch. */
   public LatchCommand begin(ResourceId latch, LatchOperation operation) {
     LatchCommand command = new LatchCommand(client, latch, operation);
@@ -42,12 +33,12 @@ public final class Latches {
   }
 
   /** Begins to await a latch. */
-  public void enter(ResourceId latch, LatchAwaiter awaiter) {
+  LatchWatch enter(ResourceId latch, LatchAwaiter awaiter) {
     while (true) {
       LatchWatch watch =
           watches.computeIfAbsent(latch, id -> new LatchWatch(client, id, this::retired));
       if (watch.enter(awaiter)) {
-        return;
+        return watch;
       }
       // It retired in this moment; whoever retired it removes it, but need not have done so yet.
       watches.remove(latch, watch);
@@ -56,32 +47,6 @@ public final class Latches {
 
   private void retired(LatchWatch watch) {
     watches.remove(watch.latch(), watch);
-  }
-
-  /**
-   * The wait of an awaiter is over.
-   *
-   * @return whether it has ended; otherwise the answer to its first asking ends it
-   */
-  public boolean waitOver(ResourceId latch, LatchAwaiter awaiter) {
-    LatchWatch watch = watches.get(latch);
-    return watch == null || watch.waitOver(awaiter);
-  }
-
-  /** The store did not answer an awaiter within any bound. */
-  public void fail(ResourceId latch, LatchAwaiter awaiter) {
-    LatchWatch watch = watches.get(latch);
-    if (watch != null) {
-      watch.fail(awaiter);
-    }
-  }
-
-  /** An awaiter has given up. */
-  public void withdraw(ResourceId latch, LatchAwaiter awaiter) {
-    LatchWatch watch = watches.get(latch);
-    if (watch != null) {
-      watch.withdraw(awaiter);
-    }
   }
 
   /**

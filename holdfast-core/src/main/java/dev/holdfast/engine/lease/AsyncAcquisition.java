@@ -7,10 +7,11 @@ import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.request.StoreQueries;
-import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.ResourceId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class AsyncAcquisition<T> {
 
   private final LeaseServices client;
-  private final EngineContext context;
+  private final Executor callbacks;
   private final ResourceId resource;
   private final AcquireSpec spec;
   private final Function<EngineLease, T> wrap;
@@ -31,7 +32,7 @@ public final class AsyncAcquisition<T> {
   public AsyncAcquisition(
       LeaseServices client, ResourceId resource, AcquireSpec spec, Function<EngineLease, T> wrap) {
     this.client = client;
-    this.context = client.context();
+    this.callbacks = client.context().callbacks()::run;
     this.resource = resource;
     this.spec = spec;
     this.wrap = wrap;
@@ -46,57 +47,38 @@ public final class AsyncAcquisition<T> {
   }
 
   private void ended(Waiter waiter) {
-    if (waiter.state() != Waiter.State.GIVEN) {
-      context.callbacks().run(() -> finish(waiter));
-      return;
+    if (waiter.state() == Waiter.State.GIVEN) {
+      var unused =
+          client
+              .minimumHolds()
+              .store(waiter.lease())
+              .thenAccept(failure -> callbacks.execute(() -> granted(failure)));
+    } else {
+      callbacks.execute(() -> notGranted(waiter));
     }
-    var unused =
-        client
-            .minimumHolds()
-            .store(waiter.lease())
-            .thenAccept(
-                failure ->
-                    context
-                        .callbacks()
-                        .run(() -> failure.ifPresentOrElse(this::rollBack, () -> finish(waiter))));
   }
 
-  private void rollBack(HoldfastException failure) {
-    PendingAcquisition.giveBack(pending.lease());
-    pending.tell(AcquireOutcome.FAILED);
-    result.completeExceptionally(Failures.forCaller(failure, resource));
+  private void granted(Optional<HoldfastException> minimumFailure) {
+    if (minimumFailure.isPresent()) {
+      var unused = pending.rollBack(AcquireOutcome.FAILED);
+      result.completeExceptionally(Failures.forCaller(minimumFailure.get(), resource));
+    } else if (result.complete(wrap.apply(pending.lease()))) {
+      pending.report();
+    } else {
+      // The grant raced with a cancellation.
+      var unused = pending.rollBack(AcquireOutcome.CANCELLED);
+    }
   }
 
-  private void finish(Waiter waiter) {
-    switch (waiter.state()) {
-      case GIVEN -> {
-        EngineLease lease = waiter.lease();
-        if (result.complete(wrap.apply(lease))) {
-          pending.reportGranted();
-        } else {
-          // Cancelled while the grant was on its way.
-          PendingAcquisition.giveBack(lease);
-          pending.tell(AcquireOutcome.CANCELLED);
-        }
-      }
-      case WITHDRAWN -> pending.tell(AcquireOutcome.CANCELLED);
-      case FAILED -> {
-        HoldfastException failure = BlockingAcquisition.failureOf(waiter, resource);
-        pending.tell(AcquireOutcome.FAILED);
-        result.completeExceptionally(
-            failure == null ? new IllegalStateException("failed without a cause") : failure);
-      }
-      default -> {
-        pending.tell(AcquireOutcome.NOT_ACQUIRED);
-        var unused =
-            StoreQueries.inspectOnce(client, resource)
-                .handle(
-                    (view, failure) -> {
-                      // The answer comes on a thread of the store, where no application code runs.
-                      context.callbacks().run(() -> refuse(view));
-                      return true;
-                    });
-      }
+  private void notGranted(Waiter waiter) {
+    pending.report();
+    HoldfastException failure = waiter.failure();
+    if (failure != null) {
+      result.completeExceptionally(Failures.forCaller(failure, resource));
+    } else if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
+      var unused =
+          StoreQueries.inspectOnce(client, resource)
+              .whenComplete((view, ignored) -> callbacks.execute(() -> refuse(view)));
     }
   }
 

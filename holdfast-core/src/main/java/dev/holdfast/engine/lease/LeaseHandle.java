@@ -3,6 +3,7 @@ package dev.holdfast.engine.lease;
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
@@ -37,13 +38,13 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public boolean isHeld() {
-    long nowNanos = client.context().time().nanos();
+    long nowNanos = client.nanos();
     return lease.held(nowNanos) && end.remainingNanos(nowNanos) > 0;
   }
 
   @Override
   public Duration remaining() {
-    Duration own = Duration.ofNanos(end.remainingNanos(client.context().time().nanos()));
+    Duration own = Duration.ofNanos(end.remainingNanos(client.nanos()));
     Duration remaining = LeaseTime.remaining(client, lease);
     return own.compareTo(remaining) < 0 ? own : remaining;
   }
@@ -86,7 +87,7 @@ public final class LeaseHandle implements Lease, StoreLease {
   public void close() {
     if (end.close()) {
       long limit = LeaseRelease.limitNanos(lease, client.context().time());
-      finish(lease.queue().release(lease), limit);
+      LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
     }
   }
 
@@ -113,25 +114,19 @@ public final class LeaseHandle implements Lease, StoreLease {
     TimeSource time = client.context().time();
     long untilNanos = time.nanos() + LeaseRelease.limitNanos(lease, time);
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease);
-    return () -> finish(release, untilNanos - time.nanos());
-  }
-
-  private void finish(CompletableFuture<ReleaseOutcome> release, long limit) {
-    if (lease.lossReason() == null && !LeaseRelease.confirmed(client, release, limit)) {
-      throw LeaseRelease.unconfirmed(client, lease);
-    }
-    LeaseRelease.report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
+    return () -> LeaseRelease.await(client, lease, release, untilNanos - time.nanos());
   }
 
   /** Whether nothing is left of it, whatever may be doubtful about the clocks. */
   public boolean over() {
-    return lease.remainingNanos(client.context().time().nanos()) == 0;
+    return lease.remainingNanos(client.nanos()) == 0;
   }
 
   /** Gives the lease back; nobody waits for the store to confirm it. */
   public void giveBack() {
     if (end.close()) {
-      PendingAcquisition.giveBack(lease);
+      MinimumHold.discard(lease);
+      var unused = lease.queue().release(lease);
     }
   }
 

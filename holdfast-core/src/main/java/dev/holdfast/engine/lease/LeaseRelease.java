@@ -44,6 +44,18 @@ public final class LeaseRelease {
         : Math.max(LIMIT_NANOS_MIN, Math.min(LIMIT_NANOS, remaining));
   }
 
+  /** Awaits a handle's release, and throws unless it succeeded. */
+  public static void await(
+      LeaseServices client,
+      EngineLease lease,
+      CompletableFuture<ReleaseOutcome> release,
+      long limit) {
+    if (lease.lossReason() == null && !confirmed(client, release, limit)) {
+      throw unconfirmed(client, lease);
+    }
+    report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
+  }
+
   /** Waits; false when there is no answer in time. */
   public static boolean confirmed(
       LeaseServices client, CompletableFuture<ReleaseOutcome> release, long limitNanos) {
@@ -61,7 +73,7 @@ public final class LeaseRelease {
       case RELEASED, HANDED_ON -> {
         boolean handedOn = outcome == ReleaseOutcome.HANDED_ON;
         LockKind kind = resource.kind().shown();
-        Duration held = Duration.ofNanos(client.context().time().nanos() - lease.acquiredNanos());
+        Duration held = Duration.ofNanos(client.nanos() - lease.acquiredNanos());
         Flight.held(kind, resource.name(), lease.token(), held, handedOn);
         client
             .context()

@@ -15,7 +15,7 @@ public final class LeaseTime {
 
   /** How long it is valid; zero when it is not held. */
   public static Duration remaining(SessionServices client, EngineLease lease) {
-    long nowNanos = client.context().time().nanos();
+    long nowNanos = client.nanos();
     return lease.held(nowNanos) ? Duration.ofNanos(lease.remainingNanos(nowNanos)) : Duration.ZERO;
   }
 

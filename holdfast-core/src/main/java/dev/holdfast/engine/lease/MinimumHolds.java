@@ -36,10 +36,10 @@ public final class MinimumHolds {
 
   /** Stores the minimum that a lease was requested with; completes with the failure, if any. */
   public CompletableFuture<Optional<HoldfastException>> store(EngineLease lease) {
-    if (lease.spec().atLeast().isZero()) {
+    if (lease.spec().options().atLeast().isZero()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return send(lease, lease.spec().atLeast())
+    return send(lease, lease.spec().options().atLeast())
         .handle(
             (held, failure) ->
                 failure == null && held ? Optional.empty() : Optional.of(failure(lease, failure)));
@@ -48,7 +48,7 @@ public final class MinimumHolds {
   /** Replaces the minimum of a lease in use, and blocks; false if the lease has ended. */
   boolean replace(EngineLease lease, Duration minimum) {
     try {
-      return send(lease, Waits.checkedMinimum(minimum, lease.spec().leaseTime())).join();
+      return send(lease, Waits.checkedMinimum(minimum, lease.spec().options().leaseTime())).join();
     } catch (CompletionException failed) {
       throw Failures.forCaller(failure(lease, failed), lease.queue().resource());
     }

@@ -1,11 +1,8 @@
 package dev.holdfast.engine.lease;
 
 import dev.holdfast.AcquireOutcome;
-import dev.holdfast.ClientClosedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.engine.queue.EngineLease;
-import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.Scheduler.Timer;
 import java.util.Map;
@@ -26,17 +23,6 @@ public final class Rollback {
 
   private final Map<PendingAcquisition, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
 
-  /** Releases a lease that the application has never seen. */
-  static CompletableFuture<?> release(EngineLease lease) {
-    MinimumHold.discard(lease);
-    Thread owner = lease.spec().owner();
-    CompletableFuture<?> release =
-        owner == null
-            ? lease.queue().release(lease)
-            : lease.queue().unlock(owner, lease.spec().mode()).release();
-    return release == null ? CompletableFuture.completedFuture(true) : release;
-  }
-
   /** Completes when a stage does, the limit has passed, or the client and its timer are closed. */
   static CompletableFuture<?> within(
       SessionServices client, CompletableFuture<?> stage, long limitNanos) {
@@ -55,8 +41,7 @@ public final class Rollback {
   /** Begins to release a member that was granted. */
   public void add(PendingAcquisition granted) {
     inFlight.values().removeIf(CompletableFuture::isDone);
-    inFlight.put(granted, release(granted.lease()));
-    granted.tell(AcquireOutcome.CANCELLED);
+    inFlight.put(granted, granted.rollBack(AcquireOutcome.CANCELLED));
   }
 
   /**
@@ -65,7 +50,7 @@ public final class Rollback {
   public CompletableFuture<Optional<HoldfastException>> confirmed(long limitNanos) {
     return CompletableFuture.allOf(
             unconfirmed()
-                .map(release -> within(release.getKey().client(), release.getValue(), limitNanos))
+                .map(release -> within(release.getKey().client, release.getValue(), limitNanos))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(over -> unconfirmed().findAny().map(release -> failure(release.getKey())));
   }
@@ -76,9 +61,9 @@ public final class Rollback {
 
   private static HoldfastException failure(PendingAcquisition member) {
     String name = member.lease().queue().resource().name();
-    String store = member.client().store();
-    if (member.client().closed()) {
-      return new ClientClosedException("The lock client is closed", name, store, null);
+    String store = member.client.store();
+    if (member.client.closed()) {
+      return member.client.closedFailure(name);
     }
     return new StoreUnavailableException(
         "It was not acquired, and the store has not confirmed the release of '"

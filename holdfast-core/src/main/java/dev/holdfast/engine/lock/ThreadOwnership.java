@@ -61,7 +61,7 @@ public final class ThreadOwnership {
 
   private @Nullable EngineLease held(@Nullable ThreadHold hold) {
     EngineLease lease = hold == null ? null : hold.lease();
-    return lease != null && lease.held(client.context().time().nanos()) ? lease : null;
+    return lease != null && lease.held(client.nanos()) ? lease : null;
   }
 
   /** Whether the calling thread holds the lock. False is final: the thread may skip its unlock. */
@@ -93,12 +93,12 @@ public final class ThreadOwnership {
 
   /** Whether a hold's lease is over, even if nothing has marked it as lost yet. */
   public boolean ended(ThreadHold hold) {
-    return hold.lease().remainingNanos(client.context().time().nanos()) <= 0;
+    return hold.lease().remainingNanos(client.nanos()) <= 0;
   }
 
   /** Records that the thread knows of a loss; returns whether it could know before. */
   public boolean observeLoss(ThreadHold hold) {
-    return hold.lease().observeLoss(client.context().time().nanos());
+    return hold.lease().observeLoss(client.nanos());
   }
 
   /** The hold that the calling thread's next unlock applies to; null if there is none. */
@@ -229,7 +229,7 @@ public final class ThreadOwnership {
   private void warnIfOwnHandle(AcquireSpec spec) {
     LocalQueue queue = client.queue(resource);
     EngineLease lease = queue == null ? null : queue.handleInTheWay(spec);
-    if (lease != null && lease.held(client.context().time().nanos())) {
+    if (lease != null && lease.held(client.nanos())) {
       LOGGER.log(
           Level.WARNING,
           "Thread {0} can''t have ''{1}'' before the lease is closed that it acquired itself as a"
@@ -259,9 +259,9 @@ public final class ThreadOwnership {
    */
   public Runnable beginUnlock() {
     LocalQueue queue = client.queue(resource);
-    long untilNanos = client.context().time().nanos() + limitNanos(queue);
+    long untilNanos = client.nanos() + limitNanos(queue);
     Unlock unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
-    return () -> finish(queue, unlock, untilNanos - client.context().time().nanos());
+    return () -> finish(queue, unlock, untilNanos - client.nanos());
   }
 
   private long limitNanos(@Nullable LocalQueue queue) {

@@ -143,7 +143,7 @@ final class BatchAcquisition {
     if (!patient) {
       attempts
           .get(stoppedAt)
-          .tell(failure == null ? AcquireOutcome.NOT_ACQUIRED : AcquireOutcome.FAILED);
+          .report(failure == null ? AcquireOutcome.NOT_ACQUIRED : AcquireOutcome.FAILED);
     }
     return new End(granted, run.get(stoppedAt), failure);
   }

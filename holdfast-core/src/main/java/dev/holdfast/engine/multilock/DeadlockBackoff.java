@@ -27,7 +27,7 @@ final class DeadlockBackoff {
     }
     long nowNanos = nanos(one);
     long sliceNanos = SLICE_NANOS + jitter(one, SLICE_JITTER_NANOS);
-    return spec.until(nowNanos + Math.min(sliceNanos, spec.deadlineNanos() - nowNanos));
+    return spec.limit(sliceNanos, nowNanos);
   }
 
   /** The pause before the next round. */
@@ -41,7 +41,7 @@ final class DeadlockBackoff {
   }
 
   private static long nanos(Wanted one) {
-    return one.member().client().context().time().nanos();
+    return one.member().client().nanos();
   }
 
   private static long jitter(Wanted one, long boundNanos) {

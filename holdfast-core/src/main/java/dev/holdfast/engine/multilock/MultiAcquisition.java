@@ -1,6 +1,5 @@
 package dev.holdfast.engine.multilock;
 
-import dev.holdfast.AcquireOutcome;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.engine.lease.LeaseRelease;
 import dev.holdfast.engine.lease.LeaseServices;
@@ -141,7 +140,8 @@ final class MultiAcquisition {
       } else if (taken.size() < wanted.size()) {
         next = prepare();
       } else {
-        while (stored < taken.size() && taken.get(stored).lease().spec().atLeast().isZero()) {
+        while (stored < taken.size()
+            && taken.get(stored).lease().spec().options().atLeast().isZero()) {
           stored++;
         }
         Wanted lost = lost();
@@ -202,7 +202,7 @@ final class MultiAcquisition {
   private @Nullable Wanted lost() {
     for (int i = 0; i < taken.size(); i++) {
       Wanted one = wanted.get((first + i) % wanted.size());
-      long nowNanos = one.member().client().context().time().nanos();
+      long nowNanos = one.member().client().nanos();
       if (taken.get(i).lease().remainingNanos(nowNanos) == 0) {
         return one;
       }
@@ -246,25 +246,18 @@ final class MultiAcquisition {
 
   private void answered(Wanted asked, PendingAcquisition asking, Waiter waiter) {
     take(waiter.state() == Waiter.State.GIVEN ? List.of(asking) : List.of(), false);
-    switch (waiter.state()) {
-      case GIVEN -> step();
-      case NOT_ACQUIRED -> {
-        asking.tell(AcquireOutcome.NOT_ACQUIRED);
-        if (ordered) {
-          end(asked, null);
-        } else {
-          giveBack();
-          goOn(asked, () -> pause(asked));
-        }
-      }
-      case WITHDRAWN -> {
-        asking.tell(AcquireOutcome.CANCELLED);
-        cancel();
-      }
-      default -> {
-        asking.tell(AcquireOutcome.FAILED);
-        end(asked, waiter.failure());
-      }
+    if (waiter.state() == Waiter.State.GIVEN) {
+      step();
+      return;
+    }
+    asking.report();
+    if (waiter.state() == Waiter.State.WITHDRAWN) {
+      cancel();
+    } else if (ordered || waiter.state() == Waiter.State.FAILED) {
+      end(asked, waiter.failure());
+    } else {
+      giveBack();
+      goOn(asked, () -> pause(asked));
     }
   }
 
@@ -370,7 +363,7 @@ final class MultiAcquisition {
       lease.setUse(EngineLease.Use.WORKING);
       leases.add(lease);
     }
-    all.forEach(PendingAcquisition::reportGranted);
+    all.forEach(PendingAcquisition::report);
     ended.complete(new End(leases, null, null));
   }
 

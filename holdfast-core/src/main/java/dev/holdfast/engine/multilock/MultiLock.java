@@ -9,12 +9,12 @@ import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.engine.lease.AcquireFailures;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.LeaseServices;
-import dev.holdfast.engine.lease.LockOptions;
+import dev.holdfast.engine.lock.AbstractLock;
 import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.LeaseView;
 import dev.holdfast.engine.multilock.MultiAcquisition.End;
 import dev.holdfast.engine.multilock.MultiAcquisition.Wanted;
-import dev.holdfast.engine.queue.AcquireSpec;
+import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.Failures;
@@ -27,8 +27,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -37,16 +35,13 @@ import org.jspecify.annotations.Nullable;
  * Several locks as one. Has no state of its own: who holds it is a matter of who holds its members.
  * Immutable.
  */
-public final class MultiLock implements DistributedLock {
+public final class MultiLock extends AbstractLock {
 
-  private static final long NO_WAIT = 0;
-
-  private final LeaseServices client;
   private final List<EngineLock> members;
   private final MultiOwnership ownership;
 
   private MultiLock(LeaseServices client, List<EngineLock> members) {
-    this.client = client;
+    super(client);
     this.members = members;
     this.ownership = new MultiOwnership(members);
   }
@@ -91,59 +86,7 @@ public final class MultiLock implements DistributedLock {
   // ---- owned by the thread -----------------------------------------------------------------
 
   @Override
-  public void lock() {
-    try {
-      ownWithoutLimit(false);
-    } catch (InterruptedException impossible) {
-      throw new IllegalStateException("An uninterruptible wait was interrupted", impossible);
-    }
-  }
-
-  @Override
-  public void lockInterruptibly() throws InterruptedException {
-    ownWithoutLimit(true);
-  }
-
-  @Override
-  public boolean tryLock() {
-    try {
-      return own(NO_WAIT, Optional.empty(), false);
-    } catch (InterruptedException impossible) {
-      throw new IllegalStateException("An uninterruptible attempt was interrupted", impossible);
-    }
-  }
-
-  @Override
-  public boolean tryLock(long wait, TimeUnit unit) throws InterruptedException {
-    return own(Waits.nanos(wait, unit), Optional.empty(), true);
-  }
-
-  @Override
-  public boolean tryLock(long wait, long leaseTime, TimeUnit unit) throws InterruptedException {
-    Optional<Duration> bound = Waits.checkedLeaseTime(leaseTime, unit);
-    return own(Waits.nanos(wait, unit), bound, true);
-  }
-
-  @Override
-  public boolean tryLock(Duration wait) throws InterruptedException {
-    return own(Waits.checkedNanos(wait), Optional.empty(), true);
-  }
-
-  @Override
-  public boolean tryLock(Duration wait, Duration leaseTime) throws InterruptedException {
-    Optional<Duration> bound = Optional.of(Waits.checkedLeaseTime(leaseTime));
-    return own(Waits.checkedNanos(wait), bound, true);
-  }
-
-  /** Returns with all locks or not at all: the caller has no result to look at. */
-  private void ownWithoutLimit(boolean interruptible) throws InterruptedException {
-    if (!own(Waits.MAX.toNanos(), Optional.empty(), interruptible)) {
-      throw new LockNotAcquiredException(
-          name() + " were not granted. Try again.", name(), client.store(), null);
-    }
-  }
-
-  private boolean own(long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
+  protected boolean own(long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException {
     if (interruptible && Thread.interrupted()) {
       throw new InterruptedException("Interrupted before asking for " + name());
@@ -186,11 +129,6 @@ public final class MultiLock implements DistributedLock {
   }
 
   @Override
-  public Condition newCondition() {
-    return members.get(0).newCondition();
-  }
-
-  @Override
   public boolean isHeldByCurrentThread() {
     return ownership.observeHeld();
   }
@@ -210,11 +148,6 @@ public final class MultiLock implements DistributedLock {
   }
 
   // ---- as a handle -------------------------------------------------------------------------
-
-  @Override
-  public Lease acquire() throws InterruptedException {
-    return acquire(client.defaultWait());
-  }
 
   @Override
   public Lease acquire(Duration wait) throws InterruptedException {
@@ -241,11 +174,6 @@ public final class MultiLock implements DistributedLock {
     End end = await(wantedHandles(waitNanos), true);
     throwFailure(end);
     return end;
-  }
-
-  @Override
-  public CompletableFuture<Lease> acquireAsync() {
-    return acquireAsync(client.defaultWait());
   }
 
   @Override
@@ -334,8 +262,11 @@ public final class MultiLock implements DistributedLock {
     Waits.checkedMinimum(member.options().atLeast(), bound);
     // Without a wait nothing passes between the first grant and the last, so it goes along.
     Optional<Duration> atOnce = waitNanos > NO_WAIT ? Optional.empty() : bound;
-    AcquireSpec spec = member.spec(waitNanos, atOnce, owned);
-    return new Wanted(member, spec.note().isEmpty() ? spec.noted(noteFor(member)) : spec, bound);
+    LockOptions options = member.options().withLeaseTime(atOnce);
+    if (options.note().isEmpty()) {
+      options = options.withNote(noteFor(member));
+    }
+    return new Wanted(member, member.spec(waitNanos, options, owned), bound);
   }
 
   /** So that whoever inspects a member sees why it is held while another is waited for. */

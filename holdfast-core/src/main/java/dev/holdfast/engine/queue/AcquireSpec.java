@@ -1,132 +1,76 @@
 package dev.holdfast.engine.queue;
 
+import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import java.time.Duration;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller asks for.
+ * The parameters of one acquisition.
  *
- * @param units how many units: {@link Request#ALL} of a lock to have it alone
- * @param mayWait whether it waits at all
- * @param unlimited whether it waits without limit
- * @param deadlineNanos when it stops to wait, on the monotonic clock
- * @param fair whether strict order is asked for
- * @param leaseTime the bound of the lease; empty for one that the session keeps
- * @param owner the thread that shall own the lock; null for a handle
+ * @param units {@link Request#ALL} for an exclusive lock
+ * @param deadlineNanos when the wait ends, on the monotonic clock
+ * @param owner the thread that will own the lock; null for a handle
  * @param caller the acquiring thread; a handle may have been passed on since
- * @param thread the asking thread's name, for people
- * @param note a text for people
- * @param atLeast the minimum hold time; zero for none
- * @param part its part in a call for several requests; null to be asked for alone
+ * @param thread the caller's name at the time of the call
+ * @param part its slot in a batch; null if it is sent on its own
  */
 public record AcquireSpec(
     int units,
-    boolean mayWait,
-    boolean unlimited,
+    long waitNanos,
     long deadlineNanos,
-    boolean fair,
-    Optional<Duration> leaseTime,
+    LockOptions options,
     @Nullable Thread owner,
     Thread caller,
     String thread,
-    String note,
-    Duration atLeast,
     BatchRequest.@Nullable Part part) {
 
-  /** Asks alone. */
-  public AcquireSpec(
-      int units,
-      boolean mayWait,
-      boolean unlimited,
-      long deadlineNanos,
-      boolean fair,
-      Optional<Duration> leaseTime,
-      @Nullable Thread owner,
-      Thread caller,
-      String thread,
-      String note) {
-    this(
-        units,
-        mayWait,
-        unlimited,
-        deadlineNanos,
-        fair,
-        leaseTime,
-        owner,
-        caller,
-        thread,
-        note,
-        Duration.ZERO,
-        null);
-  }
-
-  /** The same, waited for until another moment. */
-  public AcquireSpec until(long otherDeadlineNanos) {
+  /** An acquisition by the calling thread, which will either own the lock or get a handle. */
+  public static AcquireSpec of(
+      int units, long waitNanos, long nowNanos, LockOptions options, boolean owned) {
+    Thread caller = Thread.currentThread();
+    Thread owner = owned ? caller : null;
     return new AcquireSpec(
-        units,
-        mayWait,
-        false,
-        otherDeadlineNanos,
-        fair,
-        leaseTime,
-        owner,
-        caller,
-        thread,
-        note,
-        atLeast,
-        null);
+        units, waitNanos, nowNanos + waitNanos, options, owner, caller, caller.getName(), null);
   }
 
-  /** The same, at once or not at all, together with others. */
-  public AcquireSpec batch(BatchRequest.Part itsPart) {
-    return new AcquireSpec(
-        units,
-        false,
-        false,
-        deadlineNanos,
-        fair,
-        leaseTime,
-        owner,
-        caller,
-        thread,
-        note,
-        atLeast,
-        itsPart);
+  /** A copy that waits no longer than {@code limitNanos} from now. */
+  public AcquireSpec limit(long limitNanos, long nowNanos) {
+    long untilNanos = nowNanos + Math.min(limitNanos, deadlineNanos - nowNanos);
+    return new AcquireSpec(units, limitNanos, untilNanos, options, owner, caller, thread, null);
   }
 
-  /** The same with another text for people. */
-  public AcquireSpec noted(String otherNote) {
-    return new AcquireSpec(
-        units,
-        mayWait,
-        unlimited,
-        deadlineNanos,
-        fair,
-        leaseTime,
-        owner,
-        caller,
-        thread,
-        otherNote,
-        atLeast,
-        null);
+  /** A copy that is sent in a batch and does not wait. */
+  public AcquireSpec batch(BatchRequest.Part slot) {
+    return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, thread, slot);
   }
 
-  /** The request to the store for it. */
-  Request toRequest(RequestId id, ResourceId resource) {
-    return new Request(id, resource, units, mayWait, fair, leaseTime, thread, note);
+  public boolean mayWait() {
+    return waitNanos > 0;
   }
 
-  /** The mode in which its owner owns the lock, if it has one. */
+  public boolean unlimited() {
+    return waitNanos >= Waits.NANOS_MAX;
+  }
+
   public LockMode mode() {
     return units == Request.ALL ? LockMode.WRITE : LockMode.READ;
   }
 
-  /** Whether a thread asks for a handle, which any thread may close. */
-  boolean isHandleOf(Thread asking) {
-    return owner == null && caller == asking;
+  Request toRequest(RequestId id, ResourceId resource) {
+    return new Request(
+        id,
+        resource,
+        units,
+        mayWait(),
+        options.fair(),
+        options.leaseTime(),
+        thread,
+        options.note());
+  }
+
+  boolean isHandleOf(Thread acquirer) {
+    return owner == null && caller == acquirer;
   }
 }

@@ -5,6 +5,8 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -26,14 +28,6 @@ public final class BatchRequest {
   // Written once, before the answers are told; read by whoever has heard them.
   private volatile int stoppedAt = -1;
 
-  /** Where the answer to one of the requests goes, under no mutex. */
-  @FunctionalInterface
-  interface Answered {
-
-    /** The store has answered, or not. */
-    void answer(@Nullable RequestAnswer answer, @Nullable Throwable failure);
-  }
-
   /** One of the requests. */
   public final class Part {
 
@@ -41,22 +35,31 @@ public final class BatchRequest {
     private boolean decided;
     private @Nullable ClientSession session;
     private @Nullable Request request;
-    private @Nullable Answered answered;
+    private final CompletableFuture<RequestAnswer> response = new CompletableFuture<>();
 
     private Part() {}
 
-    /** It is ready to be sent; false if it was before, and then it is asked for alone. */
-    boolean join(ClientSession itsSession, Request itsRequest, Answered whereTo) {
+    /** Adds the request to the batch. A retry is sent on its own. */
+    CompletionStage<RequestAnswer> submit(ClientSession session, Request request) {
+      return decide(session, request) ? response : session.store().request(request);
+    }
+
+    /** Stops the batch from waiting for this request, unless it has been submitted. */
+    public void leave() {
+      decide(null, null);
+    }
+
+    private boolean decide(@Nullable ClientSession session, @Nullable Request request) {
       boolean last;
       mutex.lock();
       try {
         if (decided) {
           return false;
         }
-        session = itsSession;
-        request = itsRequest;
-        answered = whereTo;
-        last = decide(this);
+        decided = true;
+        this.session = session;
+        this.request = request;
+        last = --undecided == 0;
       } finally {
         mutex.unlock();
       }
@@ -64,20 +67,6 @@ public final class BatchRequest {
         send();
       }
       return true;
-    }
-
-    /** Its wait is over: if it has not joined, it will not. */
-    public void leave() {
-      boolean last;
-      mutex.lock();
-      try {
-        last = !decided && decide(this);
-      } finally {
-        mutex.unlock();
-      }
-      if (last) {
-        send();
-      }
     }
   }
 
@@ -103,13 +92,6 @@ public final class BatchRequest {
   /** Which request could not be granted, once all were answered; -1 if that is not known. */
   public int stoppedAt() {
     return stoppedAt;
-  }
-
-  /** Called under the mutex. */
-  private boolean decide(Part part) {
-    part.decided = true;
-    undecided--;
-    return undecided == 0;
   }
 
   private void send() {
@@ -145,14 +127,12 @@ public final class BatchRequest {
       stoppedAt = stopped ? answers.size() - 1 : -1;
     }
     for (int i = 0; i < parts.size(); i++) {
-      Answered answered = parts.get(i).answered;
-      if (answered == null) {
-        continue;
-      }
+      CompletableFuture<RequestAnswer> response = parts.get(i).response;
       if (answers == null) {
-        answered.answer(null, failure);
+        response.completeExceptionally(
+            failure == null ? new NullPointerException("The store returned null") : failure);
       } else {
-        answered.answer(i < answers.size() ? answers.get(i) : new RequestAnswer.Refused(), null);
+        response.complete(i < answers.size() ? answers.get(i) : new RequestAnswer.Refused());
       }
     }
   }

@@ -105,7 +105,7 @@ public final class EngineLease {
       int handoffs,
       long nowNanos,
       Effects effects) {
-    Optional<Duration> leaseTime = spec.leaseTime();
+    Optional<Duration> leaseTime = spec.options().leaseTime();
     if (leaseTime.isEmpty()) {
       return new EngineLease(queue, request, spec, handoffs, nowNanos, false, nowNanos);
     }
@@ -212,7 +212,7 @@ public final class EngineLease {
         Duration.ofNanos(Math.max(0, nowNanos - acquiredNanos)),
         Duration.ofNanos(remainingNanos(nowNanos)),
         spec.thread(),
-        spec.note());
+        spec.options().note());
   }
 
   /** Why it was lost; null if it was not. */
@@ -258,7 +258,7 @@ public final class EngineLease {
    * request is not known outside. Called under the queue's mutex.
    */
   boolean mayBeHandedOn() {
-    return !bounded && !spec.fair() && !keepsRequest;
+    return !bounded && !spec.options().fair() && !keepsRequest;
   }
 
   /** Its request becomes known outside. Called under the queue's mutex. */

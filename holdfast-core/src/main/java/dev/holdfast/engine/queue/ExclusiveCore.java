@@ -38,7 +38,7 @@ final class ExclusiveCore extends QueueCore {
       waiter.fail(closed(), effects);
     } else if (!waiter.spec().mayWait() && (busy() || cores.sharedNow())) {
       waiter.refuse(effects);
-    } else if (!waiter.spec().mayWait() || waiter.spec().fair()) {
+    } else if (!waiter.spec().mayWait() || waiter.spec().options().fair()) {
       askFor(waiter, effects);
     } else {
       waiting.share(waiter);
@@ -77,7 +77,7 @@ final class ExclusiveCore extends QueueCore {
     if (head != null && waiting.pending() == null && !handoffLikely && !client.closed()) {
       StoreRequest request = newRequest(head);
       waiting.setPending(request);
-      request.start(effects);
+      request.advance(effects);
     }
   }
 
@@ -103,7 +103,7 @@ final class ExclusiveCore extends QueueCore {
       if (handedOn(lease, nowNanos, effects)) {
         return CompletableFuture.completedFuture(ReleaseOutcome.HANDED_ON);
       }
-      released = lease.request().release(effects);
+      released = lease.request().releasing().begin(effects);
     } else {
       endWork(lease, effects);
     }
@@ -136,8 +136,8 @@ final class ExclusiveCore extends QueueCore {
     StoreRequest request = lease.request();
     if (next == null
         || !lease.mayBeHandedOn()
-        || next.spec().leaseTime().isPresent()
-        || !next.spec().atLeast().isZero()
+        || next.spec().options().leaseTime().isPresent()
+        || !next.spec().options().atLeast().isZero()
         || !request.handoffAllowed(lease.handoffs(), nowNanos)) {
       return false;
     }
@@ -214,7 +214,7 @@ final class ExclusiveCore extends QueueCore {
 
   private static boolean fits(StoreRequest request, Waiter waiter) {
     return !request.boundedFromFirstSending()
-        || request.request().leaseTime().equals(waiter.spec().leaseTime());
+        || request.request().leaseTime().equals(waiter.spec().options().leaseTime());
   }
 
   // ---- the end -----------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.engine.session.EngineContext;
-import dev.holdfast.spi.Scheduler.Timer;
+import dev.holdfast.engine.time.TimerSlot;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -15,23 +15,19 @@ public final class LeakDetector {
 
   private static final Logger LOGGER = System.getLogger(LeakDetector.class.getName());
 
-  private final EngineContext context;
+  private final TimerSlot timer;
   private final long periodNanos;
   private final Collection<LocalQueue> queues;
-  // Written by the constructor and the timer thread; end() may cancel a timer that has just run.
-  private volatile Timer timer;
-  private volatile boolean ended;
 
   public LeakDetector(EngineContext context, Duration ttl, Collection<LocalQueue> queues) {
-    this.context = context;
+    this.timer = new TimerSlot(context.scheduler());
     this.periodNanos = ttl.toNanos();
     this.queues = queues;
-    this.timer = context.scheduler().schedule(this::look, periodNanos);
+    timer.schedule(this::look, periodNanos);
   }
 
   public void end() {
-    ended = true;
-    timer.cancel();
+    timer.close();
   }
 
   private void look() {
@@ -45,8 +41,6 @@ public final class LeakDetector {
             queue.resource().name());
       }
     }
-    if (!ended) {
-      timer = context.scheduler().schedule(this::look, periodNanos);
-    }
+    timer.schedule(this::look, periodNanos);
   }
 }

@@ -2,9 +2,9 @@ package dev.holdfast.engine.queue;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.request.Effects;
-import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.Scheduler.Timer;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +45,7 @@ public final class MinimumHold {
               lease.keepRequest();
               // Threads that counted on a local handoff must queue in the store.
               lease.request().core().goOn(effects);
-              return lease.request().minimum().send(minimum, effects);
+              return lease.request().releasing().minimum().send(minimum, effects);
             });
   }
 
@@ -56,7 +56,7 @@ public final class MinimumHold {
         .call(
             effects -> {
               if (lease.open()) {
-                lease.request().minimum().committed = true;
+                lease.request().releasing().minimum().committed = true;
               }
               return lease.open();
             });
@@ -64,7 +64,7 @@ public final class MinimumHold {
 
   /** Makes the lease's release remove the minimum. Takes the mutex. */
   public static void discard(EngineLease lease) {
-    lease.queue().step(effects -> lease.request().discardMinimum());
+    lease.queue().step(effects -> lease.request().releasing().discardMinimum());
   }
 
   void discard() {
@@ -110,7 +110,7 @@ public final class MinimumHold {
     return send(Duration.ZERO, effects)
         .exceptionallyCompose(
             failure ->
-                Failures.cause(failure) instanceof StoreRefusedException
+                Futures.cause(failure) instanceof StoreRefusedException
                     ? CompletableFuture.completedFuture(HoldAnswer.UNSUPPORTED)
                     : CompletableFuture.failedFuture(failure));
   }

@@ -4,61 +4,137 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.Request;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of the giving back of one request, wholly or in parts, and who waits to hear of its
- * end. Guarded by the queue, except where noted.
+ * The full and partial releases of one request, and the callers that await them. Futures complete
+ * on a store or timer thread. Mutable fields are guarded by the queue's mutex.
  */
 final class PendingRelease {
 
   private static final Logger LOGGER = System.getLogger(PendingRelease.class.getName());
 
-  // Completed by the timer or a thread of the store; waited for by whoever releases.
+  private record Partial(int left, CompletableFuture<ReleaseOutcome> done) {}
+
+  private final LocalQueue queue;
+  private final StoreRequest request;
   private final CompletableFuture<ReleaseOutcome> done = new CompletableFuture<>();
-  // Volatile: read by whoever waits. Why the last call had no answer.
+
+  // Null until the first partial release.
+  private @Nullable ArrayDeque<Partial> partials;
+  private @Nullable MinimumHold minimum;
   private volatile @Nullable HoldfastException failure;
   private int calls;
   private boolean processChanged;
+
+  PendingRelease(LocalQueue queue, StoreRequest request) {
+    this.queue = queue;
+    this.request = request;
+  }
 
   CompletableFuture<ReleaseOutcome> done() {
     return done;
   }
 
-  /** Why the last call had no answer; read without the mutex too. */
+  /** Why the last call failed. Needs no mutex. */
   @Nullable HoldfastException failure() {
     return failure;
   }
 
-  /** A release is sent. */
-  void sent() {
-    calls++;
+  /** The request's minimum hold, created on first use. */
+  MinimumHold minimum() {
+    if (minimum == null) {
+      minimum = new MinimumHold(queue, request);
+      queue.minimums().add(minimum);
+    }
+    return minimum;
   }
 
-  /** Another process of the store may answer than the one that granted. */
+  void discardMinimum() {
+    if (minimum != null) {
+      minimum.discard();
+    }
+  }
+
+  /** The holder releases its lease. */
+  CompletableFuture<ReleaseOutcome> begin(Effects effects) {
+    if (minimum != null && minimum.delayRelease()) {
+      return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
+    }
+    request.withdraw(effects);
+    return done;
+  }
+
+  /** Prepares one attempt to release, which is started outside the mutex. */
+  Supplier<CompletionStage<ReleaseAnswer>> nextCall(Effects effects) {
+    calls++;
+    if (minimum == null) {
+      return this::call;
+    }
+    CompletableFuture<?> ready = minimum.beforeRelease(effects);
+    return () -> ready.thenCompose(unused -> call());
+  }
+
+  private CompletionStage<ReleaseAnswer> call() {
+    return request.session().store().release(request.resource(), request.id());
+  }
+
+  /** The server that responds may not be the one that granted. */
   void processChanged() {
     processChanged = true;
   }
 
-  /** What the answer to a release means. */
   ReleaseOutcome outcome(ReleaseAnswer answer, boolean shared) {
     return ReleaseVerdict.of(answer, shared, calls > 1, processChanged);
   }
 
-  /** A call was answered. */
-  void answered() {
-    failure = null;
+  /** Logs a refusal once, because retrying alone will not resolve it. */
+  void failed(HoldfastException cause, Effects effects) {
+    if (cause instanceof StoreRefusedException && !(failure instanceof StoreRefusedException)) {
+      String message = "The store refused to release '" + request.resource().name() + "'";
+      effects.add(() -> LOGGER.log(Level.WARNING, message, cause));
+    }
+    failure = cause;
   }
 
-  /** A call had no answer. A refusal does not pass by itself, so somebody hears of it, once. */
-  void failed(HoldfastException why, String name, Effects effects) {
-    boolean refusedBefore = failure instanceof StoreRefusedException;
-    failure = why;
-    if (why instanceof StoreRefusedException && !refusedBefore) {
-      effects.add(() -> LOGGER.log(Level.WARNING, "The release of '" + name + "' is refused", why));
+  /** The units left after partial releases; {@link Request#ALL} if there were none. */
+  int unitsKept() {
+    return partials == null ? Request.ALL : request.units();
+  }
+
+  CompletableFuture<ReleaseOutcome> beginPartial(int left) {
+    if (partials == null) {
+      partials = new ArrayDeque<>(1);
+    }
+    partials.addLast(new Partial(left, new CompletableFuture<>()));
+    return partials.getLast().done();
+  }
+
+  void confirmPartial(int left, Effects effects) {
+    failure = null;
+    endPartials(left, ReleaseOutcome.SHRUNK, effects);
+  }
+
+  private void endPartials(int left, ReleaseOutcome outcome, Effects effects) {
+    while (partials != null && !partials.isEmpty() && partials.getFirst().left() >= left) {
+      Partial partial = partials.removeFirst();
+      effects.add(() -> partial.done().complete(outcome));
+    }
+  }
+
+  void finish(ReleaseOutcome outcome, Effects effects) {
+    effects.add(() -> done.complete(outcome));
+    endPartials(0, outcome == ReleaseOutcome.RELEASED ? ReleaseOutcome.SHRUNK : outcome, effects);
+    if (minimum != null) {
+      minimum.endDelay(effects);
+      queue.minimums().remove(minimum);
     }
   }
 }

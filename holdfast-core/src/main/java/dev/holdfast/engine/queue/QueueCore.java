@@ -59,7 +59,7 @@ abstract class QueueCore {
     if (waiter.spec().mayWait()) {
       cores.exclusive().othersWait();
     }
-    request.start(effects);
+    request.advance(effects);
   }
 
   final StoreRequest newRequest(Waiter waiter) {
@@ -200,16 +200,6 @@ abstract class QueueCore {
 
   // ---- events of requests ------------------------------------------------------------------
 
-  /** The store gives signs of life. */
-  final void contact() {
-    queue.outage().reset();
-  }
-
-  /** The store gives no sign of life. */
-  final void silent() {
-    queue.outage().begin(context.time().nanos());
-  }
-
   /**
    * The store has granted a request. When the answer took longer than the lease lasts, nobody gets
    * it: it goes back, and whoever can still wait is asked for anew. The new request is bounded only
@@ -346,10 +336,10 @@ abstract class QueueCore {
   abstract List<CompletableFuture<ReleaseOutcome>> close(Effects effects);
 
   final HoldfastException closed() {
-    return QueueFailures.closed(resource.name(), context.store().address());
+    return client.closedFailure(resource.name());
   }
 
   private HoldfastException unreachable() {
-    return QueueFailures.unreachable(resource.name(), context.store(), queue.outage().reason());
+    return queue.outage().failure(context.store(), resource, ". Nothing was acquired.");
   }
 }

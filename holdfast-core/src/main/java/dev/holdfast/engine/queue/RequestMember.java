@@ -3,13 +3,13 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.spi.Grant;
-import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request as its session sees it: brings the session's events under the queue's mutex. Events
@@ -20,6 +20,8 @@ final class RequestMember implements SessionMember {
 
   private final LocalQueue queue;
   private final StoreRequest request;
+  // Guarded by the queue's mutex; created on first use.
+  private @Nullable RevocationHandler revocations;
 
   RequestMember(LocalQueue queue, StoreRequest request) {
     this.queue = queue;
@@ -47,38 +49,40 @@ final class RequestMember implements SessionMember {
   }
 
   @Override
-  public void onLatchEnded(long round, LatchEnd end) {
-    // A lock is no latch.
-  }
-
-  @Override
   public void onRevoked(Revocation revocation, Runnable acknowledge) {
     queue.step(
         effects -> {
-          boolean released = request.revoked(revocation, effects);
-          effects.add(
-              () -> {
-                if (released) {
-                  var unused = request.released().thenRun(acknowledge);
-                } else {
-                  acknowledge.run();
-                }
-              });
+          if (revocations == null) {
+            revocations = new RevocationHandler(queue, request);
+          }
+          revocations.revoke(revocation, acknowledge, effects);
         });
   }
 
   @Override
   public void onDetached() {
     if (request.state() != RequestState.DONE) {
-      queue.step(effects -> request.detached());
+      queue.step(
+          effects -> {
+            // A notification about other waiters may be lost from now on.
+            request.budget().othersWait(queue.client().nanos());
+            queue.outage().begin(queue.client().nanos());
+          });
     }
   }
 
   @Override
   public void onAttached(Phase phase, boolean processChanged) {
     RequestState state = request.state();
-    if (phase == Phase.RELEASES ? state == RequestState.RELEASING : state.waits()) {
-      queue.step(effects -> request.attached(processChanged, effects));
+    boolean resend = state.waits() || state == RequestState.SHRINKING;
+    if (phase == Phase.RELEASES ? state == RequestState.RELEASING : resend) {
+      queue.step(
+          effects -> {
+            if (processChanged && !request.firstAnswerPending()) {
+              request.releasing().processChanged();
+            }
+            request.advance(effects);
+          });
     } else if (phase == Phase.RELEASES && state.holds()) {
       queue.step(effects -> queue.outage().reset());
     }
@@ -86,11 +90,8 @@ final class RequestMember implements SessionMember {
 
   @Override
   public void onStillDetached() {
-    RequestState state = request.state();
-    if (state == RequestState.ASKING
-        || state == RequestState.QUEUED
-        || state == RequestState.UNSURE) {
-      queue.step(request::stillDetached);
+    if (request.state().waits()) {
+      queue.step(effects -> request.core().onStillDetached(request, effects));
     }
   }
 
@@ -105,8 +106,11 @@ final class RequestMember implements SessionMember {
   }
 
   @Override
-  public void onMissing() {
-    queue.step(effects -> request.lost(LossReason.STORE_SAID, effects));
+  public void onMissing(DetectedBy source) {
+    switch (source) {
+      case RECONNECT -> queue.step(effects -> request.lost(LossReason.STORE_SAID, effects));
+      case CHECK -> queue.step(request::loseAndRelease);
+    }
   }
 
   @Override
@@ -116,22 +120,24 @@ final class RequestMember implements SessionMember {
   }
 
   @Override
-  public void onFoundMissing() {
-    queue.step(request::missing);
-  }
-
-  @Override
   public void onSessionLost(LossReason reason) {
     queue.step(effects -> request.lost(reason, effects));
   }
 
   @Override
   public void poll() {
-    queue.step(request::onRetry);
+    queue.step(request::advance);
   }
 
   @Override
   public Optional<Known> known() {
-    return queue.read(request::known);
+    return queue.read(this::snapshot);
+  }
+
+  private Optional<Known> snapshot() {
+    RequestState state = request.state();
+    return state.active()
+        ? Optional.of(new Known(id(), resource(), state.holds(), request.releasing().unitsKept()))
+        : Optional.empty();
   }
 }

@@ -8,6 +8,8 @@ import dev.holdfast.spi.Scheduler.Timer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What follows when an operator has taken a lease away: it is lost at once, and the store learns of
@@ -24,27 +26,50 @@ final class RevocationHandler {
   private static final int SESSION_PART = 2;
 
   private final LocalQueue queue;
-  private final EngineLease lease;
+  private final StoreRequest request;
+  // Guarded by the queue's mutex. Null until a lease of the request has been revoked.
+  private @Nullable EngineLease revoked;
 
-  RevocationHandler(LocalQueue queue, EngineLease lease) {
+  RevocationHandler(LocalQueue queue, StoreRequest request) {
     this.queue = queue;
-    this.lease = lease;
+    this.request = request;
   }
 
-  /** Called under the mutex. */
-  void begin(QueueCore core, Revocation revocation, Effects effects) {
-    effects.add(() -> log(revocation));
+  /** Called under the mutex, possibly several times for one revocation. */
+  void revoke(Revocation revocation, Runnable acknowledge, Effects effects) {
+    EngineLease lease = request.core().leaseOf(request);
+    if (lease != null && !revocation.means(lease.token())) {
+      // That lease has already ended with a local handoff.
+      effects.add(acknowledge);
+      return;
+    }
+    if (lease != null) {
+      lose(lease, revocation, effects);
+    } else if (revoked == null || revocation.force()) {
+      if (revoked != null) {
+        revoked.forced();
+      }
+      request.withdraw(effects);
+      request.core().onLost(request, LossReason.REVOKED, effects);
+    }
+    CompletionStage<?> released = request.released();
+    effects.add(() -> released.thenRun(acknowledge));
+  }
+
+  private void lose(EngineLease lease, Revocation revocation, Effects effects) {
+    revoked = lease;
+    request.releasing().discardMinimum();
+    effects.add(() -> log(lease, revocation));
     if (revocation.force()) {
-      // The lock has passed on, or is about to; there is nothing to wait with.
-      lease.request().withdraw(effects);
-      core.onLost(lease.request(), LossReason.REVOKED_BY_FORCE, effects);
+      request.withdraw(effects);
+      request.core().onLost(request, LossReason.REVOKED_BY_FORCE, effects);
     } else {
-      core.onLost(lease.request(), LossReason.REVOKED, effects);
-      effects.add(this::takeBack);
+      request.core().onLost(request, LossReason.REVOKED, effects);
+      effects.add(() -> releaseAfterCallbacks(lease));
     }
   }
 
-  private void log(Revocation revocation) {
+  private void log(EngineLease lease, Revocation revocation) {
     LOGGER.log(
         Level.WARNING,
         "{0}'': {1} has taken the lease with token {2} away{3}; it is lost",
@@ -54,15 +79,14 @@ final class RevocationHandler {
         revocation.force() ? " by force" : "");
   }
 
-  /** Takes the request back in time. Comes when the actions were handed over. */
-  private void takeBack() {
-    Runnable withdrawal = () -> queue.step(lease.request()::withdraw);
+  private void releaseAfterCallbacks(EngineLease lease) {
+    Runnable withdrawal = () -> queue.step(request::withdraw);
     CompletableFuture<?> told = lease.lossTold();
     if (told == null) {
       withdrawal.run();
       return;
     }
-    long limitNanos = lease.request().session().ttl().toNanos() / SESSION_PART;
+    long limitNanos = request.session().ttl().toNanos() / SESSION_PART;
     Timer limit = queue.context().scheduler().schedule(withdrawal, limitNanos);
     var unused =
         told.thenRun(

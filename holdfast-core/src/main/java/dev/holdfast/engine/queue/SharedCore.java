@@ -97,7 +97,7 @@ final class SharedCore extends QueueCore {
     if (lease.open()) {
       lease.release();
       drop(lease);
-      return lease.request().release(effects);
+      return lease.request().releasing().begin(effects);
     }
     endWork(lease, effects);
     return lease.request().released();

@@ -4,93 +4,72 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.request.Effects;
-import dev.holdfast.engine.session.ClientSession;
-import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.request.RequestDriver;
+import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
-import dev.holdfast.spi.RequestId;
-import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.spi.Revocation;
-import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreLease.OwnRequest;
+import dev.holdfast.spi.StoreSession;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives one request to the store, from the first asking until the store has nothing of it left.
+ * The state machine of one lock or semaphore request, until the store has no trace of it.
  *
- * <p>At most one call about the request is in flight, so calls can't overtake each other: a
- * withdrawal waits for the answer before it. A call without an answer is made again, on the next
- * connection or after a pause; since every call names the request's own id, that changes nothing
- * more.
- *
- * <p>All fields are guarded by the queue's mutex, except where noted.
+ * <p>Mutable fields are guarded by the queue's mutex. Lease checks and session events read the
+ * volatile ones without it.
  */
-final class StoreRequest implements StoreCalls.Answers {
+final class StoreRequest extends RequestDriver {
+
+  /** How the request reaches its grant, which decides when its lease time starts. */
+  private enum Route {
+    UNSENT,
+    DIRECT,
+    THROUGH_QUEUE
+  }
 
   private final LocalQueue queue;
   private final Request request;
-  private final StoreCalls calls;
+  private final BatchRequest.@Nullable Part part;
   private final RequestMember member;
+  private final PendingRelease releasing;
   private final HandoffBudget budget = new HandoffBudget();
-  private final PendingRelease releasing = new PendingRelease();
 
-  // Volatile: read without the mutex to skip members that have nothing to do.
-  private volatile RequestState state = RequestState.ASKING;
-  // Volatile: written once, before a grant can come; read by lease checks without the mutex.
-  private volatile @Nullable ClientSession session;
-  // Volatile: part of a lease's validity. When the last call that refreshed the record was sent.
+  private volatile RequestState state = RequestState.REQUESTING;
   private volatile long recordNanos;
-  // Whom it serves: those who share, once its lease is no longer exclusive.
+  private Route route = Route.UNSENT;
   private QueueCore core;
   private int units;
-  // Null as long as it was never to keep fewer units than granted.
-  private @Nullable PartialReleases shrinking;
-  private @Nullable MinimumHold minimum;
-  private boolean inFlight;
-  // Whether the call in flight refreshes the record of a lease, rather than asking for one.
-  private boolean refreshing;
-  private boolean withdrawn;
-  // The lease of it that was taken away: what follows from that is under way.
-  private @Nullable EngineLease takenAway;
-  private boolean wasQueued;
-  private int failures;
   private long firstSentNanos;
 
   StoreRequest(
       LocalQueue queue, QueueCore core, Request request, BatchRequest.@Nullable Part part) {
+    super(queue.client(), request.id(), request.resource(), queue.outage());
     this.queue = queue;
     this.core = core;
     this.request = request;
+    this.part = part;
     this.units = request.units();
-    this.calls = new StoreCalls(queue, request, part, this);
     this.member = new RequestMember(queue, this);
-  }
-
-  RequestId id() {
-    return request.id();
-  }
-
-  ResourceId resource() {
-    return request.resource();
+    this.releasing = new PendingRelease(queue, this);
   }
 
   Request request() {
     return request;
   }
 
-  /** Read without the mutex too. */
   RequestState state() {
     return state;
   }
 
-  /** When the last call that refreshed the record was sent; read without the mutex too. */
+  /** When the last call that refreshed the store's record was sent. */
   long recordNanos() {
     return recordNanos;
   }
@@ -103,17 +82,16 @@ final class StoreRequest implements StoreCalls.Answers {
     return core;
   }
 
-  /** Others are served by it from now on. */
+  /** A downgrade moves the request to the shared core. */
   void moveTo(QueueCore other) {
     core = other;
   }
 
-  /** How many units are asked for, were granted, or are kept. */
+  /** The units requested, granted or kept. */
   int units() {
     return units;
   }
 
-  /** What is known of its giving back. */
   PendingRelease releasing() {
     return releasing;
   }
@@ -122,27 +100,11 @@ final class StoreRequest implements StoreCalls.Answers {
     return releasing.done();
   }
 
-  /** The session that it hangs on; only once it was sent. */
-  ClientSession session() {
-    ClientSession joined = session;
-    if (joined == null) {
-      throw new IllegalStateException("Request " + id() + " has no session yet");
-    }
-    return joined;
-  }
-
-  /** Whether nobody knows yet what the store thinks of it, and no call has failed. */
   boolean firstAnswerPending() {
-    return state == RequestState.ASKING && failures == 0;
+    return state == RequestState.REQUESTING;
   }
 
-  /** Whether the store can't be reached about it at present. */
-  boolean failing() {
-    ClientSession joined = session;
-    return failures > 0 || (joined != null && !joined.attached());
-  }
-
-  /** Validity by session and by record; read without the mutex. */
+  /** The shorter of the session's and the record's validity. Needs no mutex. */
   long remainingNanos(long nowNanos) {
     long recordTtlNanos = queue.recordTtlNanos();
     long record = recordNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
@@ -150,470 +112,262 @@ final class StoreRequest implements StoreCalls.Answers {
   }
 
   boolean handoffAllowed(int handoffs, long nowNanos) {
-    return !withdrawn
+    return state.holds()
         && !session().suspect(nowNanos)
         && budget.allows(handoffs, nowNanos, session().ttl().toNanos());
   }
 
-  /**
-   * Whether the store may have set the bound of the lease when it granted, and so counts from the
-   * first sending at the earliest. A request that was queued gets its bound by a settlement.
-   */
+  /** Whether the lease time may run from the first call. Otherwise {@link #settle} starts it. */
   boolean boundedFromFirstSending() {
-    return request.leaseTime().isPresent() && !wasQueued;
+    return request.leaseTime().isPresent() && route != Route.THROUGH_QUEUE;
   }
 
   long firstSentNanos() {
     return firstSentNanos;
   }
 
-  // ---- asking ------------------------------------------------------------------------------
-
-  void start(Effects effects) {
-    inFlight = true;
-    effects.add(calls::open);
+  @Override
+  protected void step(Consumer<Effects> transition) {
+    queue.step(transition);
   }
 
   @Override
-  public void onSession(
-      @Nullable ClientSession opened, @Nullable Throwable failure, Effects effects) {
-    if (state == RequestState.DONE) {
-      return;
-    }
-    if (opened == null) {
-      askFailed(failure, effects);
-    } else if (withdrawn) {
-      // Nothing was ever sent, so nothing is to be taken back.
-      finish(ReleaseOutcome.RELEASED, effects);
-    } else if (opened.join(member)) {
-      session = opened;
-      firstSentNanos = queue.context().time().nanos();
-      recordNanos = firstSentNanos;
-      effects.add(() -> calls.request(opened));
-    } else {
-      // It ended in this very moment; the keeper is about to forget it.
-      inFlight = false;
-      calls.retryLater(failures);
-    }
+  protected @Nullable SessionMember memberToJoin() {
+    return state.active() ? member : null;
   }
 
   @Override
-  public void onAnswer(
-      @Nullable RequestAnswer answer,
-      @Nullable Throwable failure,
-      long sentNanos,
-      Effects effects) {
-    if (state == RequestState.DONE) {
-      return;
-    }
-    if (answer == null) {
-      askFailed(failure, effects);
-      return;
-    }
-    boolean refreshed = refreshing && !withdrawn;
-    inFlight = false;
-    refreshing = false;
-    failures = 0;
-    core.contact();
-    recordNanos = sentNanos;
-    if (answer instanceof RequestAnswer.Granted granted) {
-      granted(granted, effects);
-    } else if (refreshed && !(answer instanceof RequestAnswer.Gone)) {
-      missing(effects);
-    } else if (answer instanceof RequestAnswer.Queued queued) {
-      queued(queued, effects);
-    } else if (answer instanceof RequestAnswer.Refused) {
-      finish(ReleaseOutcome.RELEASED, effects);
-      core.onRefused(this, effects);
-    } else if (answer instanceof RequestAnswer.Gone) {
-      effects.add(() -> session().lose(LossReason.STORE_SAID));
-    } else {
-      finish(ReleaseOutcome.RELEASED, effects);
-      core.onFailed(this, QueueFailures.hopeless(answer, request, address()), effects);
-    }
-  }
-
-  private void granted(RequestAnswer.Granted answer, Effects effects) {
-    if (!state.holds()) {
-      units = answer.units();
-    }
-    granted(answer.grant(), effects);
-    if (state == RequestState.SHRINKING) {
-      sendShrink(effects);
-    }
-  }
-
-  private void granted(Grant given, Effects effects) {
-    long nowNanos = queue.context().time().nanos();
-    if (withdrawn) {
-      if (!inFlight) {
-        sendRelease(effects);
+  protected void sendNext(Effects effects) {
+    switch (state) {
+      case REQUESTING, IN_DOUBT, QUEUED -> {
+        if (joined()) {
+          sendRequest(Call.REQUEST, effects);
+        } else {
+          openSession(effects);
+        }
       }
+      case SHRINKING -> {
+        int left = units;
+        send(
+            Call.SHRINK,
+            () -> session().store().shrink(resource(), id(), left),
+            (answer, next) -> onShrunk(answer, left, next),
+            effects);
+      }
+      case RELEASING -> {
+        if (joined()) {
+          send(Call.RELEASE, releasing.nextCall(effects), this::onReleased, effects);
+        } else {
+          finish(ReleaseOutcome.RELEASED, effects);
+        }
+      }
+      case HELD_BACK, GRANTED, DONE -> {}
+    }
+  }
+
+  @Override
+  protected void onFailure(Call call, HoldfastException failure, Effects effects) {
+    if (call == Call.SHRINK && state == RequestState.RELEASING) {
+      sendNext(effects);
+    } else if (call == Call.SHRINK || call == Call.RELEASE) {
+      releasing.failed(failure, effects);
+      retry();
+    } else if (state == RequestState.SHRINKING || state == RequestState.RELEASING) {
+      retry();
     } else if (state.holds()) {
-      if (given.sequence() != budget.grant().sequence()) {
-        // Granted anew: the store had lost it meanwhile, and others may have held the lock.
-        missing(effects);
-      } else if (given.othersWait()) {
-        budget.othersWait(nowNanos);
-      }
-    } else {
-      budget.begin(given, nowNanos);
-      session().unwatch(id());
-      if (session().suspect(nowNanos)) {
-        state = RequestState.HELD_BACK;
-      } else {
-        state = RequestState.GRANTED;
-        core.onGranted(this, effects);
-      }
-    }
-  }
-
-  private void queued(RequestAnswer.Queued answer, Effects effects) {
-    if (withdrawn) {
-      sendRelease(effects);
-    } else if (!state.holds()) {
-      state = RequestState.QUEUED;
-      wasQueued = true;
-      session().watch(member, answer.checkAgainIn());
-      core.onQueued(this, effects);
-    }
-  }
-
-  private void askFailed(@Nullable Throwable failure, Effects effects) {
-    inFlight = false;
-    refreshing = false;
-    failures++;
-    HoldfastException known = Failures.of(failure, address());
-    if (withdrawn) {
-      state = RequestState.RELEASING;
-      retry();
-    } else if (state == RequestState.SHRINKING) {
-      // Only the record's refreshment failed, before which nothing else could be sent.
-      retry();
-    } else if (state == RequestState.GRANTED || state == RequestState.HELD_BACK) {
-      // Only the record's refreshment failed; the next confirmed renewal asks again.
-      failures = 0;
-    } else if (known instanceof StoreRefusedException || queue.client().closed()) {
-      core.onFailed(this, known, effects);
+      // Only a refresh failed. The next successful renewal repeats it.
+      resetBackoff();
+    } else if (failure instanceof StoreRefusedException || client.closed()) {
+      core.onFailed(this, failure, effects);
       withdraw(effects);
     } else {
-      if (state == RequestState.ASKING) {
-        state = RequestState.UNSURE;
+      if (state == RequestState.REQUESTING) {
+        state = RequestState.IN_DOUBT;
       }
-      core.onUnreachable(this, known, effects);
-      if (!withdrawn) {
+      core.onUnreachable(this, failure, effects);
+      if (state.active()) {
         retry();
       }
     }
   }
 
-  /** Sends again after a pause, or when the next connection is attached. */
-  private void retry() {
-    ClientSession joined = session;
-    if (joined == null || joined.attached()) {
-      calls.retryLater(failures);
+  // ---- acquiring ---------------------------------------------------------------------------
+
+  private void sendRequest(Call call, Effects effects) {
+    long sentNanos = client.nanos();
+    // Only the first call carries the lease time: see boundedFromFirstSending.
+    Request sent = route == Route.UNSENT ? request : request.withoutLeaseTime();
+    if (route == Route.UNSENT) {
+      route = Route.DIRECT;
+      firstSentNanos = sentNanos;
+      recordNanos = sentNanos;
     }
+    send(
+        call,
+        () -> part == null ? session().store().request(sent) : part.submit(session(), sent),
+        (answer, next) -> onAnswer(call, answer, sentNanos, next),
+        effects);
   }
 
-  /** Sends what is wanted now, if nothing is on its way. */
-  @Override
-  public void onRetry(Effects effects) {
-    if (inFlight || state == RequestState.DONE) {
+  private void onAnswer(Call call, RequestAnswer answer, long sentNanos, Effects effects) {
+    recordNanos = sentNanos;
+    if (answer instanceof RequestAnswer.Gone) {
+      sessionGone(effects);
       return;
     }
-    ClientSession joined = session;
-    if (withdrawn) {
-      takeBack(effects);
-    } else if (joined == null) {
-      start(effects);
-    } else if (state == RequestState.SHRINKING) {
-      sendShrink(effects);
-    } else if (state == RequestState.QUEUED || state == RequestState.UNSURE) {
-      askOn(joined, effects);
+    if (answer instanceof RequestAnswer.Granted granted) {
+      if (state.waits()) {
+        units = granted.units();
+      }
+      granted(granted.grant(), effects);
+    } else if (call == Call.REFRESH && state.holds()) {
+      loseAndRelease(effects);
+    } else if (answer instanceof RequestAnswer.Queued queued) {
+      queued(queued, effects);
+    } else if (answer instanceof RequestAnswer.Refused) {
+      finish(ReleaseOutcome.RELEASED, effects);
+      core.onRefused(this, effects);
+    } else {
+      finish(ReleaseOutcome.RELEASED, effects);
+      core.onFailed(this, QueueFailures.unsatisfiable(answer, request, client.store()), effects);
+    }
+    if (!state.waits()) {
+      // A full or partial release may have been waiting for this response.
+      advance(effects);
     }
   }
 
-  private void askOn(ClientSession joined, Effects effects) {
-    inFlight = true;
-    effects.add(() -> calls.request(joined));
+  private void queued(RequestAnswer.Queued answer, Effects effects) {
+    if (state.waits()) {
+      state = RequestState.QUEUED;
+      route = Route.THROUGH_QUEUE;
+      session().watch(member, answer.checkAgainIn());
+      core.onQueued(this, effects);
+    }
+  }
+
+  /** The store pushed a grant, possibly ahead of the response to the call in flight. */
+  void pushed(Grant grant, Effects effects) {
+    if (state.active()) {
+      resetBackoff();
+      outage().reset();
+      route = Route.THROUGH_QUEUE;
+      granted(grant, effects);
+    }
+  }
+
+  private void granted(Grant grant, Effects effects) {
+    long nowNanos = client.nanos();
+    if (state.waits()) {
+      budget.begin(grant, nowNanos);
+      stopPolling();
+      // Set first, so that a concurrent renewal sees it and delivers the grant.
+      state = RequestState.HELD_BACK;
+      if (!session().suspect(nowNanos)) {
+        confirmed(false, effects);
+      }
+    } else if (state.holds() && grant.sequence() != budget.grant().sequence()) {
+      // A second grant: the store lost the first, and others may have held the lock in between.
+      loseAndRelease(effects);
+    } else if (grant.othersWait()) {
+      budget.othersWait(nowNanos);
+    }
+  }
+
+  /** The session is known to be alive: delivers a held-back grant, and refreshes an old record. */
+  void confirmed(boolean recordDue, Effects effects) {
+    if (state == RequestState.HELD_BACK) {
+      state = RequestState.GRANTED;
+      core.onGranted(this, effects);
+    }
+    if (state == RequestState.GRANTED && recordDue && idle()) {
+      sendRequest(Call.REFRESH, effects);
+    }
+  }
+
+  /** Starts the lease time in the store. Not retried: the lease's own timer enforces it too. */
+  void settle(Duration leaseTime, Effects effects) {
+    StoreSession store = session().store();
+    effects.add(() -> store.settle(resource(), id(), leaseTime).thenAccept(this::onSettled));
+  }
+
+  private void onSettled(SettleAnswer answer) {
+    if (answer == SettleAnswer.NOT_HOLDING) {
+      step(
+          effects -> {
+            if (state.active()) {
+              lost(LossReason.STORE_SAID, effects);
+            }
+          });
+    }
   }
 
   // ---- releasing ---------------------------------------------------------------------------
 
-  /** Its minimum hold, created on first use. */
-  MinimumHold minimum() {
-    if (minimum == null) {
-      minimum = new MinimumHold(queue, this);
-      queue.minimums().add(minimum);
-    }
-    return minimum;
-  }
-
-  void discardMinimum() {
-    if (minimum != null) {
-      minimum.discard();
-    }
-  }
-
-  /** Its holder releases it. */
-  CompletableFuture<ReleaseOutcome> release(Effects effects) {
-    if (minimum != null && minimum.delayRelease()) {
-      return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
-    }
-    withdraw(effects);
-    return released();
-  }
-
-  /** Takes the request back, as soon as no call about it is on its way. */
+  /** Cancels or releases the request. Idempotent. */
   void withdraw(Effects effects) {
-    if (withdrawn || state == RequestState.DONE) {
-      return;
-    }
-    withdrawn = true;
-    ClientSession joined = session;
-    if (joined != null) {
-      joined.unwatch(id());
-    }
-    if (!inFlight) {
-      takeBack(effects);
+    if (state.active()) {
+      state = RequestState.RELEASING;
+      stopPolling();
+      advance(effects);
     }
   }
 
-  private void takeBack(Effects effects) {
-    if (session == null) {
-      finish(ReleaseOutcome.RELEASED, effects);
-    } else {
-      sendRelease(effects);
-    }
-  }
-
-  private void sendRelease(Effects effects) {
-    state = RequestState.RELEASING;
-    inFlight = true;
-    releasing.sent();
-    ClientSession joined = session();
-    if (minimum == null) {
-      effects.add(() -> calls.release(joined));
-    } else {
-      CompletableFuture<?> ready = minimum.beforeRelease(effects);
-      effects.add(() -> calls.releaseAfter(ready, joined));
-    }
-  }
-
-  @Override
-  public void onReleased(
-      @Nullable ReleaseAnswer answer, @Nullable Throwable failure, Effects effects) {
-    if (state == RequestState.DONE) {
-      return;
-    }
-    inFlight = false;
-    if (answer == null) {
-      giveBackFailed(failure, effects);
-      return;
-    }
-    core.contact();
+  private void onReleased(ReleaseAnswer answer, Effects effects) {
     boolean shared = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
     finish(releasing.outcome(answer, shared), effects);
     if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
-      effects.add(() -> session().lose(LossReason.STORE_SAID));
+      sessionGone(effects);
     }
   }
 
-  private void giveBackFailed(@Nullable Throwable failure, Effects effects) {
-    failures++;
-    releasing.failed(Failures.of(failure, address()), resource().name(), effects);
-    retry();
-  }
-
-  private void finish(ReleaseOutcome outcome, Effects effects) {
-    state = RequestState.DONE;
-    ClientSession joined = session;
-    if (joined != null) {
-      joined.leave(id());
-    }
-    effects.add(() -> released().complete(outcome));
-    if (shrinking != null) {
-      shrinking.end(outcome, effects);
-    }
-    if (minimum != null) {
-      minimum.endDelay(effects);
-      queue.minimums().remove(minimum);
-    }
-    queue.requestEnds();
-  }
-
-  private String address() {
-    return queue.context().store().address();
-  }
-
-  // ---- keeping fewer units -----------------------------------------------------------------
-
-  /**
-   * Keeps fewer units of what is held.
-   *
-   * @return completes when the store has confirmed it, or has nothing left of the request
-   */
+  /** Keeps only {@code left} units. Completes when the store confirms, or the request ends. */
   CompletableFuture<ReleaseOutcome> shrink(int left, Effects effects) {
-    if (state == RequestState.DONE || withdrawn) {
+    if (!state.holds()) {
       return released();
     }
-    PartialReleases wishes = shrinking == null ? new PartialReleases() : shrinking;
-    shrinking = wishes;
-    CompletableFuture<ReleaseOutcome> shrunk = wishes.begin(left);
     units = left;
     state = RequestState.SHRINKING;
-    if (!inFlight) {
-      sendShrink(effects);
-    }
-    return shrunk;
+    advance(effects);
+    return releasing.beginPartial(left);
   }
 
-  private void sendShrink(Effects effects) {
-    inFlight = true;
-    ClientSession joined = session();
-    int left = unitsWanted();
-    effects.add(() -> calls.shrink(joined, left));
-  }
-
-  private int unitsWanted() {
-    return shrinking == null ? Request.ALL : shrinking.units();
-  }
-
-  @Override
-  public void onShrunk(
-      @Nullable ShrinkAnswer answer, @Nullable Throwable failure, int left, Effects effects) {
-    if (state == RequestState.DONE) {
-      return;
+  private void onShrunk(ShrinkAnswer answer, int left, Effects effects) {
+    if (answer == ShrinkAnswer.SHRUNK) {
+      releasing.confirmPartial(left, effects);
     }
-    inFlight = false;
-    if (answer == ShrinkAnswer.SHRUNK && shrinking != null) {
-      failures = 0;
-      core.contact();
-      releasing.answered();
-      shrinking.confirmed(left, effects);
-    }
-    if (withdrawn) {
-      sendRelease(effects);
-    } else if (answer == null) {
-      giveBackFailed(failure, effects);
-    } else if (answer == ShrinkAnswer.NOT_HOLDING) {
+    if (state == RequestState.SHRINKING && answer == ShrinkAnswer.NOT_HOLDING) {
       lost(LossReason.STORE_SAID, effects);
-    } else if (left > unitsWanted()) {
-      sendShrink(effects);
-    } else {
+    } else if (state == RequestState.SHRINKING && left <= units) {
       state = RequestState.GRANTED;
     }
+    advance(effects);
   }
 
-  /** Sets the bound of a lease that was granted through the queue. */
-  void settle(Duration leaseTime, Effects effects) {
-    ClientSession joined = session();
-    effects.add(() -> calls.settle(joined, leaseTime));
-  }
-
-  @Override
-  public void onNotSettled(Effects effects) {
-    if (!withdrawn) {
-      lost(LossReason.STORE_SAID, effects);
-    }
-  }
-
-  // ---- events of the session ---------------------------------------------------------------
-
-  /** The store has pushed a grant. */
-  void pushed(Grant given, Effects effects) {
-    if (state != RequestState.DONE && state != RequestState.RELEASING) {
-      failures = 0;
-      core.contact();
-      wasQueued = true;
-      granted(given, effects);
-    }
-  }
-
-  /** The connection is lost, and messages may be, too. */
-  void detached() {
-    budget.othersWait(queue.context().time().nanos());
-    core.silent();
-  }
-
-  /** There is still no new one. */
-  void stillDetached(Effects effects) {
-    core.onStillDetached(this, effects);
-  }
-
-  /** A new connection works. */
-  void attached(boolean changed, Effects effects) {
-    if (changed) {
-      releasing.processChanged();
-    }
-    onRetry(effects);
-  }
-
-  /** The session was confirmed: goes on with what was held back, and refreshes an old record. */
-  void confirmed(boolean recordDue, Effects effects) {
-    if (state == RequestState.HELD_BACK && !withdrawn) {
-      state = RequestState.GRANTED;
-      core.onGranted(this, effects);
-    }
-    if (state == RequestState.GRANTED && recordDue && !inFlight && !withdrawn) {
-      refreshing = true;
-      askOn(session(), effects);
-    }
-  }
-
-  /** The store has nothing of it any more. */
+  /** The store no longer has the request, and no call can recreate it. */
   void lost(LossReason reason, Effects effects) {
-    if (state == RequestState.DONE) {
-      return;
+    if (state != RequestState.DONE) {
+      finish(ReleaseOutcome.UNKNOWN, effects);
+      core.onLost(this, reason, effects);
     }
-    finish(ReleaseOutcome.UNKNOWN, effects);
-    core.onLost(this, reason, effects);
   }
 
-  /**
-   * The store does not have it, though it was held. It is taken back all the same, because a call
-   * that asks again may be on its way and would be granted anew.
-   */
-  void missing(Effects effects) {
-    if (state.holds() && !withdrawn) {
+  /** The store lost the grant. Releases anyway, because a refresh in flight may recreate it. */
+  void loseAndRelease(Effects effects) {
+    if (state.holds()) {
       withdraw(effects);
       core.onLost(this, LossReason.STORE_SAID, effects);
     }
   }
 
-  /**
-   * An operator takes a lease away; false if it is over, since the grant was handed on in this JVM.
-   */
-  boolean revoked(Revocation revocation, Effects effects) {
-    EngineLease lease = core.leaseOf(this);
-    if (lease != null) {
-      if (!revocation.means(lease.token())) {
-        return false;
-      }
-      discardMinimum();
-      takenAway = lease;
-      new RevocationHandler(queue, lease).begin(core, revocation, effects);
-    } else if (takenAway == null || revocation.force()) {
-      if (takenAway != null) {
-        takenAway.forced();
-      }
-      withdraw(effects);
-      core.onLost(this, LossReason.REVOKED, effects);
-    }
-    return true;
+  private void finish(ReleaseOutcome outcome, Effects effects) {
+    state = RequestState.DONE;
+    leaveSession();
+    releasing.finish(outcome, effects);
+    queue.requestEnds();
   }
 
-  /** What the store knows of the lease that it was granted for. */
   OwnRequest own() {
     return new OwnRequest(session().store(), resource(), id(), budget.grant().sequence());
-  }
-
-  /** What to tell a store whose process has changed. */
-  Optional<Known> known() {
-    RequestState now = state;
-    if (withdrawn || now == RequestState.DONE || now == RequestState.RELEASING) {
-      return Optional.empty();
-    }
-    return Optional.of(new Known(id(), resource(), now.holds(), unitsWanted()));
   }
 }

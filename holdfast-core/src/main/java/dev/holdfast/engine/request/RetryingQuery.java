@@ -1,9 +1,9 @@
 package dev.holdfast.engine.request;
 
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -40,8 +40,7 @@ public final class RetryingQuery<T> {
   private RetryingQuery(SessionServices client, Supplier<CompletionStage<T>> call) {
     this.client = client;
     this.call = call;
-    this.deadlineNanos =
-        client.context().time().nanos() + client.context().store().commandTimeout().toNanos();
+    this.deadlineNanos = client.nanos() + client.context().store().commandTimeout().toNanos();
   }
 
   /**
@@ -64,11 +63,11 @@ public final class RetryingQuery<T> {
   }
 
   private void onAnswer(@Nullable T value, @Nullable Throwable failure) {
-    long remainingNanos = deadlineNanos - client.context().time().nanos();
+    long remainingNanos = deadlineNanos - client.nanos();
     if (failure == null) {
       answer.complete(value);
     } else if (remainingNanos <= 0
-        || !(Failures.cause(failure) instanceof StoreUnavailableException)) {
+        || !(Futures.cause(failure) instanceof StoreUnavailableException)) {
       answer.completeExceptionally(failure);
     } else {
       boolean first = reason == null;

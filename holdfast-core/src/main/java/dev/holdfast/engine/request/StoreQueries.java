@@ -1,10 +1,12 @@
 package dev.holdfast.engine.request;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
@@ -35,33 +37,38 @@ public final class StoreQueries {
 
   private static <T> T answer(
       SessionServices client, ResourceId resource, CompletableFuture<T> asked) {
-    long limit = client.context().store().commandTimeout().multipliedBy(2).toNanos();
+    Duration limit = client.context().store().commandTimeout().multipliedBy(2);
     try {
-      if (Blocking.await(asked, limit, client.context().time())) {
-        return asked.join();
+      return await(client, asked, limit);
+    } catch (HoldfastException failure) {
+      throw Failures.forCaller(failure, resource);
+    }
+  }
+
+  /** Blocks for a response. Throws only {@link HoldfastException}. */
+  public static <T> T await(SessionServices client, CompletableFuture<T> call, Duration limit) {
+    try {
+      if (Blocking.await(call, limit.toNanos(), client.context().time())) {
+        return call.join();
       }
     } catch (RuntimeException failure) {
-      throw Failures.forCaller(Failures.of(failure, client.store()), resource);
+      throw Failures.of(failure, client.store());
     }
-    throw new StoreUnavailableException(
-        "The store " + client.store() + " did not tell who holds '" + resource.name() + "'",
-        resource.name(),
-        client.store(),
-        null);
+    String message =
+        client.context().store().description()
+            + " did not respond within "
+            + DurationText.of(limit);
+    throw new StoreUnavailableException(message, "", client.store(), null);
   }
 
   /** Asks for a message's sake: empty when the answer does not come soon. */
   public static Optional<LockView> tryInspect(SessionServices client, ResourceId resource) {
-    CompletableFuture<LockView> asked = inspectOnce(client, resource);
     try {
-      if (Blocking.await(asked, SHORT.toNanos(), client.context().time())) {
-        return Optional.of(asked.join());
-      }
-    } catch (RuntimeException failure) {
-      // The message that this was for says less; what failed is said by the caller's own failure.
+      return Optional.of(await(client, inspectOnce(client, resource), SHORT));
+    } catch (HoldfastException ignored) {
+      // The caller reports its own failure, with less detail.
       return Optional.empty();
     }
-    return Optional.empty();
   }
 
   /** Asks. */

@@ -7,8 +7,8 @@ import dev.holdfast.engine.lease.AcquireFailures;
 import dev.holdfast.engine.lease.AsyncAcquisition;
 import dev.holdfast.engine.lease.BlockingAcquisition;
 import dev.holdfast.engine.lease.LeaseServices;
-import dev.holdfast.engine.lease.LockOptions;
 import dev.holdfast.engine.queue.AcquireSpec;
+import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.time.Waits;
@@ -47,17 +47,12 @@ public final class EngineSemaphore implements DistributedSemaphore {
   @Override
   public DistributedSemaphore leaseTime(Duration leaseTime) {
     Optional<Duration> bound = Optional.of(Objects.requireNonNull(leaseTime, "leaseTime"));
-    return with(new LockOptions(options.fair(), bound, options.note(), Duration.ZERO));
+    return with(options.withLeaseTime(bound));
   }
 
   @Override
   public DistributedSemaphore note(String note) {
-    return with(
-        new LockOptions(
-            options.fair(),
-            options.leaseTime(),
-            Objects.requireNonNull(note, "note"),
-            Duration.ZERO));
+    return with(options.withNote(note));
   }
 
   private DistributedSemaphore with(LockOptions changed) {
@@ -179,18 +174,7 @@ public final class EngineSemaphore implements DistributedSemaphore {
   }
 
   private AcquireSpec spec(int units, long waitNanos) {
-    Thread thread = Thread.currentThread();
-    return new AcquireSpec(
-        units,
-        waitNanos > NO_WAIT,
-        waitNanos >= Waits.MAX.toNanos(),
-        client.context().time().nanos() + waitNanos,
-        options.fair(),
-        options.leaseTime(),
-        null,
-        thread,
-        thread.getName(),
-        options.note());
+    return AcquireSpec.of(units, waitNanos, client.nanos(), options, false);
   }
 
   @Override

@@ -38,7 +38,7 @@ final class PermitsHandle implements Permits {
 
   @Override
   public boolean isHeld() {
-    return lease.held(client.context().time().nanos());
+    return lease.held(client.nanos());
   }
 
   @Override
@@ -78,7 +78,7 @@ final class PermitsHandle implements Permits {
 
   private void giveAllBack() {
     long limit = LeaseRelease.limitNanos(lease, client.context().time());
-    await(lease.queue().release(lease), limit);
+    LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
   }
 
   @Override
@@ -97,14 +97,7 @@ final class PermitsHandle implements Permits {
     if (lease.units() == 0 || lease.lossReason() != null) {
       over.set(true);
     }
-    await(release, limit);
-  }
-
-  private void await(CompletableFuture<ReleaseOutcome> release, long limitNanos) {
-    if (lease.lossReason() == null && !LeaseRelease.confirmed(client, release, limitNanos)) {
-      throw LeaseRelease.unconfirmed(client, lease);
-    }
-    LeaseRelease.report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
+    LeaseRelease.await(client, lease, release, limit);
   }
 
   private NotHeldException notHeld(String detail) {

@@ -1,5 +1,6 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 
 /** Makes futures for the application out of those of the engine. */
@@ -23,7 +24,7 @@ public final class CallbackFutures {
                 callbacks.run(
                     () -> {
                       if (failure != null) {
-                        told.completeExceptionally(Failures.cause(failure));
+                        told.completeExceptionally(Futures.cause(failure));
                       } else if (!told.complete(value)) {
                         giveUp.run();
                       }

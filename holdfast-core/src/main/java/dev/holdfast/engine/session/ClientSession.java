@@ -2,13 +2,14 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.ClientStatus;
 import dev.holdfast.LossReason;
+import dev.holdfast.engine.session.SessionMember.DetectedBy;
 import dev.holdfast.engine.session.SessionMember.Phase;
+import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
-import dev.holdfast.spi.Scheduler.Timer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreSession;
 import java.lang.System.Logger;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -46,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSession implements SessionListener {
 
   private static final Logger LOGGER = System.getLogger(ClientSession.class.getName());
+  private static final long REMINDER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** How a session ended. */
   private enum End {
@@ -59,7 +62,8 @@ public final class ClientSession implements SessionListener {
   private final LeaseClock clock;
   private final Renewal renewal;
   private final WaiterPoller poller;
-  private final DisconnectTimer disconnectTimer;
+  private final TimerSlot disconnectTimer;
+  private final TimerSlot expiryTimer;
   private final Consumer<ClientSession> onEnd;
   private final Members members = new Members();
   private final AtomicReference<@Nullable End> end = new AtomicReference<>();
@@ -68,7 +72,6 @@ public final class ClientSession implements SessionListener {
   // Written by the store's event thread and by onAttached; read anywhere, only to choose when to
   // send again, so a stale value costs a failed attempt.
   private volatile boolean attached = true;
-  private volatile @Nullable Timer expiryTimer;
 
   private ClientSession(
       EngineContext context,
@@ -82,8 +85,8 @@ public final class ClientSession implements SessionListener {
     this.onEnd = onEnd;
     this.clock = new LeaseClock(context.time(), store.ttl(), sentNanos, sentWallMillis);
     this.poller = new WaiterPoller(context, store.ttl());
-    this.disconnectTimer =
-        new DisconnectTimer(context, () -> members.all().forEach(SessionMember::onStillDetached));
+    this.disconnectTimer = new TimerSlot(context.scheduler());
+    this.expiryTimer = new TimerSlot(context.scheduler());
     this.renewal =
         new Renewal(
             context,
@@ -276,10 +279,7 @@ public final class ClientSession implements SessionListener {
     renewal.end();
     poller.end();
     disconnectTimer.close();
-    Timer timer = expiryTimer;
-    if (timer != null) {
-      timer.cancel();
-    }
+    expiryTimer.close();
     onEnd.accept(this);
   }
 
@@ -292,9 +292,7 @@ public final class ClientSession implements SessionListener {
       return;
     }
     long delay = suspect(nowNanos) ? remainingNanos : clock.staleInNanos(nowNanos);
-    if (end.get() == null) {
-      expiryTimer = context.scheduler().schedule(this::watchExpiry, delay);
-    }
+    expiryTimer.schedule(this::watchExpiry, delay);
   }
 
   /** Returns false if it is no news, or too late. */
@@ -351,7 +349,7 @@ public final class ClientSession implements SessionListener {
 
   @Override
   public void onMissing(Set<RequestId> missing) {
-    missing.forEach(id -> members.tell(id, SessionMember::onFoundMissing));
+    missing.forEach(id -> members.tell(id, member -> member.onMissing(DetectedBy.CHECK)));
   }
 
   @Override
@@ -361,9 +359,19 @@ public final class ClientSession implements SessionListener {
 
   @Override
   public void onDetached() {
-    attached = false;
-    disconnectTimer.begin();
+    if (attached) {
+      attached = false;
+      disconnectTimer.schedule(this::remindDetached, REMINDER_NANOS);
+    }
     members.all().forEach(SessionMember::onDetached);
+  }
+
+  /** Nothing is sent while disconnected, so no failed call would end the waits without a limit. */
+  private void remindDetached() {
+    if (!attached) {
+      disconnectTimer.schedule(this::remindDetached, REMINDER_NANOS);
+      members.all().forEach(SessionMember::onStillDetached);
+    }
   }
 
   @Override
@@ -374,8 +382,7 @@ public final class ClientSession implements SessionListener {
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     attached = true;
-    disconnectTimer.end();
-    missing.forEach(id -> members.tell(id, SessionMember::onMissing));
+    missing.forEach(id -> members.tell(id, member -> member.onMissing(DetectedBy.RECONNECT)));
     // What the wall clock showed when it was sent, if it was not stepped since.
     long sinceMillis = (context.time().nanos() - sentNanos) / 1_000_000;
     boolean news = confirmed(sentNanos, context.time().wallMillis() - sinceMillis);

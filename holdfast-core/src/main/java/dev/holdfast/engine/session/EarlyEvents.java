@@ -33,52 +33,34 @@ final class EarlyEvents implements SessionListener {
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
     // Nothing was asked before the session exists, so nothing can be granted.
-    SessionListener session = target.getNow(null);
-    if (session != null) {
-      session.onGrant(id, resource, grant);
-    }
+    ifOpen(session -> session.onGrant(id, resource, grant));
   }
 
   @Override
   public void onOthersWait(RequestId id) {
-    SessionListener session = target.getNow(null);
-    if (session != null) {
-      session.onOthersWait(id);
-    }
+    ifOpen(session -> session.onOthersWait(id));
   }
 
   @Override
   public void onRefused(RequestId id) {
-    SessionListener session = target.getNow(null);
-    if (session != null) {
-      session.onRefused(id);
-    }
+    ifOpen(session -> session.onRefused(id));
   }
 
   @Override
   public void onMissing(Set<RequestId> missing) {
     // Nothing is held before the session exists.
-    SessionListener session = target.getNow(null);
-    if (session != null) {
-      session.onMissing(missing);
-    }
+    ifOpen(session -> session.onMissing(missing));
   }
 
   @Override
   public void onLatchEnded(RequestId id, long round, LatchEnd end) {
-    SessionListener session = target.getNow(null);
-    if (session != null) {
-      session.onLatchEnded(id, round, end);
-    }
+    ifOpen(session -> session.onLatchEnded(id, round, end));
   }
 
   @Override
   public void onRevoked(Revocation revocation) {
     // Nor taken away. Whatever this may be comes again with the next renewal.
-    SessionListener session = target.getNow(null);
-    if (session != null) {
-      session.onRevoked(revocation);
-    }
+    ifOpen(session -> session.onRevoked(revocation));
   }
 
   @Override
@@ -100,6 +82,13 @@ final class EarlyEvents implements SessionListener {
   @Override
   public void onGone() {
     later(SessionListener::onGone);
+  }
+
+  private void ifOpen(Consumer<SessionListener> event) {
+    SessionListener session = target.getNow(null);
+    if (session != null) {
+      event.accept(session);
+    }
   }
 
   private void later(Consumer<SessionListener> event) {

@@ -10,8 +10,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.LinkageErrors;
 import dev.holdfast.spi.ResourceId;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
+import dev.holdfast.store.support.Futures;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what a stage failed with into what the engine decides by. */
@@ -19,20 +18,12 @@ public final class Failures {
 
   private Failures() {}
 
-  /** The failure without the wrappers that futures add. */
-  public static Throwable cause(Throwable failure) {
-    Throwable cause = failure;
-    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause;
-  }
-
   /** The failure as one of this library's; what is unknown counts as an unknown outcome. */
   public static HoldfastException of(@Nullable Throwable failure, String store) {
     Throwable cause =
-        failure == null ? new NullPointerException("The store answered null") : cause(failure);
+        failure == null
+            ? new NullPointerException("The store answered null")
+            : Futures.cause(failure);
     if (cause instanceof HoldfastException known) {
       return known;
     }

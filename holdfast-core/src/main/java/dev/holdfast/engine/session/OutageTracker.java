@@ -1,6 +1,7 @@
 package dev.holdfast.engine.session;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
 import java.lang.System.Logger;
@@ -34,9 +35,6 @@ public final class OutageTracker {
   private Use use = Use.SERVING;
   private long sinceNanos;
   private @Nullable HoldfastException reason;
-
-  /** The store has given a sign of life so far. */
-  public OutageTracker() {}
 
   /** The store gives signs of life. */
   public void reset() {
@@ -82,8 +80,13 @@ public final class OutageTracker {
     return use == Use.SILENT && nowNanos - sinceNanos >= NANOS_MAX;
   }
 
-  /** Why, if that is known. */
-  public @Nullable HoldfastException reason() {
-    return reason;
+  /** The exception for a caller that stops waiting during this outage. */
+  public HoldfastException failure(LockStore store, ResourceId resource, String suffix) {
+    String problem =
+        reason == null
+            ? store.description() + " can't be reached: it gave no answer"
+            : reason.getMessage();
+    return new StoreUnavailableException(
+        problem + suffix, resource.name(), store.address(), reason);
   }
 }

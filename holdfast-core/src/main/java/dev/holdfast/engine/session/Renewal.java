@@ -1,8 +1,8 @@
 package dev.holdfast.engine.session;
 
 import dev.holdfast.engine.flight.Flight;
+import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.spi.RenewAnswer;
-import dev.holdfast.spi.Scheduler.Timer;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
@@ -41,8 +41,8 @@ final class Renewal {
   private final long pauseNanos;
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex.
-  private @Nullable Timer timer;
+  private final TimerSlot timer;
+
   // Guarded by mutex.
   private boolean ended;
   // Guarded by mutex: attempts that were sent and have no answer.
@@ -71,6 +71,7 @@ final class Renewal {
     this.session = session;
     this.outcome = outcome;
     this.held = held;
+    this.timer = new TimerSlot(context.scheduler());
     Duration ttl = session.ttl();
     this.periodNanos = session.renewalInterval().toNanos();
     this.silenceNanos = ttl.toNanos() / 6;
@@ -78,7 +79,7 @@ final class Renewal {
   }
 
   void start() {
-    next(periodNanos);
+    timer.schedule(this::attempt, periodNanos);
   }
 
   /** Sends an attempt now unless one is on its way. */
@@ -98,23 +99,7 @@ final class Renewal {
     mutex.lock();
     try {
       ended = true;
-      if (timer != null) {
-        timer.cancel();
-      }
-    } finally {
-      mutex.unlock();
-    }
-  }
-
-  private void next(long delayNanos) {
-    mutex.lock();
-    try {
-      if (timer != null) {
-        timer.cancel();
-      }
-      if (!ended) {
-        timer = context.scheduler().schedule(this::attempt, delayNanos);
-      }
+      timer.close();
     } finally {
       mutex.unlock();
     }
@@ -135,7 +120,7 @@ final class Renewal {
     TimeSource time = context.time();
     long sentNanos = time.nanos();
     long sentWallMillis = time.wallMillis();
-    next(silenceNanos);
+    timer.schedule(this::attempt, silenceNanos);
     session
         .renew(first ? held.get() : List.of())
         .whenComplete((answer, failure) -> onAnswer(answer, failure, sentNanos, sentWallMillis));
@@ -162,9 +147,9 @@ final class Renewal {
     Flight.renewed(session.id(), renewed, took);
     context.callbacks().tell(listener -> listener.onRenewal(renewed, took));
     if (failure != null) {
-      next(pauseNanos);
+      timer.schedule(this::attempt, pauseNanos);
     } else if (renewed) {
-      next(periodNanos - tookNanos);
+      timer.schedule(this::attempt, periodNanos - tookNanos);
       long fromNanos = session.renewedFrom(sentNanos);
       outcome.onRenewed(fromNanos, sentWallMillis - (sentNanos - fromNanos) / 1_000_000);
     } else {

@@ -2,6 +2,7 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.ClientStatus;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -66,7 +67,7 @@ public final class SessionKeeper {
                 (session, failure) -> {
                   if (failure != null) {
                     forget(opening);
-                    opening.completeExceptionally(Failures.cause(failure));
+                    opening.completeExceptionally(Futures.cause(failure));
                   } else {
                     opening.complete(session);
                   }

@@ -10,73 +10,68 @@ import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
 
 /**
- * A request that hangs on a session, as the session sees it.
+ * Receives a session's events for one request. The defaults suit a request that holds nothing.
  *
- * <p>Every method is called without any mutex of the session held, on a thread of the store or the
- * timer, and neither blocks nor runs application code.
+ * <p>Called on a store or timer thread with no mutex held. Must not block or run application code.
  */
 public interface SessionMember {
 
-  /** The request's id. */
   RequestId id();
 
-  /** What it asks for. */
   ResourceId resource();
 
-  /** The store has pushed a grant for it. */
-  void onGrant(Grant grant);
+  /** The connection was lost, and notifications may have been too. */
+  void onDetached();
 
-  /** Somebody waits for what it holds. */
-  void onOthersWait();
+  /** Repeated every few seconds until the session reconnects. */
+  void onStillDetached();
 
-  /** The round of the latch that it awaits is over. */
-  void onLatchEnded(long round, LatchEnd end);
+  /** The session reconnected: failed calls must be retried. */
+  void onAttached(Phase phase, boolean processChanged);
 
-  /**
-   * An operator takes a lease of it away. May be told any number of times. What has no leases has
-   * nothing to give up.
-   *
-   * @param acknowledge to be run when the store has nothing of the lease any more
-   */
+  void onSessionLost(LossReason reason);
+
+  /** Repeats the request, in case a notification was lost. */
+  void poll();
+
+  default void onLatchEnded(long round, LatchEnd end) {}
+
+  default void onGrant(Grant grant) {}
+
+  default void onOthersWait() {}
+
+  /** May be repeated. Runs {@code acknowledge} once the store no longer has the lease. */
   default void onRevoked(Revocation revocation, Runnable acknowledge) {
     acknowledge.run();
   }
 
-  /** The connection is lost: messages may be, too. */
-  void onDetached();
+  /** A renewal succeeded. */
+  default void onConfirmed() {}
 
-  /** There is still no connection; told every few seconds. */
-  void onStillDetached();
+  /** The store has lost a granted request. */
+  default void onMissing(DetectedBy source) {}
 
-  /** A new connection works: what has no answer is to be sent again. */
-  void onAttached(Phase phase, boolean processChanged);
+  /** Whether it holds a lock exclusively. Takes no mutex, so the result may be stale. */
+  default boolean holdsAll() {
+    return false;
+  }
 
-  /** The session was confirmed after it had been suspect: what was held back may go on. */
-  void onConfirmed();
+  /** What the store should have for this request; empty if there is nothing to verify. */
+  default Optional<Known> known() {
+    return Optional.empty();
+  }
 
-  /** Another store process answers, which does not have it although it was held. */
-  void onMissing();
+  /** How a missing request was detected. */
+  enum DetectedBy {
+    /** By a reconnect, after which earlier calls have no effect. */
+    RECONNECT,
+    /** On a live connection, where a call in flight may recreate the request. */
+    CHECK
+  }
 
-  /** Whether it holds all units of a lock, as far as is known; takes no mutex. */
-  boolean holdsAll();
-
-  /** A renewal has found that the store does not have it, although it was held then. */
-  void onFoundMissing();
-
-  /** The session is over, and everything that hung on it. */
-  void onSessionLost(LossReason reason);
-
-  /** The time has come to ask again about it. */
-  void poll();
-
-  /** What to tell a store whose process has changed; empty when it is being released. */
-  Optional<Known> known();
-
-  /** The order in which members send again after a reconnect. */
+  /** The order in which calls are retried after a reconnect. */
   enum Phase {
-    /** Releases and cancellations. */
     RELEASES,
-    /** Requests that wait or have no answer. */
     REQUESTS
   }
 }

@@ -26,6 +26,11 @@ public interface SessionServices {
 
   boolean closed();
 
+  /** The monotonic clock. */
+  default long nanos() {
+    return context().time().nanos();
+  }
+
   /** The store's address, without secrets. */
   default String store() {
     return context().store().address();
@@ -48,11 +53,7 @@ public interface SessionServices {
 
   default void checkOpen(ResourceId resource) {
     if (closed()) {
-      throw new ClientClosedException(
-          Failures.title(resource) + "' can't be used any more: the lock client is closed",
-          resource.name(),
-          store(),
-          null);
+      throw Failures.forCaller(closedFailure(resource.name()), resource);
     }
   }
 }

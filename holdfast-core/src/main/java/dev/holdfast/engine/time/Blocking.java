@@ -1,7 +1,7 @@
 package dev.holdfast.engine.time;
 
-import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -48,7 +48,7 @@ public final class Blocking {
           interrupted = true;
           remaining = endNanos - time.nanos();
         } catch (ExecutionException failure) {
-          Throwable cause = Failures.cause(failure);
+          Throwable cause = Futures.cause(failure);
           if (cause instanceof RuntimeException known) {
             throw known;
           }

@@ -12,7 +12,7 @@ public final class Waits {
   /** A hundred years: far beyond any use, and safe to add to any moment of the clocks. */
   public static final Duration MAX = Duration.ofDays(36_500);
 
-  private static final long NANOS_MAX = MAX.toNanos();
+  public static final long NANOS_MAX = MAX.toNanos();
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(1);
 
   private Waits() {}

@@ -63,7 +63,7 @@ public final class ManualTime implements TimeSource, Scheduler {
   }
 
   /** The machine was suspended: only the wall clock has moved on. */
-  void suspend(Duration duration) {
+  public void suspend(Duration duration) {
     wallMillis += duration.toMillis();
   }
 

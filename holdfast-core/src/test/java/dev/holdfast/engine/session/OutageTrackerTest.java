@@ -33,7 +33,11 @@ class OutageTrackerTest {
     fails(away, 30);
     assertThat(tooLongAt(30)).isFalse();
     assertThat(tooLongAt(31)).isTrue();
-    assertThat(outage.reason()).isSameAs(away);
+    assertThat(
+            outage
+                .failure(new UnusedStore(), new ResourceId(ResourceKind.LOCK, "k"), "")
+                .getCause())
+        .isSameAs(away);
     outage.reset();
     assertThat(tooLongAt(100)).isFalse();
   }
@@ -44,7 +48,11 @@ class OutageTrackerTest {
       fails(moving, second);
       assertThat(tooLongAt(second)).isFalse();
     }
-    assertThat(outage.reason()).isSameAs(moving);
+    assertThat(
+            outage
+                .failure(new UnusedStore(), new ResourceId(ResourceKind.LOCK, "k"), "")
+                .getCause())
+        .isSameAs(moving);
   }
 
   @Test

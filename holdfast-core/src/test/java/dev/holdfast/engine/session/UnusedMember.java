@@ -75,17 +75,12 @@ class UnusedMember implements SessionMember {
   }
 
   @Override
-  public void onMissing() {
+  public void onMissing(DetectedBy source) {
     throw new AssertionError();
   }
 
   @Override
   public boolean holdsAll() {
-    throw new AssertionError();
-  }
-
-  @Override
-  public void onFoundMissing() {
     throw new AssertionError();
   }
 

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.ManualTime;
 import dev.holdfast.engine.session.SessionKeeper;
+import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -33,20 +35,24 @@ import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreSession;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the answer means when the record of a lease is refreshed, which asks for it again. */
-class RefreshTest {
+/** The transitions of a request, against a store whose responses the test controls. */
+class StoreRequestTest {
 
   private static final Duration TTL = Duration.ofMillis(600);
 
@@ -66,17 +72,7 @@ class RefreshTest {
 
   private EngineLease acquire() {
     AcquireSpec spec =
-        new AcquireSpec(
-            Request.ALL,
-            true,
-            true,
-            0,
-            false,
-            Optional.empty(),
-            null,
-            Thread.currentThread(),
-            "main",
-            "");
+        AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false);
     Waiter waiter = Waiter.calling(spec, () -> {});
     assertThat(queue.enter(waiter)).isTrue();
     assertThat(waiter.state()).isEqualTo(Waiter.State.GIVEN);
@@ -84,7 +80,7 @@ class RefreshTest {
   }
 
   @Test
-  void sameGrant_keepsTheLease() {
+  void refreshWithTheSameGrant_keepsTheLease() {
     EngineLease lease = acquire();
     time.pass(TTL.multipliedBy(2));
     assertThat(store.asked).hasSizeGreaterThan(3);
@@ -101,7 +97,7 @@ class RefreshTest {
 
   @ParameterizedTest
   @MethodSource("otherAnswers")
-  void anythingElse_isALoss_andTheRequestIsTakenBack(RequestAnswer other) {
+  void refreshWithAnyOtherResponse_losesAndReleasesTheLease(RequestAnswer other) {
     EngineLease lease = acquire();
     store.answer = other;
     time.pass(TTL.dividedBy(2));
@@ -109,6 +105,98 @@ class RefreshTest {
     assertThat(lease.held(time.nanos())).isFalse();
     assertThat(store.released).containsExactly(store.asked.get(0));
     assertThat(queue.current()).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # events (ok: the call succeeds)    | state      | calls after the first "open"
+          ok                                  | REQUESTING | request
+          fail backoff ok                     | IN_DOUBT   | open request
+          cancel ok                           | DONE       | ''
+          cancel fail backoff                 | DONE       | ''
+          ok ok                               | GRANTED    | request
+          ok refused                          | DONE       | request
+          ok gone                             | DONE       | request open
+          ok denied                           | RELEASING  | request release
+          ok fail backoff                     | IN_DOUBT   | request request
+          ok fail push backoff                | GRANTED    | request
+          ok detach fail backoff              | IN_DOUBT   | request
+          ok detach fail attach               | IN_DOUBT   | request request
+          ok queued                           | QUEUED     | request
+          ok queued poll poll fail            | QUEUED     | request request
+          ok queued push                      | GRANTED    | request
+          ok push queued                      | GRANTED    | request
+          ok suspend ok                       | HELD_BACK  | request
+          ok suspend ok renew                 | GRANTED    | request
+          ok suspend ok cancel renew          | RELEASING  | request release
+          ok cancel push                      | RELEASING  | request
+          ok cancel ok                        | RELEASING  | request release
+          ok cancel queued ok                 | DONE       | request release
+          ok cancel refused                   | DONE       | request
+          ok cancel fail backoff              | RELEASING  | request release
+          ok ok release fail backoff ok       | DONE       | request release release
+          ok ok shrink ok                     | GRANTED    | request shrink
+          ok ok shrink shrink ok              | SHRINKING  | request shrink shrink
+          ok ok shrink fail backoff           | SHRINKING  | request shrink shrink
+          ok ok shrink notHolding             | DONE       | request shrink
+          ok ok shrink release fail           | RELEASING  | request shrink release
+          ok push shrink queued               | SHRINKING  | request shrink
+          ok ok renew fail backoff            | GRANTED    | request request
+          ok ok renew shrink ok               | SHRINKING  | request request shrink
+          ok ok renew missing ok              | RELEASING  | request request release
+          ok ok missing                       | RELEASING  | request release
+          ok ok missingOnAttach               | DONE       | request
+          ok ok renew sessionLost ok          | DONE       | request request
+          """)
+  void transitions(String events, RequestState state, String calls) {
+    store.manual = true;
+    LockOptions fair = LockOptions.NONE.withFair(true);
+    Waiter waiter =
+        Waiter.calling(
+            AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), fair, false), () -> {});
+    queue.enter(waiter);
+    StoreRequest request = waiter.own();
+    store.calls.clear();
+
+    for (String event : events.split(" ", -1)) {
+      apply(event, request, waiter);
+    }
+
+    assertThat(request.state()).isEqualTo(state);
+    assertThat(String.join(" ", store.calls)).isEqualTo(calls);
+    assertThat(request.released().isDone()).isEqualTo(state == RequestState.DONE);
+  }
+
+  private void apply(String event, StoreRequest request, Waiter waiter) {
+    CompletableFuture<Object> call = store.inFlight;
+    switch (event) {
+      case "ok" -> call.complete(store.usual);
+      case "queued" -> call.complete(new RequestAnswer.Queued(1, TTL));
+      case "refused" -> call.complete(new RequestAnswer.Refused());
+      case "gone" -> call.complete(new RequestAnswer.Gone());
+      case "notHolding" -> call.complete(ShrinkAnswer.NOT_HOLDING);
+      case "fail" -> call.completeExceptionally(new TimeoutException());
+      case "denied" -> call.completeExceptionally(new StoreRefusedException("no", "k", "", null));
+      case "backoff" -> time.pass(Duration.ofMillis(50));
+      case "renew" -> time.pass(TTL.dividedBy(3));
+      case "suspend" -> time.suspend(TTL);
+      case "push" -> store.listener.onGrant(request.id(), lock, new Grant(7, false));
+      case "poll" -> store.listener.onRefused(request.id());
+      case "detach" -> store.listener.onDetached();
+      case "attach" -> store.listener.onAttached(time.nanos(), false, Set.of());
+      case "missing" -> store.listener.onMissing(Set.of(request.id()));
+      case "missingOnAttach" -> store.listener.onAttached(time.nanos(), true, Set.of(request.id()));
+      case "sessionLost" -> store.listener.onGone();
+      case "cancel" -> queue.withdraw(waiter);
+      case "release" -> queue.step(request::withdraw);
+      case "shrink" -> {
+        var unused = queue.call(effects -> request.shrink(request.units() == 2 ? 1 : 2, effects));
+      }
+      default -> throw new AssertionError(event);
+    }
   }
 
   private final class Home implements QueueServices {
@@ -160,12 +248,28 @@ class RefreshTest {
     public void unkept(ThreadHold hold) {}
   }
 
-  /** Answers every request alike. */
+  /** Responds at once, or on demand if {@code manual} is set. */
   private static final class Store implements LockStore, StoreSession {
 
     private final List<RequestId> asked = new CopyOnWriteArrayList<>();
     private final List<RequestId> released = new CopyOnWriteArrayList<>();
     private volatile RequestAnswer answer = GRANT;
+    private final List<String> calls = new ArrayList<>();
+    private boolean manual;
+    private SessionListener listener;
+    private CompletableFuture<Object> inFlight = done(null);
+    private Object usual;
+
+    @SuppressWarnings("unchecked") // The table pairs each call with a response of its type.
+    private <T> CompletionStage<T> respond(String call, T response) {
+      if (!manual) {
+        return done(response);
+      }
+      calls.add(inFlight.isDone() ? call : "OVERLAP");
+      usual = response;
+      inFlight = new CompletableFuture<>();
+      return (CompletionStage<T>) inFlight;
+    }
 
     private static <T> CompletableFuture<T> done(T value) {
       return CompletableFuture.completedFuture(value);
@@ -174,13 +278,13 @@ class RefreshTest {
     @Override
     public CompletionStage<RequestAnswer> request(Request request) {
       asked.add(request.id());
-      return done(answer);
+      return respond("request", answer);
     }
 
     @Override
     public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
       released.add(id);
-      return done(new ReleaseAnswer(ReleaseAnswer.Outcome.NOT_HOLDING, false));
+      return respond("release", new ReleaseAnswer(ReleaseAnswer.Outcome.NOT_HOLDING, false));
     }
 
     @Override
@@ -196,7 +300,7 @@ class RefreshTest {
 
     @Override
     public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
-      throw new AssertionError("not asked here");
+      return respond("shrink", ShrinkAnswer.SHRUNK);
     }
 
     @Override
@@ -248,7 +352,8 @@ class RefreshTest {
     @Override
     public CompletionStage<StoreSession> openSession(
         int shard, Duration ttl, SessionListener listener) {
-      return done(this);
+      this.listener = listener;
+      return respond("open", this);
     }
 
     @Override

@@ -1,8 +1,9 @@
-package dev.holdfast.engine.lease;
+package dev.holdfast.engine.queue;
 
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -34,5 +35,17 @@ public record LockOptions(
     return (fair ? ", fair" : "")
         + leaseTime.map(time -> ", lease time " + DurationText.of(time)).orElse("")
         + (atLeast.isZero() ? "" : ", at least " + DurationText.of(atLeast));
+  }
+
+  public LockOptions withFair(boolean fair) {
+    return new LockOptions(fair, leaseTime, note, atLeast);
+  }
+
+  public LockOptions withLeaseTime(Optional<Duration> leaseTime) {
+    return new LockOptions(fair, leaseTime, note, atLeast);
+  }
+
+  public LockOptions withNote(String note) {
+    return new LockOptions(fair, leaseTime, Objects.requireNonNull(note, "note"), atLeast);
   }
 }

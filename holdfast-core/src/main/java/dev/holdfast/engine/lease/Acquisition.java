@@ -1,0 +1,112 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.AcquireOutcome;
+import dev.holdfast.LockKind;
+import dev.holdfast.engine.flight.AcquireEvent;
+import dev.holdfast.engine.flight.Flight;
+import dev.holdfast.engine.queue.AcquireSpec;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.engine.queue.MinimumHold;
+import dev.holdfast.engine.queue.Waiter;
+import dev.holdfast.spi.ResourceId;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The life cycle of one attempt to acquire a lease: enqueue, time out, report. Subclasses choose
+ * how to wait: {@link BlockingAcquisition} parks the caller, {@link PendingAcquisition} sets a
+ * timer.
+ *
+ * <p>If the wait ends before the store's first response, that response is awaited for a grace
+ * period. An attempt that does not wait starts in the grace period.
+ */
+public abstract class Acquisition {
+
+  final LeaseServices client;
+  final ResourceId resource;
+  final AcquireSpec spec;
+  private final long startNanos;
+  private final @Nullable AcquireEvent event = Flight.acquireBegins();
+  private final AtomicBoolean reported = new AtomicBoolean();
+
+  // Confined to the parked caller, or to one timer task after the other.
+  private boolean inGrace;
+  private long deadlineNanos;
+
+  Acquisition(LeaseServices client, ResourceId resource, AcquireSpec spec) {
+    this.client = client;
+    this.resource = resource;
+    this.spec = spec;
+    this.startNanos = client.nanos();
+    this.inGrace = !spec.mayWait();
+    this.deadlineNanos = inGrace ? startNanos + client.graceNanos() : spec.deadlineNanos();
+  }
+
+  abstract Waiter waiter();
+
+  final LocalQueue enqueue() {
+    client.checkOpen(resource);
+    return client.enter(resource, waiter());
+  }
+
+  /** The time until {@link #onDeadline} is due. */
+  final long remainingNanos() {
+    return deadlineNanos - client.nanos();
+  }
+
+  /** Ends the waiter, or starts the grace period. */
+  final void onDeadline(LocalQueue queue) {
+    if (inGrace) {
+      queue.fail(waiter());
+    } else if (!queue.waitOver(waiter())) {
+      inGrace = true;
+      deadlineNanos = client.nanos() + client.graceNanos();
+    }
+  }
+
+  /** The lease, once granted. */
+  public final EngineLease lease() {
+    return waiter().lease();
+  }
+
+  /** Releases a granted lease that the application will never see, and reports why. */
+  public final CompletableFuture<?> rollBack(AcquireOutcome outcome) {
+    EngineLease lease = lease();
+    MinimumHold.discard(lease);
+    Thread owner = spec.owner();
+    CompletableFuture<?> release =
+        owner == null
+            ? lease.queue().release(lease)
+            : lease.queue().unlock(owner, spec.mode()).release();
+    report(outcome);
+    return release == null ? CompletableFuture.completedFuture(true) : release;
+  }
+
+  /** Reports how the waiter ended. */
+  public final void report() {
+    report(
+        switch (waiter().state()) {
+          case GIVEN -> waiter().local() ? AcquireOutcome.LOCAL : AcquireOutcome.STORE;
+          case NOT_ACQUIRED -> AcquireOutcome.NOT_ACQUIRED;
+          case WITHDRAWN -> AcquireOutcome.CANCELLED;
+          case FAILED, WAITING -> AcquireOutcome.FAILED;
+        });
+  }
+
+  /** Notifies listeners and the flight recorder. Only the first report counts. */
+  public final void report(AcquireOutcome outcome) {
+    if (reported.compareAndSet(false, true)) {
+      LockKind kind = resource.kind().shown();
+      String name = resource.name();
+      Flight.acquireEnds(event, kind, name, outcome);
+      Duration waited = Duration.ofNanos(client.nanos() - startNanos);
+      client
+          .context()
+          .callbacks()
+          .tell(listener -> listener.onAcquire(kind, name, outcome, waited));
+    }
+  }
+}
