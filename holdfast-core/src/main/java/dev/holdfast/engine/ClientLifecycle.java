@@ -55,6 +55,7 @@ final class ClientLifecycle {
   private final AtomicReference<@Nullable Drain> draining = new AtomicReference<>();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
+  // Written by the thread that set closed.
   private volatile Set<EngineLease> abandoned = Set.of();
 
   ClientLifecycle(
@@ -182,7 +183,7 @@ final class ClientLifecycle {
         inUse.isEmpty()
             ? "unconfirmed releases"
             : inUse.size()
-                + " leases in use, such as '"
+                + (inUse.size() == 1 ? " lease in use: '" : " leases in use, such as '")
                 + inUse.get(0).queue().resource().name()
                 + "'",
         DurationText.of(parts.sessionTtl()));
@@ -193,7 +194,7 @@ final class ClientLifecycle {
           store(), DurationText.of(parts.sessionTtl()));
     }
     keepers.forEach(keeper -> open.add(keeper.abandon()));
-    inUse.forEach(lease -> Optional.ofNullable(lease.lossTold()).ifPresent(open::add));
+    inUse.forEach(lease -> Optional.ofNullable(lease.lossCallbacks()).ifPresent(open::add));
     open.addAll(parts.context().callbacks().flush());
   }
 
@@ -229,8 +230,7 @@ final class ClientLifecycle {
       }
       LOGGER.log(
           Level.WARNING,
-          "Closing the lock client of {0}: {1} had no answer in time; the store frees the rest"
-              + " within {2}",
+          "Closing the lock client of {0}: {1} timed out; remaining leases expire within " + "{2}",
           store(),
           what,
           DurationText.of(parts.sessionTtl()));

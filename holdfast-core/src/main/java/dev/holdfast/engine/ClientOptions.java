@@ -42,8 +42,8 @@ public record ClientOptions(
       throw new IllegalArgumentException(
           "Session TTL "
               + DurationText.of(ttl)
-              + " is outside of the allowed range of 500 milliseconds to"
-              + " one hour. Mind the unit: Duration.ofSeconds(30) is the default.");
+              + " is outside of the allowed range of 500 milliseconds to one hour. Check the "
+              + "unit: Duration.ofSeconds(30) is the default.");
     }
     return ttl;
   }

@@ -22,7 +22,8 @@ final class Drain {
 
   private final Collection<LocalQueue> queues;
   // The handles that were open when the shutdown began. Later ones admit only their own thread:
-  // otherwise a client under load would never become idle.
+  // otherwise a client under load would never become idle. Written by any draining
+  // thread, but only to empty it.
   private volatile List<EngineLease> handles;
   private final boolean programEnded;
 

@@ -54,10 +54,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client: its queues by lock name, and one session keeper per shard of the store.
- *
- * <p>A queue lives while anything of its lock is held, waited for or being released here; then it
- * retires and leaves the map, so that names which are not in use cost nothing.
+ * Assembles the features and provides their services. A queue exists only while its lock is in use,
+ * so idle names cost nothing.
  */
 final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
@@ -135,7 +133,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   @Override
   public LeaderElection election(String name, String candidate) {
     if (Objects.requireNonNull(candidate, "candidate").isEmpty()) {
-      throw new IllegalArgumentException("A candidate's text must not be empty");
+      throw new IllegalArgumentException("A candidate's name must not be empty");
     }
     return candidate(name, LockOptions.NONE.withNote(candidate));
   }

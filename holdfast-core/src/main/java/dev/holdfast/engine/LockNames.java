@@ -31,8 +31,7 @@ final class LockNames {
               .encode(CharBuffer.wrap(name));
     } catch (CharacterCodingException malformed) {
       throw new IllegalArgumentException(
-          "A lock's name must be valid Unicode; this one has a lone surrogate, which no store can"
-              + " keep apart from another");
+          "A lock's name must be valid Unicode; this one has a lone surrogate");
     }
     if (bytes.remaining() > BYTES_MAX) {
       throw tooLong(bytes.remaining() + " bytes");

@@ -76,7 +76,7 @@ public final class Diagnosis {
     }
     return HANDOFF.ok(
         "acquired, renewed, released and passed to a waiter"
-            + (store.shards() > 1 ? " in all " + store.shards() + " shards" : ""));
+            + (store.shards() > 1 ? " in total " + store.shards() + " shards" : ""));
   }
 
   private Collection<ResourceId> scratchLocks() {

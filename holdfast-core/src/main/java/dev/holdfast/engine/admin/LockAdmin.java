@@ -24,7 +24,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** What a client can do about locks that others hold. Blocks the caller. */
+/** Administrative operations on any client's locks. Blocks the caller. */
 public final class LockAdmin {
 
   private final SessionServices client;
@@ -65,7 +65,7 @@ public final class LockAdmin {
     return StreamSupport.stream(Spliterators.spliteratorUnknownSize(listing, facts), false);
   }
 
-  /** Sequences of one shard are never alike, so that the token also tells the kind of resource. */
+  /** Sequences are unique within a shard, so the token identifies the resource kind. */
   public RevokeOutcome revoke(String name, long token, RevokeMode mode, long waitNanos)
       throws InterruptedException {
     if (token <= 0) {
@@ -73,7 +73,7 @@ public final class LockAdmin {
     }
     client.checkOpen(new ResourceId(ResourceKind.LOCK, name));
     if (Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before the lease of '" + name + "' was named");
+      throw new InterruptedException("Interrupted before revoking '" + name + "'");
     }
     RevokeOutcome outcome = RevokeOutcome.NOT_HELD;
     for (ResourceKind kind : kindsWithHolders()) {
@@ -88,13 +88,17 @@ public final class LockAdmin {
       throws InterruptedException {
     CompletableFuture<RevokeOutcome> revoking =
         new RevokeOperation(client, resource, token, mode, waitNanos).start();
-    // It ends by itself; this is for a store that forgets to answer.
+    // A backstop for a store that never responds.
     long limitNanos = waitNanos + client.graceNanos();
     try {
       return revoking.get(limitNanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException silent) {
       throw new StoreUnavailableException(
-          "The store " + client.store() + " did not tell what became of '" + resource.name() + "'",
+          "The store "
+              + client.store()
+              + " did not confirm the revocation of '"
+              + resource.name()
+              + "'",
           resource.name(),
           client.store(),
           null);

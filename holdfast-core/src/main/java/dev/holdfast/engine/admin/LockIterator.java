@@ -17,9 +17,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads a list page by page, as whoever iterates comes to it. A store may tell of a name twice
- * while others come and go; it is passed on once, as far as names are remembered. Confined to one
- * thread.
+ * Lists locks lazily, page by page. Drops the duplicates that concurrent changes can cause, up to a
+ * limit of remembered names. Confined to one thread.
  */
 final class LockIterator implements Iterator<LockSummary> {
 

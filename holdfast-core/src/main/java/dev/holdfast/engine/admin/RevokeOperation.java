@@ -19,24 +19,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt of an operator to take a lease away from its holder.
+ * Revokes a lease: repeats the revocation until the holder releases or the wait ends. A forced
+ * revocation releases on the holder's behalf.
  *
- * <pre>
- *   TELLING --not held--> NOT_HELD
- *     '--only a minimum hold was left--> RELEASED
- *     '--noted, by force--> the request is released for its client --> RELEASED
- *     '--noted--> TOLD --told again after a pause: still noted--> TOLD
- *                   |--not held any more--> RELEASED
- *                   |--acknowledged, but held: told anew, thrice in all--> HANDED_ON
- *                   '--the wait is over--> PENDING
- * </pre>
+ * <p>An acknowledgement without a release means that the lease had already been handed off. It must
+ * occur twice, because a holder that is changing sessions looks the same once.
  *
- * <p>An acknowledgement without a release means that the lease which was meant had ended before. It
- * is believed at the second time only: a holder that has moved to another session at that moment
- * looks the same once.
- *
- * <p>One call is on its way at a time, and each leads to the next, on the store's threads and the
- * timer; so nothing here needs a mutex.
+ * <p>Mutable fields are confined to the one call in flight.
  */
 final class RevokeOperation {
 
@@ -67,11 +56,11 @@ final class RevokeOperation {
 
   /** Completes on a thread of the store or the timer. Cancelling it ends the attempt. */
   CompletableFuture<RevokeOutcome> start() {
-    tell();
+    send();
     return result;
   }
 
-  private void tell() {
+  private void send() {
     if (result.isDone()) {
       return;
     }
@@ -94,13 +83,13 @@ final class RevokeOperation {
     }
   }
 
-  /** Once the holder was told, its answer can still come while the store is away for us. */
+  /** A notified holder may still release while this client is disconnected. */
   private void onFailure(@Nullable Throwable failure) {
     if (notes == 0) {
       result.completeExceptionally(
-          failure == null ? new IllegalStateException("The store answered null") : failure);
+          failure == null ? new IllegalStateException("The store returned null") : failure);
     } else {
-      tellAgain();
+      retry();
     }
   }
 
@@ -116,31 +105,31 @@ final class RevokeOperation {
     } else if (notes >= NOTES_MAX) {
       result.complete(RevokeOutcome.HANDED_ON);
     } else {
-      tellAgain();
+      retry();
     }
   }
 
   private void log() {
     LOGGER.log(
         Level.WARNING,
-        "{0}'' in {1}: the lease with token {2} is taken away from its holder{3}",
+        "{0}'' in {1}: the lease with token {2} is being revoked{3}",
         Failures.title(resource),
         context.store().address(),
         Long.toString(token),
-        mode == RevokeMode.FORCE ? " by force, who may not know of it for a while" : "");
+        mode == RevokeMode.FORCE ? " by force; its holder may not notice immediately" : "");
   }
 
-  private void tellAgain() {
+  private void retry() {
     long remainingNanos = deadlineNanos - context.time().nanos();
     if (remainingNanos <= 0) {
       result.complete(RevokeOutcome.PENDING);
       return;
     }
-    var unused = context.scheduler().schedule(this::tell, Math.min(pauseNanos, remainingNanos));
+    var unused = context.scheduler().schedule(this::send, Math.min(pauseNanos, remainingNanos));
     pauseNanos = Math.min(2 * pauseNanos, PAUSE_NANOS_MAX);
   }
 
-  /** Any session may take back any request, by its id; so this affects the holder alone. */
+  /** Any session may release a request by its id, which affects only that holder. */
   private void release(RequestId holder) {
     var unused =
         client
@@ -160,7 +149,7 @@ final class RevokeOperation {
 
   private StoreUnavailableException ownSessionEnded() {
     return new StoreUnavailableException(
-        "Our own session ended before the lease was taken away. Try again.",
+        "This client's session ended before the lease was revoked. Try again.",
         resource.name(),
         client.store(),
         null);

@@ -10,12 +10,12 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One campaign of a candidate, from its request to the term, or to its end without one. */
+/** One attempt of a candidate to become leader. */
 final class Campaign {
 
   private final Candidate candidate;
   private final PendingAcquisition pending;
-  // Completed on the thread that ended the wait; no application code may hang on it.
+  // Completed on an engine thread, so no application code may depend on it directly.
   private final CompletableFuture<Optional<Lease>> elected = new CompletableFuture<>();
 
   // Both guarded by the candidate's mutex.
@@ -27,7 +27,7 @@ final class Campaign {
     this.pending = pending;
   }
 
-  /** Completes with the term; empty if another led all the time; exceptionally with the cause. */
+  /** Completes with the term, or empty on timeout. */
   CompletableFuture<Optional<Lease>> elected() {
     return elected;
   }
@@ -43,7 +43,7 @@ final class Campaign {
       }
     }
     if (candidate.hasGivenUp(this)) {
-      // Before there was anything to withdraw.
+      // Cancelled before the request could be withdrawn.
       pending.withdraw();
     }
   }
@@ -68,21 +68,21 @@ final class Campaign {
       pending.report();
       elected.complete(Optional.of(term));
     } else {
-      term.giveBack();
+      term.release();
       pending.report(AcquireOutcome.CANCELLED);
       elected.completeExceptionally(cancelled());
     }
   }
 
   private CancellationException cancelled() {
-    return new CancellationException("The campaign for '" + candidate.name() + "' was given up");
+    return new CancellationException("The campaign for '" + candidate.name() + "' was cancelled");
   }
 
-  /** Nobody waits for it any more: withdraws, or gives back what was won. */
+  /** Cancels the attempt and releases anything it has acquired. */
   void giveUp() {
     LeaseHandle unwanted = candidate.givenUp(this);
     if (unwanted != null) {
-      unwanted.giveBack();
+      unwanted.release();
     } else {
       pending.withdraw();
     }

@@ -33,13 +33,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A candidate: the handle style of a lock, asked for in strict order, with a memory for the one
- * campaign and the one term that it can have.
+ * A leader election candidate: a fair lock handle with at most one campaign and one term.
  *
- * <p><b>Concurrency.</b> The mutex holds campaign, term and closed together, for a few
- * instructions, and is never held while calling out. A campaign's end takes it to become the term;
- * whoever gives the campaign up takes it to say so. So exactly one of the two sees the other, and a
- * term that nobody wants any more is given back.
+ * <p>Winning and cancelling both take the mutex, so one always sees the other and an unwanted term
+ * is released. The mutex is never held while calling out.
  */
 public final class Candidate implements LeaderElection {
 
@@ -87,7 +84,7 @@ public final class Candidate implements LeaderElection {
 
   private Optional<Lease> await(long waitNanos) throws InterruptedException {
     if (Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before standing for '" + name() + "'");
+      throw new InterruptedException("Interrupted before campaigning for '" + name() + "'");
     }
     AcquireSpec spec = spec(waitNanos);
     if (spec.mayWait()) {
@@ -135,8 +132,8 @@ public final class Candidate implements LeaderElection {
         throw new IllegalStateException(
             "This candidate of '"
                 + name()
-                + (campaign != null ? "' campaigns already" : "' has a term: resign first")
-                + ". For a second candidate, make another object.");
+                + (campaign != null ? "' is already campaigning" : "' has a term: resign first")
+                + ". For a second candidate, call election() again.");
       }
       campaign = begun;
     } finally {
@@ -156,7 +153,7 @@ public final class Candidate implements LeaderElection {
     return AcquireSpec.of(Request.ALL, waitNanos, client.nanos(), options, false);
   }
 
-  /** A campaign is over; false if it was won and nobody wants the term any more. */
+  /** Ends a campaign; false if it was won after being cancelled. */
   boolean ended(Campaign over, @Nullable LeaseHandle won) {
     mutex.lock();
     try {
@@ -177,7 +174,7 @@ public final class Candidate implements LeaderElection {
     }
   }
 
-  /** Whoever waited for a campaign has given up: returns the term if it was won already. */
+  /** Marks a campaign cancelled; returns its term if it had already won. */
   @Nullable LeaseHandle givenUp(Campaign unwanted) {
     mutex.lock();
     try {
@@ -250,8 +247,7 @@ public final class Candidate implements LeaderElection {
     Objects.requireNonNull(listener, "listener");
     if (Objects.requireNonNull(interval, "interval").compareTo(INTERVAL_MIN) < 0) {
       throw new IllegalArgumentException(
-          "The interval between two looks must be at least 10 milliseconds: "
-              + DurationText.of(interval));
+          "The polling interval must be at least 10 milliseconds: " + DurationText.of(interval));
     }
     Duration bounded = interval.compareTo(Waits.MAX) > 0 ? Waits.MAX : interval;
     LeaderPoller watch = new LeaderPoller(client, resource, bounded, listener, watches::remove);

@@ -17,11 +17,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at an interval who leads, and tells a listener of changes.
- *
- * <p>One look at a time: the timer asks the store, the answer goes to the callback executor, which
- * tells the listener and then sets the timer again. So the listener is called by one thread after
- * the other, and a slow one delays only the next look.
+ * Polls for the leader and notifies a listener of changes. The next poll is scheduled after the
+ * listener returns, so its calls never overlap.
  */
 final class LeaderPoller implements LeaderElection.Observation {
 
@@ -34,15 +31,15 @@ final class LeaderPoller implements LeaderElection.Observation {
   private final TimerSlot timer;
   private final Runnable closingTask = this::close;
 
-  // Confined to the one look that is under way. What the listener was told last: null for nothing.
-  private @Nullable Told told;
+  // Confined to the poll in progress. Null before the first notification.
+  private @Nullable Reported reported;
   // Written by any thread that ends it.
   private volatile boolean ended;
 
-  /** What a listener can know: somebody, nobody, or nothing. */
-  private record Told(boolean known, Optional<Long> token) {
+  /** A leader's token, a vacancy, or unknown. */
+  private record Reported(boolean known, Optional<Long> token) {
 
-    static final Told UNKNOWN = new Told(false, Optional.empty());
+    static final Reported UNKNOWN = new Reported(false, Optional.empty());
   }
 
   LeaderPoller(
@@ -62,13 +59,12 @@ final class LeaderPoller implements LeaderElection.Observation {
 
   void start() {
     client.closingTasks().add(closingTask);
-    look();
+    poll();
   }
 
-  /** Who leads by a view of the lock. */
   static Optional<Leader> leader(LockView view) {
     return view.holders().stream()
-        // Readers of a lock of that name lead nobody.
+        // A reader of the same lock is not a leader.
         .filter(holder -> holder.units() == LockView.ALL_UNITS)
         .findFirst()
         .map(
@@ -80,7 +76,7 @@ final class LeaderPoller implements LeaderElection.Observation {
             });
   }
 
-  private void look() {
+  private void poll() {
     if (ended) {
       return;
     }
@@ -88,36 +84,36 @@ final class LeaderPoller implements LeaderElection.Observation {
         StoreQueries.inspectAsync(client, resource)
             .handle(
                 (view, failure) -> {
-                  context.callbacks().run(() -> tellAndLookAgain(view, failure));
+                  context.callbacks().run(() -> reportAndReschedule(view, failure));
                   return true;
                 });
   }
 
-  private void tellAndLookAgain(@Nullable LockView view, @Nullable Throwable failure) {
+  private void reportAndReschedule(@Nullable LockView view, @Nullable Throwable failure) {
     try {
       if (!ended) {
-        tell(view, failure);
+        report(view, failure);
       }
     } finally {
-      timer.schedule(this::look, intervalNanos);
+      timer.schedule(this::poll, intervalNanos);
     }
   }
 
-  private void tell(@Nullable LockView view, @Nullable Throwable failure) {
+  private void report(@Nullable LockView view, @Nullable Throwable failure) {
     if (view == null) {
-      if (!Told.UNKNOWN.equals(told)) {
-        told = Told.UNKNOWN;
+      if (!Reported.UNKNOWN.equals(reported)) {
+        reported = Reported.UNKNOWN;
         HoldfastException known = Failures.of(failure, client.store());
         listener.onUnknown(Failures.forCaller(known, resource));
       }
       return;
     }
     Optional<Leader> leader = leader(view);
-    Told now = new Told(true, leader.map(Leader::fencingToken));
-    if (now.equals(told)) {
+    Reported now = new Reported(true, leader.map(Leader::fencingToken));
+    if (now.equals(reported)) {
       return;
     }
-    told = now;
+    reported = now;
     if (leader.isPresent()) {
       listener.onLeader(leader.get());
     } else {

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One view of a latch: turns the API's calls into commands and awaiters. */
+/** The latch API, implemented with commands and awaiters. */
 public final class EngineLatch implements DistributedCountDownLatch {
 
   private static final Duration CONFIRMATION_MAX = Duration.ofSeconds(30);
@@ -29,7 +29,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
   private final Latches latches;
   private final ResourceId resource;
 
-  /** The round that was begun through this object and has not been awaited to its end; or 0. */
+  /** The round that this object started and has not finished awaiting, or 0. */
   private final AtomicLong own = new AtomicLong();
 
   public EngineLatch(SessionServices client, Latches latches, ResourceId resource) {
@@ -143,7 +143,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
     }
   }
 
-  /** The round was awaited to its end: whoever awaits next awaits what is open then. */
+  /** Once a round has ended, the next await applies to the current round. */
   private void forgetIf(boolean ended, long round) {
     if (ended) {
       own.compareAndSet(round, 0);

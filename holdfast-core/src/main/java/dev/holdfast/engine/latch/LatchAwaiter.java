@@ -5,11 +5,10 @@ import dev.holdfast.engine.request.Effects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One caller that awaits a latch. Under the mutex of its {@link LatchWatch}, but for the future.
+ * One caller that awaits a latch. Guarded by the mutex of its {@link LatchWatch}.
  *
- * <p>It awaits the round that is open when the first asking which was sent after it came is
- * answered, or one that it brought along. No earlier answer counts, since that may tell of a round
- * which had ended before it came.
+ * <p>Unless it names a round, it awaits the one reported by the first request sent after it
+ * arrived. An earlier response may describe a round that had already ended.
  */
 public final class LatchAwaiter {
 

@@ -19,20 +19,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Brings to the store what one {@link User} wants of a latch, under one request id.
+ * Drives the calls of one {@link User} of a latch under one request id, across sessions.
  *
- * <pre>
- *   OPEN: idle --wanted--> (session opened first) call in flight --answer--> idle
- *           ^                                           |
- *           '-- pause, next connection, fresh session --'-- no answer, session lost
- *   OPEN --ended--> LEAVING --nothing awaited in the store, answered, session lost--> OVER
- * </pre>
- *
- * <p>At most one call is in flight, so calls can't overtake each other; what is wanted is asked for
- * when it is sent. Since every call names the request's id, a call without an answer is made again.
- *
- * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in the user, whose methods are
- * called under it; what they want done outside goes into the {@link Effects}.
+ * <p>Mutable fields, here and in the user, are guarded by the mutex.
  */
 final class LatchChannel extends RequestDriver implements SessionMember {
 
@@ -42,28 +31,28 @@ final class LatchChannel extends RequestDriver implements SessionMember {
     OVER
   }
 
-  /** Who wants something of a latch. Called under the line's mutex. */
+  /** A command or a watch. Called under the channel's mutex. */
   interface User {
 
-    /** What is to be sent now; empty for nothing. Changes nothing. */
+    /** The request that is due, if any. Has no side effects. */
     Optional<LatchRequest> next();
 
-    /** What {@link #next} has given is sent now. */
+    /** The result of {@link #next} is being sent. */
     void onSending();
 
     /** The store has answered, {@code Applied} or {@code Other}. */
     void onAnswer(LatchAnswer answer, Effects effects);
 
-    /** There was no answer, or a refusal. Unless the user ends the line, it is tried again. */
+    /** A call failed. It is retried unless the user ends the channel. */
     void onFailure(HoldfastException failure, Effects effects);
 
-    /** There is still no connection; told every few seconds. */
+    /** Repeated every few seconds while disconnected. */
     default void onStillDetached(Effects effects) {}
 
-    /** Messages may have been lost, or the time has come to ask again. */
+    /** Notifications may have been lost, or a poll is due. */
     default void onDoubt() {}
 
-    /** The session is lost, and what was remembered with it; another one will be opened. */
+    /** The session and its subscription are lost. A new session will be opened. */
     default void onSessionLost() {}
 
     /** The store says that a round is over. */
@@ -73,11 +62,11 @@ final class LatchChannel extends RequestDriver implements SessionMember {
   private final User user;
   private final ReentrantLock mutex = new ReentrantLock();
 
-  // Completed by whoever makes the last transition; waited for by the closing client.
+  // Awaited by the closing client.
   private final CompletableFuture<Boolean> over = new CompletableFuture<>();
 
   private State state = State.OPEN;
-  // Whether the store may remember that the session awaits the latch.
+  // Whether the store may have a subscription for this request.
   private boolean awaits;
 
   LatchChannel(SessionServices client, ResourceId latch, User user) {
@@ -116,7 +105,7 @@ final class LatchChannel extends RequestDriver implements SessionMember {
 
   // ---- for the user, under the mutex -------------------------------------------------------
 
-  /** The store has said that it does not remember the session. */
+  /** The store has no subscription to cancel. */
   void awaitsNothing() {
     awaits = false;
   }

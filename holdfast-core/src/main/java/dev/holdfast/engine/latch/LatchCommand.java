@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
  * again to the next one. That the round was learnt in this very command, not long ago, makes sure
  * that it had not ended before the command began: see the decision about rounds.
  *
- * <p>Under the mutex of its line.
+ * <p>Guarded by its channel's mutex.
  */
 public final class LatchCommand implements LatchChannel.User {
 

@@ -15,8 +15,8 @@ public final class LatchFailures {
     return new LatchLostException(
         "Its round is not in the store "
             + store
-            + " any more, and is not known to have reached zero: the latch was deleted, or the"
-            + " store has lost data. Find out in another way whether all is done.",
+            + " any more, and is not known to have reached zero: the latch was deleted, or "
+            + "the store has lost data. Verify by other means that the work is complete.",
         latch.name(),
         store,
         null);
@@ -25,14 +25,14 @@ public final class LatchFailures {
   /** Whether a count-down was carried out is unknown. */
   public static HoldfastException unknown(
       ResourceId latch, String store, @Nullable HoldfastException cause) {
-    String detail = cause == null ? "it gave no answer" : String.valueOf(cause.getMessage());
+    String detail = cause == null ? "no response" : String.valueOf(cause.getMessage());
     return new CountDownUnknownException(
         "Whether the store "
             + store
             + " has counted down is unknown: "
             + detail
-            + ". Don't count down again; the client goes on in the background while it is open,"
-            + " and sees to it that it counts once.",
+            + ". Don't count down again; the client retries until closed, and the countdown "
+            + "is applied at most once.",
         latch.name(),
         store,
         cause);

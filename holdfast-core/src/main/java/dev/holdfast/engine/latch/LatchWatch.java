@@ -20,14 +20,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Everybody here who awaits one latch. They share one request to the store, so that a thousand
- * waiting threads are told by one message.
- *
- * <p>The store is asked when somebody comes, when messages may have been lost, and at the slow
- * interval; each answer is judged for each who awaits, by the round that it has seen open. The last
- * who leaves takes the request back and retires this object; whoever comes later gets another one.
- *
- * <p>Under the mutex of its line.
+ * All local waiters of one latch, which share one subscription. The store is queried when a waiter
+ * arrives, after a reconnect, and periodically. The last waiter to leave cancels the subscription
+ * and retires this object. Guarded by its channel's mutex.
  */
 final class LatchWatch implements LatchChannel.User {
 
@@ -176,7 +171,7 @@ final class LatchWatch implements LatchChannel.User {
   @Override
   public void onAnswer(LatchAnswer answer, Effects effects) {
     if (!(answer instanceof LatchAnswer.Applied applied)) {
-      throw new IllegalStateException("Nothing was to be changed, but: " + answer);
+      throw new IllegalStateException("Unexpected response to a latch await: " + answer);
     }
     LatchState state = applied.state();
     expected = state.count() > 0 && state.round() != told ? state.round() : 0;

@@ -10,7 +10,7 @@ import dev.holdfast.spi.ResourceKind;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Words the failure of a request that was not granted in time: who holds, and how many wait. */
+/** Builds the exception for a timed-out acquisition, with holders and waiters. */
 public final class AcquireFailures {
 
   private AcquireFailures() {}
@@ -31,11 +31,12 @@ public final class AcquireFailures {
     text.append(spec.mayWait() ? "' was not granted within the wait" : "' is not free");
     if (view != null && resource.kind() == ResourceKind.SEMAPHORE) {
       text.append(": ").append(spec.units() == 1 ? "1 permit was" : spec.units() + " permits were");
-      text.append(" asked for, and of ");
-      text.append(view.capacity()).append(" in all ").append(held(view)).append(" are held");
-      append(view, " by ", "others", text);
+      text.append(" requested, and of ");
+      text.append(view.capacity()).append(" in total ").append(held(view));
+      text.append(held(view) == 1 ? " is held" : " are held");
+      append(view, " by ", "other", text);
     } else if (view != null) {
-      append(view, ": held by ", "other readers", text);
+      append(view, ": held by ", "other reader", text);
     }
     if (view != null) {
       text.append("; ").append(view.queue().size()).append(" waiting");
@@ -44,7 +45,7 @@ public final class AcquireFailures {
     return new LockNotAcquiredException(text.toString(), resource.name(), client.store(), view);
   }
 
-  /** Names the first who holds, and tells how many others do. */
+  /** Names the first holder and counts the others. */
   private static void append(LockView view, String by, String others, StringBuilder text) {
     if (!view.holders().isEmpty()) {
       LockView.Holder holder = view.holders().get(0);
@@ -52,7 +53,7 @@ public final class AcquireFailures {
       text.append(holder.since().equals(Instant.EPOCH) ? "" : " since " + holder.since());
       text.append(", token ").append(holder.fencingToken());
       int more = view.holders().size() - 1;
-      text.append(more > 0 ? ", and by " + more + " " + others : "");
+      text.append(more > 0 ? ", and by " + more + " " + others + (more == 1 ? "" : "s") : "");
     }
   }
 

@@ -15,10 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One attempt to get a lease, or what is made of it, without blocking the caller. The attempt's
- * end, on any thread, passes the word to the callback executor, which completes the future.
- */
+/** An acquisition whose future is the application's, and completes on the callback executor. */
 public final class AsyncAcquisition<T> {
 
   private final LeaseServices client;

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** One blocking attempt of the calling thread to get a lease. */
+/** An acquisition that parks the calling thread, which the granting thread unparks directly. */
 public final class BlockingAcquisition extends Acquisition {
 
   private final Waiter waiter;
@@ -28,15 +28,14 @@ public final class BlockingAcquisition extends Acquisition {
   }
 
   /**
-   * Waits.
+   * Waits for the outcome.
    *
-   * @return the ended waiter: given, or not acquired
-   * @throws InterruptedException only when interruptible; nothing remains then
-   * @throws HoldfastException if it failed
+   * @return the waiter, granted or not acquired
+   * @throws InterruptedException only if interruptible; the request is withdrawn
    */
   public Waiter await(boolean interruptible) throws InterruptedException {
     if (interruptible && !client.closed() && Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before asking for '" + resource.name() + "'");
+      throw new InterruptedException("Interrupted before acquiring '" + resource.name() + "'");
     }
     LocalQueue queue = enqueue();
     boolean interrupted = park(queue, interruptible);

@@ -6,14 +6,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a handle is closed: by its holder, or by the timer at the time that the holder has set last.
- *
- * <pre>
- *   OPEN --set--> a term --set--> another term
- *     '-----close----'--close, or its time has come--> CLOSED
- * </pre>
- *
- * <p>Thread-safe: whoever makes the step to {@link #CLOSED} gives the lease back, and nobody else.
+ * Closes a handle exactly once: explicitly, or at the deadline that was set last. Thread-safe; the
+ * thread that sets {@link #CLOSED} releases the lease.
  */
 final class CloseDeadline {
 
@@ -22,7 +16,7 @@ final class CloseDeadline {
   // Null while the handle is open without a term.
   private final AtomicReference<@Nullable Term> term = new AtomicReference<>();
 
-  /** A time that was set, with the timer that waits for it. */
+  /** A deadline and its timer. */
   private static final class Term {
 
     private final long atNanos;
@@ -41,7 +35,7 @@ final class CloseDeadline {
     }
   }
 
-  /** Closes the handle; true for the one call that has to give the lease back. */
+  /** Closes the handle; true for the one caller that must release the lease. */
   boolean close() {
     Term before = term.getAndSet(CLOSED);
     if (before != null) {
@@ -63,12 +57,11 @@ final class CloseDeadline {
   }
 
   /**
-   * Sets the time, whatever was set before.
+   * Replaces the deadline; false if the handle is already closed or due.
    *
-   * @param giveBack runs on the timer's thread when the time has come before {@link #close}
-   * @return false if the handle's end has come, and then nothing is changed
+   * @param release runs on the timer at the deadline, unless the handle is closed first
    */
-  boolean set(long delayNanos, EngineContext context, Runnable giveBack) {
+  boolean set(long delayNanos, EngineContext context, Runnable release) {
     Term next = new Term(context.time().nanos() + delayNanos);
     Term before;
     do {
@@ -86,12 +79,12 @@ final class CloseDeadline {
             .schedule(
                 () -> {
                   if (term.compareAndSet(next, CLOSED)) {
-                    giveBack.run();
+                    release.run();
                   }
                 },
                 delayNanos);
     if (term.get() != next) {
-      // Replaced or closed by somebody who has not seen the timer.
+      // Replaced or closed before the timer was published.
       next.cancel();
     }
     return true;

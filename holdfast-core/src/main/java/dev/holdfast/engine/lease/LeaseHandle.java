@@ -74,7 +74,7 @@ public final class LeaseHandle implements Lease, StoreLease {
     return !over() && end.set(nanos, client.context(), this::closeByTimer);
   }
 
-  /** On the timer's thread, which waits for nothing; of a loss the listeners are told. */
+  /** Runs on the timer and does not block. A loss is reported to listeners. */
   private void closeByTimer() {
     var unused =
         lease
@@ -101,12 +101,7 @@ public final class LeaseHandle implements Lease, StoreLease {
     return client.minimumHolds().replace(lease, minimum);
   }
 
-  /**
-   * Begins to give the lease back, for a caller that gives back others before it waits for the
-   * outcomes.
-   *
-   * @return waits for the outcome and throws what {@link #close} would
-   */
+  /** Starts the release. The result awaits it and throws what {@link #close} would. */
   public Runnable beginClose() {
     if (!end.close()) {
       return () -> {};
@@ -117,13 +112,13 @@ public final class LeaseHandle implements Lease, StoreLease {
     return () -> LeaseRelease.await(client, lease, release, untilNanos - time.nanos());
   }
 
-  /** Whether nothing is left of it, whatever may be doubtful about the clocks. */
+  /** Whether the lease has ended, ignoring any suspected suspension. */
   public boolean over() {
     return lease.remainingNanos(client.nanos()) == 0;
   }
 
-  /** Gives the lease back; nobody waits for the store to confirm it. */
-  public void giveBack() {
+  /** Releases the lease without awaiting confirmation. */
+  public void release() {
     if (end.close()) {
       MinimumHold.discard(lease);
       var unused = lease.queue().release(lease);

@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for a release to be confirmed and turns its outcome into what the caller is told. Bounded
- * by three seconds and by the lease's own validity, since after that the store frees it anyhow.
+ * Awaits a release and reports its outcome. The wait is limited to three seconds or the lease's
+ * remaining validity, after which the store frees it anyway.
  */
 public final class LeaseRelease {
 
@@ -30,15 +30,13 @@ public final class LeaseRelease {
 
   private LeaseRelease() {}
 
-  /**
-   * How long a release of the lease is waited for; asked before the release begins; null joins one.
-   */
+  /** The timeout of a release, computed before it starts. Null joins a release in progress. */
   public static long limitNanos(@Nullable EngineLease lease, TimeSource time) {
     if (lease == null) {
       return LIMIT_NANOS;
     }
     long remaining = lease.remainingNanos(time.nanos());
-    // Nothing remains of what the client's close is releasing at this moment: it is waited for.
+    // Zero may mean that the closing client is releasing it, which is worth awaiting.
     return remaining == 0
         ? LIMIT_NANOS
         : Math.max(LIMIT_NANOS_MIN, Math.min(LIMIT_NANOS, remaining));
@@ -56,7 +54,7 @@ public final class LeaseRelease {
     report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
   }
 
-  /** Waits; false when there is no answer in time. */
+  /** False on timeout. */
   public static boolean confirmed(
       LeaseServices client, CompletableFuture<ReleaseOutcome> release, long limitNanos) {
     return release.isDone() || Blocking.await(release, limitNanos, client.context().time());
@@ -85,15 +83,14 @@ public final class LeaseRelease {
       }
       case EXPIRED -> throw lostAtRelease(client, lease, LossReason.STORE_SAID);
       case TAKEN -> throw lostAtRelease(client, lease, LossReason.TAKEN);
-      case UNKNOWN ->
-          throw unknown(client, resource, "its session ended before it was confirmed", null);
+      case UNKNOWN -> throw unknown(client, resource, "the session ended first", null);
     }
   }
 
-  /** Only the answer to the release told of the loss, so listeners do not know of it. */
+  /** The release discovered the loss, so listeners have not been notified yet. */
   private static LockLostException lostAtRelease(
       LeaseServices client, EngineLease lease, LossReason reason) {
-    lease.tellLost(client.context().callbacks(), reason);
+    lease.notifyLost(client.context().callbacks(), reason);
     return LossFailures.ofRelease(client, lease, reason);
   }
 
@@ -103,16 +100,16 @@ public final class LeaseRelease {
     HoldfastException failure = lease.releaseFailure();
     if (failure instanceof StoreRefusedException) {
       return new ReleaseUnknownException(
-          words(client, resource, "it refuses: " + failure.getMessage())
+          words(client, resource, "the store refused it: " + failure.getMessage())
               + ". It stays held until the store accepts it or this client is closed.",
           resource.name(),
           client.store(),
           failure);
     }
-    return unknown(client, resource, "it gave no answer in time", failure);
+    return unknown(client, resource, "the request timed out", failure);
   }
 
-  /** What messages call a release at the beginning of a sentence. */
+  /** The prefix of messages about a release. */
   public static String title(ResourceId resource) {
     boolean permits = resource.kind() == ResourceKind.SEMAPHORE;
     return (permits ? "Release of permits of '" : "Unlock of '") + resource.name() + "'";
@@ -125,8 +122,8 @@ public final class LeaseRelease {
       @Nullable HoldfastException failure) {
     return new ReleaseUnknownException(
         words(client, resource, detail)
-            + ". The client goes on releasing in the background; at the latest it is free when the"
-            + " session's TTL of "
+            + ". The client retries in the background; if the store stays unreachable, the "
+            + "lease expires once the session TTL of "
             + DurationText.of(client.sessionTtl())
             + " has passed.",
         resource.name(),

@@ -8,7 +8,7 @@ import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.Objects;
 
-/** What handles tell of the time that is left of a lease. */
+/** The remaining validity of a lease, as handles report it. */
 public final class LeaseTime {
 
   private LeaseTime() {}
@@ -56,14 +56,13 @@ public final class LeaseTime {
     }
   }
 
-  /** Why nothing is left. */
   private static String end(EngineLease lease) {
     LossReason reason = lease.lossReason();
     if (reason != null) {
-      return "it was lost, " + LossFailures.words(reason, "");
+      return "the lease was lost: " + LossFailures.words(reason, "");
     }
     return lease.units() == 0
-        ? "it was given back"
+        ? "it was released"
         : "it has expired, or the store has not confirmed it in time";
   }
 }

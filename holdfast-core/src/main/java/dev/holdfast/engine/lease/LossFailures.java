@@ -9,18 +9,17 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Token;
 import java.util.Optional;
 
-/** Words a loss, and finds out whether somebody else holds the lock by now. */
+/** Builds the exceptions for lost leases. */
 public final class LossFailures {
 
-  private static final String LONGER =
-      ", and choose a longer lease time or leave it to the session";
+  private static final String LONGER = ", and choose a longer lease time or automatic renewal";
 
   private static final String STEADIER =
-      ", and see that the store can be reached, or choose a longer sessionTtl";
+      ", and verify the connection to the store or choose a longer sessionTtl";
 
   private LossFailures() {}
 
-  /** The failure of a release: asks the store once, shortly, who holds the lock. */
+  /** For a failed release. Queries the store briefly for a new holder. */
   public static LockLostException ofRelease(
       LeaseServices client, EngineLease lease, LossReason known) {
     ResourceId resource = lease.queue().resource();
@@ -36,7 +35,7 @@ public final class LossFailures {
     LossReason reason = known;
     String holder = "";
     boolean revoked = known == LossReason.REVOKED || known == LossReason.REVOKED_BY_FORCE;
-    // Where several may hold it, others who do have taken nothing.
+    // Other holders of a shared resource do not imply a takeover.
     if (known != LossReason.TAKEN && !revoked && lease.exclusive()) {
       Optional<LockView.Holder> other =
           StoreQueries.tryInspect(client, resource).flatMap(view -> otherThan(lease, view));
@@ -47,7 +46,7 @@ public final class LossFailures {
     }
     return new LockLostException(
         LeaseRelease.title(resource)
-            + ": it was lost before, "
+            + ": the lease was lost: "
             + words(reason, holder)
             + ". Work since then was not protected, unless a guard fenced it; check it"
             + (known != LossReason.EXPIRED ? "" : lease.bounded() ? LONGER : STEADIER)
@@ -57,18 +56,14 @@ public final class LossFailures {
         reason);
   }
 
-  /**
-   * What has become of a lost lease, as half a sentence.
-   *
-   * @param holder who has it by now, behind a colon; may be empty
-   */
+  /** Describes a loss. {@code holder} is a suffix naming the new holder, or empty. */
   static String words(LossReason reason, String holder) {
     return switch (reason) {
-      case TAKEN -> "somebody else holds it by now" + holder;
-      case EXPIRED -> "its lease had expired; nobody is known to have taken it";
-      case STORE_SAID -> "the store has no record of its lease any more";
-      case REVOKED -> "an operator has taken it away";
-      case REVOKED_BY_FORCE -> "an operator has taken it away by force";
+      case TAKEN -> "the lock has another holder" + holder;
+      case EXPIRED -> "it expired, and no other holder is known";
+      case STORE_SAID -> "the store has no record of it";
+      case REVOKED -> "an operator revoked it";
+      case REVOKED_BY_FORCE -> "an operator revoked it by force";
     };
   }
 

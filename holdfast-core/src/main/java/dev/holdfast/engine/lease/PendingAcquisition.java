@@ -10,16 +10,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to get a lease that blocks nobody. The timer ends the wait; the waiter's end, on any
- * thread, is told on that thread, so whoever listens passes the word on to where it may be used.
+ * A non-blocking acquisition. It completes on the thread that ends the wait, so no application code
+ * may depend directly on its future.
  */
 public final class PendingAcquisition extends Acquisition {
 
-  // Completed once, by whoever ended the waiter, outside of every mutex.
+  // Completed with no mutex held.
   private final CompletableFuture<Waiter> ended = new CompletableFuture<>();
   private final TimerSlot timer;
   private final Waiter waiter;
-  // Written once, by start(); read by whoever withdraws.
+  // Written once, by start().
   private volatile @Nullable LocalQueue queue;
 
   public PendingAcquisition(LeaseServices client, ResourceId resource, AcquireSpec spec) {
@@ -57,7 +57,7 @@ public final class PendingAcquisition extends Acquisition {
     return waiter;
   }
 
-  /** Takes the request back; false if it has not begun, or has ended, and then its end stands. */
+  /** Cancels the request; false if it has not started or has already ended. */
   public boolean withdraw() {
     LocalQueue entered = queue;
     if (entered == null || !entered.withdraw(waiter)) {

@@ -25,10 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One view of a lock, to be had alone or shared with other readers: turns the API's calls into
- * asks, and their ends into results. Immutable.
- */
+/** An exclusive or read lock with its options. Immutable. */
 public final class EngineLock extends AbstractLock {
 
   private static final int UNITS_OF_A_READER = 1;
@@ -84,7 +81,7 @@ public final class EngineLock extends AbstractLock {
     AcquireSpec spec =
         spec(waitNanos, leaseTime.isEmpty() ? options : options.withLeaseTime(leaseTime), true);
     if (interruptible && Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before asking for '" + name() + "'");
+      throw new InterruptedException("Interrupted before acquiring '" + name() + "'");
     }
     ThreadOwnership.Entry entry = ownership.enter(spec);
     if (entry != ThreadOwnership.Entry.NEW) {
@@ -186,14 +183,14 @@ public final class EngineLock extends AbstractLock {
     return StoreQueries.inspect(client, resource);
   }
 
-  /** Readers don't own what a writer owns, but a writer may read. */
+  /** A writer counts as a holder of the read lock, but not the reverse. */
   private boolean counts(LockView.Holder holder) {
     return mode == LockMode.READ || holder.units() == LockView.ALL_UNITS;
   }
 
   private @Nullable EngineLease heldHere() {
     if (mode == LockMode.READ) {
-      // Others may read for longer, but who reads itself need not ask whether anybody does.
+      // A thread that holds the read lock need not query the store.
       return ownership.held();
     }
     LocalQueue queue = client.queue(resource);
@@ -203,7 +200,6 @@ public final class EngineLock extends AbstractLock {
 
   // ---- asks --------------------------------------------------------------------------------
 
-  /** What the calling thread asks for, as its own or as a handle. */
   public AcquireSpec spec(long waitNanos, LockOptions effective, boolean owned) {
     int units = mode == LockMode.WRITE ? Request.ALL : UNITS_OF_A_READER;
     return AcquireSpec.of(units, waitNanos, client.nanos(), effective, owned);

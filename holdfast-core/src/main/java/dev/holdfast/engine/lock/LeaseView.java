@@ -16,7 +16,7 @@ public record LeaseView(Lease lease, String howToRelease) implements Lease, Stor
   }
 
   public static Lease ofMember(Lease lease) {
-    return new LeaseView(lease, "is one of several that were taken together: close those");
+    return new LeaseView(lease, "belongs to a multi-lock: close the multi-lock's lease");
   }
 
   @Override

@@ -43,13 +43,13 @@ public final class ThreadOwnership {
     this.mode = mode;
   }
 
-  /** What became of a thread that comes in. */
+  /** The result of trying to reenter. */
   public enum Entry {
     /** It owned the lock before, and owns it once more. */
     REENTERED,
-    /** It reads, and so can't write. */
+    /** It holds the read lock, which cannot be upgraded. */
     REFUSED,
-    /** It must ask. */
+    /** It must acquire a lease. */
     NEW
   }
 
@@ -162,9 +162,8 @@ public final class ThreadOwnership {
             + Thread.currentThread().getName()
             + " holds the read lock of '"
             + resource.name()
-            + "' and asks for its write lock: it would wait for itself, since a read lock can't be"
-            + " made a write lock. Unlock the read lock first, or take the write lock from the"
-            + " beginning; it can be made a read lock.",
+            + "' and would wait for itself: a read lock cannot be upgraded to a write lock. "
+            + "Unlock the read lock first, or acquire the write lock first and downgrade it.",
         resource.name(),
         client.store(),
         null);
@@ -178,11 +177,7 @@ public final class ThreadOwnership {
     }
   }
 
-  /**
-   * A handle is not reentrant: the wait could only end by the calling thread's own unlock.
-   *
-   * @return the failure to tell; null if the thread may wait
-   */
+  /** The exception for a thread that would wait for its own lock; null if it may wait. */
   public @Nullable ReentrantWaitException waitForSelf() {
     LocalQueue queue = client.queue(resource);
     ThreadHold hold = queue == null ? null : queue.anyHold(Thread.currentThread(), mode);
@@ -209,17 +204,14 @@ public final class ThreadOwnership {
     }
   }
 
-  /**
-   * Before a wait: warns if the thread's own handle is in its way. Only where the wait has no
-   * limit, and so may have no end: a handle may be closed by another thread meanwhile.
-   */
+  /** Warns if the thread's own handle blocks an unlimited wait. Another thread may close it. */
   public void warnBefore(AcquireSpec spec) {
     if (spec.unlimited()) {
       warnIfOwnHandle(spec);
     }
   }
 
-  /** After a wait in vain: warns if the thread's own handle was in its way all the time. */
+  /** Warns after a timeout that the thread's own handle caused. */
   public void warnAfter(AcquireSpec spec) {
     if (spec.mayWait()) {
       warnIfOwnHandle(spec);
@@ -232,8 +224,7 @@ public final class ThreadOwnership {
     if (lease != null && lease.held(client.nanos())) {
       LOGGER.log(
           Level.WARNING,
-          "Thread {0} can''t have ''{1}'' before the lease is closed that it acquired itself as a"
-              + " handle",
+          "Thread {0} cannot acquire ''{1}'' until its own handle to that lock is closed",
           spec.thread(),
           resource.name());
     }
@@ -252,11 +243,7 @@ public final class ThreadOwnership {
     finish(queue, unlock, limit);
   }
 
-  /**
-   * Gives up one hold, for a caller that gives up others before it waits for the outcomes.
-   *
-   * @return waits for the outcome and throws what {@link #unlock} would
-   */
+  /** Starts an unlock. The result awaits it and throws what {@link #unlock} would. */
   public Runnable beginUnlock() {
     LocalQueue queue = client.queue(resource);
     long untilNanos = client.nanos() + limitNanos(queue);

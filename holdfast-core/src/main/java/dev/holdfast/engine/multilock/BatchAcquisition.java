@@ -20,10 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks for several members of one shard by one call, none of which waits. Blocks nobody.
- *
- * <p>Each of them is an attempt of its own, which only shares its first call with the others, so
- * that everything else about it (a lost answer, the end of its session) is as with any attempt.
+ * Requests several members of one shard in one call, without waiting. They share only that first
+ * call; retries and session loss are handled per member.
  */
 final class BatchAcquisition {
 
@@ -46,9 +44,8 @@ final class BatchAcquisition {
   private final List<PendingAcquisition> attempts = new ArrayList<>();
 
   /**
-   * The first of some members, as many as can be asked for by one call: of one client and shard,
-   * and alone. What will be waited for and is in use in this JVM is left out, because there it may
-   * be handed on without the store.
+   * The longest prefix that fits one batch: exclusive locks of one client and shard. It stops at a
+   * member that may be obtained by local handoff.
    */
   static List<Wanted> run(List<Wanted> inOrder) {
     LeaseServices client = inOrder.get(0).member().client();
@@ -76,14 +73,7 @@ final class BatchAcquisition {
     return queue != null && queue.busy();
   }
 
-  /**
-   * Prepares it.
-   *
-   * @param run the members in order
-   * @param patient whether those that are not granted will be waited for, so that what is free
-   *     before them is wanted all the same
-   * @param rollback releases what is granted out of order
-   */
+  /** If {@code patient}, the caller will wait for a busy member, so earlier grants are kept. */
   BatchAcquisition(List<Wanted> run, boolean patient, Rollback rollback) {
     this.rollback = rollback;
     this.run = run;
@@ -109,7 +99,7 @@ final class BatchAcquisition {
         ends.add(attempt.start());
       }
     } finally {
-      // A closed client lets nobody in; those who were in must not wait for the others.
+      // If the client closed midway, the batch must not wait for the remaining members.
       for (int i = ends.size(); i < attempts.size(); i++) {
         batch.part(i).leave();
       }
@@ -118,7 +108,6 @@ final class BatchAcquisition {
         .thenApply(all -> end(ends.stream().map(CompletableFuture::join).toList()));
   }
 
-  /** Takes back what has not ended. */
   void withdraw() {
     attempts.forEach(PendingAcquisition::withdraw);
   }

@@ -6,9 +6,8 @@ import dev.holdfast.engine.session.Jitter;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long a member is waited for while others are held to which it has no order, and how long the
- * pause is before another round. Both by chance, so that two who hold what the other one wants
- * don't give up, and come back, in step.
+ * Timeouts and pauses for members without a global order. Both are jittered, so that two deadlocked
+ * callers do not retry in lockstep.
  */
 final class DeadlockBackoff {
 
@@ -19,7 +18,7 @@ final class DeadlockBackoff {
 
   private DeadlockBackoff() {}
 
-  /** What is asked for a member, waited for no longer than a slice. */
+  /** The member's acquisition, limited to a short wait. */
   static AcquireSpec slice(Wanted one) {
     AcquireSpec spec = one.spec();
     if (!spec.mayWait()) {

@@ -16,12 +16,11 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The one order in which members of multi-locks are taken: by kind, then by the unsigned bytes of
- * the name. It must be the same in every version and every program, or two of them can wait for
- * each other.
+ * The global acquisition order of multi-lock members: by kind, then by the name's unsigned bytes.
+ * It must never change, or different versions could deadlock.
  *
- * <p>Members of several clients are ordered among those of one client, and the clients by their
- * addresses, which is no common order: other programs may write the addresses differently.
+ * <p>Members of different clients are grouped by address. That order is not global, because
+ * programs may spell an address differently.
  */
 final class MemberOrder {
 
@@ -38,7 +37,7 @@ final class MemberOrder {
 
   private MemberOrder() {}
 
-  /** The members in order, each once; those of multi-locks one by one. */
+  /** Flattens nested multi-locks, removes duplicates and sorts. */
   static List<EngineLock> of(Collection<? extends DistributedLock> given) {
     List<EngineLock> members = new ArrayList<>();
     Map<Identity, LockMode> seen = new HashMap<>();

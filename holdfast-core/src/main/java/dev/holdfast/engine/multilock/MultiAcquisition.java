@@ -21,31 +21,19 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to take several locks, all or none, that blocks nobody.
+ * One non-blocking attempt to acquire several locks, all or none. Members are acquired in {@link
+ * MemberOrder}, which prevents deadlock. Minimum hold times and lease times are set once all are
+ * held. A timeout, failure or cancellation rolls back; a lost member rolls back and restarts.
  *
- * <pre>
- *   for each member in order: ask for it and wait, as long as the whole wait lasts
- *   not granted, failed or given up: give back what was taken, and end
- *   all granted, and none lost meanwhile: store minimum hold times, set lease times, and end
- *   one lost meanwhile: give back what was taken, and begin again
- * </pre>
+ * <p>Members of different clients have no global order, so each one after the first is awaited only
+ * briefly. On timeout the attempt rolls back, pauses, and restarts with the busy member.
  *
- * <p>Whoever takes locks in one order waits only while it holds lower ones, so there can be no
- * circle of waiters. Members of several clients have no common order ({@link MemberOrder}), so
- * there nothing is held while another is waited for longer than a slice:
- *
- * <pre>
- *   ask for the first and wait, as long as the whole wait lasts; for each further one a slice
- *   not granted: give back what was taken, pause, and begin again with the one that was busy
- * </pre>
- *
- * <p><b>Concurrency.</b> One member is asked for at a time, and each step follows from the end of
- * the one before, so steps don't meet. Only giving up comes from outside: the mutex lets it and the
- * steps see each other. It is held for a few instructions and never while calling out.
+ * <p>Steps run one after the other; only cancellation is concurrent. Mutable fields are guarded by
+ * the mutex, which is never held while calling out.
  */
 final class MultiAcquisition {
 
-  /** A member, what is asked for it, and how its lease is bounded once all are held. */
+  /** A member, its acquisition, and the lease time to set once all are held. */
   record Wanted(EngineLock member, AcquireSpec spec, Optional<Duration> leaseTime) {}
 
   /**
@@ -58,10 +46,9 @@ final class MultiAcquisition {
   record End(
       List<EngineLease> leases, @Nullable Wanted stoppedAt, @Nullable HoldfastException failure) {}
 
-  /** How far an attempt has come. */
   private enum Status {
-    /** A member is asked for, or a step is under way. */
-    ASKING,
+    /** A request or step is in progress. */
+    ACQUIRING,
     /** Nothing is held; a timer begins again. */
     PAUSING,
     /** All were granted. */
@@ -74,22 +61,22 @@ final class MultiAcquisition {
   private final boolean ordered;
   private final Rollback rollback = new Rollback();
   private final Runnable resume = this::resume;
-  // Completed on the thread that made the last step; no application code may hang on it.
+  // Completed on an engine thread, so no application code may depend on it directly.
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
   private final ReentrantLock mutex = new ReentrantLock();
   // All guarded by mutex.
-  private Status status = Status.ASKING;
+  private Status status = Status.ACQUIRING;
   private boolean givenUp;
-  // What was granted, in the order in which it was; the member that is asked for first.
+  // The grants so far, starting with the member at index first.
   private final List<PendingAcquisition> taken = new ArrayList<>();
   private int first;
   private int rounds;
   // How many of those taken need no further call for their minimum hold time.
   private int stored;
-  // Whether the next member is asked for alone, because it was not granted with others.
+  // Whether the next member is requested on its own, because a batch stopped at it.
   private boolean alone;
-  // Takes back what is asked for; null while a step is under way.
+  // Cancels the request in progress; null between requests.
   private @Nullable Runnable withdrawal;
   private @Nullable Timer pause;
 
@@ -104,24 +91,24 @@ final class MultiAcquisition {
     return ended;
   }
 
-  /** Nobody waits for it any more: withdraws, and gives back what was or is taken. */
+  /** Cancels the attempt and releases anything it has acquired. */
   void giveUp() {
-    Runnable asking;
+    Runnable attempt;
     Status found;
     mutex.lock();
     try {
       givenUp = true;
-      asking = withdrawal;
+      attempt = withdrawal;
       found = status;
-      status = found == Status.ASKING ? found : Status.OVER;
+      status = found == Status.ACQUIRING ? found : Status.OVER;
     } finally {
       mutex.unlock();
     }
     switch (found) {
-      case ASKING -> {
-        // Without a request on its way, the step that is under way looks whether it was given up.
-        if (asking != null) {
-          asking.run();
+      case ACQUIRING -> {
+        // Between requests, the running step notices the cancellation.
+        if (attempt != null) {
+          attempt.run();
         }
       }
       case PAUSING, TAKEN -> cancel();
@@ -173,15 +160,15 @@ final class MultiAcquisition {
     List<Wanted> run = alone ? List.of(next) : BatchAcquisition.run(others);
     alone = false;
     if (run.size() > 1) {
-      BatchAcquisition asking = new BatchAcquisition(run, next.spec().mayWait(), rollback);
-      withdrawal = asking::withdraw;
-      return () -> submit(next, asking);
+      BatchAcquisition attempt = new BatchAcquisition(run, next.spec().mayWait(), rollback);
+      withdrawal = attempt::withdraw;
+      return () -> submit(next, attempt);
     }
     EngineLock member = next.member();
     AcquireSpec spec = ordered || taken.isEmpty() ? next.spec() : DeadlockBackoff.slice(next);
-    PendingAcquisition asking = new PendingAcquisition(member.client(), member.resource(), spec);
-    withdrawal = asking::withdraw;
-    return () -> submit(next, asking);
+    PendingAcquisition attempt = new PendingAcquisition(member.client(), member.resource(), spec);
+    withdrawal = attempt::withdraw;
+    return () -> submit(next, attempt);
   }
 
   private void storeMinimum(Wanted one, EngineLease lease) {
@@ -194,8 +181,8 @@ final class MultiAcquisition {
   }
 
   private void beginAgain(Wanted lost) {
-    giveBack();
-    goOn(lost, this::step);
+    rollBack();
+    proceed(lost, this::step);
   }
 
   /** A member that was taken and lost while others were waited for; null if there is none. */
@@ -210,8 +197,8 @@ final class MultiAcquisition {
     return null;
   }
 
-  /** Goes on after a round without success, unless the wait is over. */
-  private void goOn(Wanted stoppedAt, Runnable next) {
+  /** Continues after a failed round, unless the wait has timed out. */
+  private void proceed(Wanted stoppedAt, Runnable next) {
     if (DeadlockBackoff.inTime(stoppedAt)) {
       next.run();
     } else {
@@ -219,45 +206,45 @@ final class MultiAcquisition {
     }
   }
 
-  private void submit(Wanted next, PendingAcquisition asking) {
+  private void submit(Wanted next, PendingAcquisition attempt) {
     try {
-      var unused = asking.start().thenAccept(waiter -> answered(next, asking, waiter));
+      var unused = attempt.start().thenAccept(waiter -> answered(next, attempt, waiter));
     } catch (HoldfastException closed) {
       end(next, closed);
       return;
     }
     if (isGivenUp()) {
-      // Before there was anything to withdraw.
-      asking.withdraw();
+      // Cancelled before the request could be withdrawn.
+      attempt.withdraw();
     }
   }
 
-  private void submit(Wanted next, BatchAcquisition asking) {
+  private void submit(Wanted next, BatchAcquisition attempt) {
     try {
-      var unused = asking.start().thenAccept(this::answered);
+      var unused = attempt.start().thenAccept(this::answered);
     } catch (HoldfastException closed) {
       end(next, closed);
       return;
     }
     if (isGivenUp()) {
-      asking.withdraw();
+      attempt.withdraw();
     }
   }
 
-  private void answered(Wanted asked, PendingAcquisition asking, Waiter waiter) {
-    take(waiter.state() == Waiter.State.GIVEN ? List.of(asking) : List.of(), false);
+  private void answered(Wanted member, PendingAcquisition attempt, Waiter waiter) {
+    take(waiter.state() == Waiter.State.GIVEN ? List.of(attempt) : List.of(), false);
     if (waiter.state() == Waiter.State.GIVEN) {
       step();
       return;
     }
-    asking.report();
+    attempt.report();
     if (waiter.state() == Waiter.State.WITHDRAWN) {
       cancel();
     } else if (ordered || waiter.state() == Waiter.State.FAILED) {
-      end(asked, waiter.failure());
+      end(member, waiter.failure());
     } else {
-      giveBack();
-      goOn(asked, () -> pause(asked));
+      rollBack();
+      proceed(member, () -> pause(member));
     }
   }
 
@@ -313,7 +300,7 @@ final class MultiAcquisition {
     if (unwanted) {
       cancel();
     } else if (client.closed()) {
-      // Its timer is gone, and its closing may have come too early for the task.
+      // The timer has stopped, and the closing task may have run too early.
       resume();
     }
   }
@@ -324,7 +311,7 @@ final class MultiAcquisition {
     try {
       pausing = status == Status.PAUSING;
       if (pausing) {
-        status = Status.ASKING;
+        status = Status.ACQUIRING;
       }
     } finally {
       mutex.unlock();
@@ -369,7 +356,7 @@ final class MultiAcquisition {
 
   private void end(Wanted stoppedAt, @Nullable HoldfastException failure) {
     over();
-    giveBack();
+    rollBack();
     var unused =
         rollback
             .confirmed(failure == null ? LeaseRelease.LIMIT_NANOS : Rollback.WITHDRAWAL_NANOS)
@@ -383,8 +370,9 @@ final class MultiAcquisition {
   private void cancel() {
     over();
     endPause();
-    giveBack();
-    ended.completeExceptionally(new CancellationException("Given up by its caller"));
+    rollBack();
+    ended.completeExceptionally(
+        new CancellationException("The multi-lock acquisition was cancelled"));
   }
 
   private void over() {
@@ -396,8 +384,8 @@ final class MultiAcquisition {
     }
   }
 
-  /** Gives back what was taken, the last first, and waits for no answer. */
-  private void giveBack() {
+  /** Releases the grants in reverse order, without awaiting confirmation. */
+  private void rollBack() {
     List<PendingAcquisition> unwanted;
     mutex.lock();
     try {

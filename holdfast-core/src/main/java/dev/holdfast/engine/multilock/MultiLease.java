@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Several leases as one: held as long as all of them are, given back together. */
+/** Several leases as one: held while all of them are, and released together. */
 final class MultiLease implements Lease {
 
   private final String name;
@@ -32,8 +32,8 @@ final class MultiLease implements Lease {
   @Override
   public long fencingToken() {
     throw new UnsupportedOperationException(
-        "A lease of several locks has a fencing token for each of them, which are in no order to"
-            + " each other: ask fencingToken(lockName), one of "
+        "A multi-lock has one fencing token per member: call fencingToken(lockName) "
+            + "with one of "
             + name);
   }
 
@@ -98,7 +98,7 @@ final class MultiLease implements Lease {
 
   @Override
   public boolean closeAfter(Duration time) {
-    // Each is told, also behind one that is over: they end together.
+    // No short circuit: all members must get the deadline.
     return leases.stream().filter(lease -> lease.closeAfter(time)).count() == leases.size();
   }
 

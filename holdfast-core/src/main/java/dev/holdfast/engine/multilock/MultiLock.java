@@ -31,10 +31,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Several locks as one. Has no state of its own: who holds it is a matter of who holds its members.
- * Immutable.
- */
+/** Several locks as one. Immutable: ownership is recorded in its members. */
 public final class MultiLock extends AbstractLock {
 
   private final List<EngineLock> members;
@@ -89,7 +86,7 @@ public final class MultiLock extends AbstractLock {
   protected boolean own(long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException {
     if (interruptible && Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before asking for " + name());
+      throw new InterruptedException("Interrupted before acquiring " + name());
     }
     ownership.beforeLock();
     List<EngineLock> again = new ArrayList<>();
@@ -169,7 +166,7 @@ public final class MultiLock extends AbstractLock {
 
   private End handle(long waitNanos) throws InterruptedException {
     if (Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before asking for " + name());
+      throw new InterruptedException("Interrupted before acquiring " + name());
     }
     End end = await(wantedHandles(waitNanos), true);
     throwFailure(end);
@@ -230,7 +227,7 @@ public final class MultiLock extends AbstractLock {
     String addition =
         members.size() == 1
             ? ""
-            : "; it is one of " + members.size() + " locks taken together, and none is kept";
+            : "; it is one of " + members.size() + " locks of a multi-lock, none of which is held";
     return AcquireFailures.failure(member.client(), member.resource(), busy.spec(), view, addition);
   }
 
@@ -251,7 +248,7 @@ public final class MultiLock extends AbstractLock {
   @Override
   public LockView inspect() {
     throw new UnsupportedOperationException(
-        "Several locks have no view in common: inspect them one by one: " + name());
+        "A multi-lock cannot be inspected; inspect its members: " + name());
   }
 
   // ---- attempts ----------------------------------------------------------------------------
@@ -260,7 +257,7 @@ public final class MultiLock extends AbstractLock {
       EngineLock member, long waitNanos, Optional<Duration> leaseTime, boolean owned) {
     Optional<Duration> bound = leaseTime.or(() -> member.options().leaseTime());
     Waits.checkedMinimum(member.options().atLeast(), bound);
-    // Without a wait nothing passes between the first grant and the last, so it goes along.
+    // Without a wait the grants are nearly simultaneous, so the lease time is sent up front.
     Optional<Duration> atOnce = waitNanos > NO_WAIT ? Optional.empty() : bound;
     LockOptions options = member.options().withLeaseTime(atOnce);
     if (options.note().isEmpty()) {
@@ -269,7 +266,7 @@ public final class MultiLock extends AbstractLock {
     return new Wanted(member, member.spec(waitNanos, options, owned), bound);
   }
 
-  /** So that whoever inspects a member sees why it is held while another is waited for. */
+  /** Shows operators why a member is held while another is awaited. */
   private String noteFor(EngineLock member) {
     String others =
         members.stream()
@@ -310,7 +307,7 @@ public final class MultiLock extends AbstractLock {
           }
           interrupted = true;
         } catch (ExecutionException failed) {
-          throw new IllegalStateException("Taking several locks failed", failed.getCause());
+          throw new IllegalStateException("Acquiring a multi-lock failed", failed.getCause());
         }
       }
     } finally {

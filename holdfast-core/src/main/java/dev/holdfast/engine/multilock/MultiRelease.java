@@ -4,17 +4,12 @@ import dev.holdfast.LockLostException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Hears the outcomes of releases that were all begun, and throws one failure for all. */
+/** Combines the outcomes of concurrent releases. */
 final class MultiRelease {
 
   private MultiRelease() {}
 
-  /**
-   * Hears every outcome, whatever the others are.
-   *
-   * @throws RuntimeException a loss if there is one, else the first failure; it names its lock, and
-   *     has the others as suppressed ones
-   */
+  /** Awaits all, then throws a loss or else the first failure, with the others suppressed. */
   static void report(List<Runnable> outcomes) {
     List<RuntimeException> failures = new ArrayList<>();
     for (Runnable outcome : outcomes) {

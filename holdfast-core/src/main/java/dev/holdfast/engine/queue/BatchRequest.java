@@ -11,11 +11,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several requests of one shard whose first sending is one call to the store. It is made when each
- * of them is ready to be sent; if one of them never will be, all are answered as refused and
- * nothing is sent.
- *
- * <p>The mutex is held for a few instructions and never while calling out. It is a leaf.
+ * Requests of one shard that share their first call. It is sent once all are submitted; if one
+ * leaves instead, the others are refused and nothing is sent. The mutex is a leaf.
  */
 public final class BatchRequest {
 
@@ -25,7 +22,7 @@ public final class BatchRequest {
   private final ReentrantLock mutex = new ReentrantLock();
   // Guarded by mutex: how many have neither joined nor left.
   private int undecided;
-  // Written once, before the answers are told; read by whoever has heard them.
+  // Written once, before the responses are delivered.
   private volatile int stoppedAt = -1;
 
   /** One of the requests. */
@@ -70,12 +67,6 @@ public final class BatchRequest {
     }
   }
 
-  /**
-   * Begins without parts.
-   *
-   * @param size how many there will be
-   * @param allOrNone whether nothing is taken unless everything is
-   */
   public BatchRequest(int size, boolean allOrNone) {
     this.allOrNone = allOrNone;
     this.undecided = size;
@@ -105,10 +96,10 @@ public final class BatchRequest {
     }
     if (session == null || requests.size() < parts.size()) {
       stoppedAt = firstMissing();
-      tell(List.of(), null);
+      deliver(List.of(), null);
       return;
     }
-    session.store().requestTogether(requests, allOrNone).whenComplete(this::tell);
+    session.store().requestTogether(requests, allOrNone).whenComplete(this::deliver);
   }
 
   /** The first that left without having joined; -1 if none did. */
@@ -121,7 +112,7 @@ public final class BatchRequest {
     return -1;
   }
 
-  private void tell(@Nullable List<RequestAnswer> answers, @Nullable Throwable failure) {
+  private void deliver(@Nullable List<RequestAnswer> answers, @Nullable Throwable failure) {
     if (answers != null && !answers.isEmpty()) {
       boolean stopped = answers.get(answers.size() - 1) instanceof RequestAnswer.Refused;
       stoppedAt = stopped ? answers.size() - 1 : -1;

@@ -57,8 +57,8 @@ public final class EngineLease {
   // Written with deadlineNanos before it, at the beginning or once later.
   private volatile boolean bounded;
   private long deadlineNanos;
+  // Written under the queue's mutex; lease checks read them without it.
   private volatile State state = State.HELD;
-  // Changed under the queue's mutex.
   private volatile int units;
   private volatile @Nullable LossReason lossReason;
 
@@ -73,7 +73,7 @@ public final class EngineLease {
   // Guarded by listenersMutex; null once the lease was lost.
   private @Nullable List<Runnable> listeners = new ArrayList<>(0);
   // Written once, by the thread that tells of the loss; completed on the callback executor.
-  private volatile @Nullable CompletableFuture<?> lossTold;
+  private volatile @Nullable CompletableFuture<?> lossCallbacks;
 
   private EngineLease(
       LocalQueue queue,
@@ -301,8 +301,8 @@ public final class EngineLease {
     Callbacks callbacks = queue.context().callbacks();
     effects.add(
         () -> {
-          tellLost(callbacks);
-          tellLost(callbacks, reason);
+          notifyLost(callbacks);
+          notifyLost(callbacks, reason);
         });
   }
 
@@ -315,7 +315,7 @@ public final class EngineLease {
   }
 
   /** Tells listeners and the flight recorder that it was lost. */
-  public void tellLost(Callbacks callbacks, LossReason reason) {
+  public void notifyLost(Callbacks callbacks, LossReason reason) {
     LockKind kind = queue.resource().kind().shown();
     String name = queue.resource().name();
     Duration held = Duration.ofNanos(queue.context().time().nanos() - acquiredNanos);
@@ -324,11 +324,11 @@ public final class EngineLease {
   }
 
   /** Completes when the actions have run that were told of the loss; null if there was none. */
-  public @Nullable CompletableFuture<?> lossTold() {
-    return lossTold;
+  public @Nullable CompletableFuture<?> lossCallbacks() {
+    return lossCallbacks;
   }
 
-  private void tellLost(Callbacks callbacks) {
+  private void notifyLost(Callbacks callbacks) {
     List<Runnable> waiting;
     listenersMutex.lock();
     try {
@@ -338,7 +338,7 @@ public final class EngineLease {
       listenersMutex.unlock();
     }
     if (waiting != null && !waiting.isEmpty()) {
-      lossTold =
+      lossCallbacks =
           CompletableFuture.allOf(
               waiting.stream()
                   .map(listener -> told(listener, callbacks))

@@ -39,10 +39,10 @@ final class ExclusiveCore extends QueueCore {
     } else if (!waiter.spec().mayWait() && (busy() || cores.sharedNow())) {
       waiter.refuse(effects);
     } else if (!waiter.spec().mayWait() || waiter.spec().options().fair()) {
-      askFor(waiter, effects);
+      requestFor(waiter, effects);
     } else {
       waiting.share(waiter);
-      goOn(effects);
+      proceed(effects);
     }
   }
 
@@ -69,7 +69,7 @@ final class ExclusiveCore extends QueueCore {
   }
 
   @Override
-  void goOn(Effects effects) {
+  void proceed(Effects effects) {
     Waiter head = waiting.head();
     EngineLease lease = current;
     // What may be handed on is waited for; if it is not, its release sends the next request.
@@ -89,11 +89,11 @@ final class ExclusiveCore extends QueueCore {
     return new Unlock(
         Kind.RELEASING,
         hold,
-        cores.readsOn(hold) ? downgrade(lease, effects) : giveBack(lease, effects));
+        cores.readsOn(hold) ? downgrade(lease, effects) : release(lease, effects));
   }
 
   @Override
-  CompletableFuture<ReleaseOutcome> giveBack(EngineLease lease, Effects effects) {
+  CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
     long nowNanos = context.time().nanos();
     expireIfOver(lease, nowNanos, effects);
     CompletableFuture<ReleaseOutcome> released = lease.request().released();
@@ -107,7 +107,7 @@ final class ExclusiveCore extends QueueCore {
     } else {
       endWork(lease, effects);
     }
-    goOn(effects);
+    proceed(effects);
     return released;
   }
 
@@ -115,13 +115,13 @@ final class ExclusiveCore extends QueueCore {
   private CompletableFuture<ReleaseOutcome> downgrade(EngineLease lease, Effects effects) {
     expireIfOver(lease, context.time().nanos(), effects);
     if (!lease.open()) {
-      goOn(effects);
+      proceed(effects);
       return lease.request().released();
     }
     current = null;
     cores.shared().adopt(lease);
     CompletableFuture<ReleaseOutcome> shrunk = lease.shrink(UNITS_OF_A_READER, effects);
-    goOn(effects);
+    proceed(effects);
     return shrunk;
   }
 
@@ -165,7 +165,7 @@ final class ExclusiveCore extends QueueCore {
     if (lease.bounded()) {
       effects.add(() -> queue.watchDeadline(lease));
     }
-    goOn(effects);
+    proceed(effects);
   }
 
   /** The store has given the lock to another request, so what is held is over, timer or not. */
@@ -209,7 +209,7 @@ final class ExclusiveCore extends QueueCore {
     }
     // Nobody wants it any more, or its bound was meant for somebody who has left.
     request.withdraw(effects);
-    goOn(effects);
+    proceed(effects);
   }
 
   private static boolean fits(StoreRequest request, Waiter waiter) {
@@ -225,7 +225,7 @@ final class ExclusiveCore extends QueueCore {
     EngineLease lease = current;
     if (lease != null && lease.open()) {
       // Nobody is left to whom it could be handed on.
-      releases.add(giveBack(lease, effects));
+      releases.add(release(lease, effects));
     }
     return releases;
   }

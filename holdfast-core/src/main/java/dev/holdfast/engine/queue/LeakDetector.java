@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.Collection;
 
 /**
- * Warns of threads that ended without unlocking: their locks stay held as long as the client lives,
- * because nobody else knows whether the work is done.
+ * Warns about threads that ended without unlocking. Their locks stay held until the client closes,
+ * because their work may be incomplete.
  */
 public final class LeakDetector {
 
@@ -23,14 +23,14 @@ public final class LeakDetector {
     this.timer = new TimerSlot(context.scheduler());
     this.periodNanos = ttl.toNanos();
     this.queues = queues;
-    timer.schedule(this::look, periodNanos);
+    timer.schedule(this::scan, periodNanos);
   }
 
   public void end() {
     timer.close();
   }
 
-  private void look() {
+  private void scan() {
     for (LocalQueue queue : queues) {
       for (ThreadHold hold : queue.leaked()) {
         LOGGER.log(
@@ -41,6 +41,6 @@ public final class LeakDetector {
             queue.resource().name());
       }
     }
-    timer.schedule(this::look, periodNanos);
+    timer.schedule(this::scan, periodNanos);
   }
 }

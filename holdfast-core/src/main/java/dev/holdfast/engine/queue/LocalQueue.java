@@ -343,7 +343,7 @@ public final class LocalQueue {
           }
           lease.keepRequest();
           // Whoever counted on a handoff has to ask the store.
-          lease.request().core().goOn(effects);
+          lease.request().core().proceed(effects);
           return Optional.of(lease.request().own());
         });
   }
@@ -359,7 +359,7 @@ public final class LocalQueue {
 
   /** Gives a lease back. Only the first call has an effect. */
   public CompletableFuture<ReleaseOutcome> release(EngineLease lease) {
-    return call(effects -> lease.request().core().giveBack(lease, effects));
+    return call(effects -> lease.request().core().release(lease, effects));
   }
 
   /**
@@ -369,7 +369,7 @@ public final class LocalQueue {
    * @return the release; null if the lease has fewer units, and then nothing is changed
    */
   public @Nullable CompletableFuture<ReleaseOutcome> release(EngineLease lease, int units) {
-    return call(effects -> cores.shared().giveBack(lease, units, effects));
+    return call(effects -> cores.shared().release(lease, units, effects));
   }
 
   /** Ends a lease at its own bound, and gives back what the store may still have of it. */

@@ -7,11 +7,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The options of one view of a lock.
+ * The validated options of a lock.
  *
- * @param fair strict order
- * @param leaseTime the bound of leases, unless a method names another
- * @param note the text for people
+ * @param fair strict FIFO order
+ * @param leaseTime empty for a lease that is renewed with the session
  * @param atLeast the minimum hold time; zero for none
  */
 public record LockOptions(
@@ -30,7 +29,7 @@ public record LockOptions(
     }
   }
 
-  /** What differs from the defaults, to stand behind other text; empty when nothing does. */
+  /** The non-default options, as a suffix for {@code toString}. */
   public String describe() {
     return (fair ? ", fair" : "")
         + leaseTime.map(time -> ", lease time " + DurationText.of(time)).orElse("")

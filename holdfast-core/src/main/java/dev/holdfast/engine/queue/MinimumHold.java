@@ -44,7 +44,7 @@ public final class MinimumHold {
               }
               lease.keepRequest();
               // Threads that counted on a local handoff must queue in the store.
-              lease.request().core().goOn(effects);
+              lease.request().core().proceed(effects);
               return lease.request().releasing().minimum().send(minimum, effects);
             });
   }

@@ -53,7 +53,7 @@ abstract class QueueCore {
   abstract void admit(Waiter waiter, Effects effects);
 
   /** Asks for somebody alone. */
-  final void askFor(Waiter waiter, Effects effects) {
+  final void requestFor(Waiter waiter, Effects effects) {
     StoreRequest request = newRequest(waiter);
     waiting.own(request, waiter);
     if (waiter.spec().mayWait()) {
@@ -71,7 +71,7 @@ abstract class QueueCore {
   }
 
   /** Goes on for those who wait, when what was on its way for them has ended. */
-  void goOn(Effects effects) {
+  void proceed(Effects effects) {
     // Whoever has a request of its own waits for nothing else.
   }
 
@@ -148,7 +148,7 @@ abstract class QueueCore {
   abstract Unlock ended(ThreadHold hold, Effects effects);
 
   /** Gives a lease back. Only the first call has an effect. */
-  abstract CompletableFuture<ReleaseOutcome> giveBack(EngineLease lease, Effects effects);
+  abstract CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects);
 
   /** A thread owns a lease. */
   final void begin(Thread owner, EngineLease lease, Effects effects) {
@@ -168,7 +168,7 @@ abstract class QueueCore {
   final void deadline(EngineLease lease, Effects effects) {
     if (lease.open()) {
       expire(lease, effects);
-      goOn(effects);
+      proceed(effects);
     }
   }
 
@@ -220,7 +220,7 @@ abstract class QueueCore {
       }
     }
     request.withdraw(effects);
-    askAnew(request, effects);
+    replaceRequest(request, effects);
   }
 
   /** Gives the lease of a granted request to whom it is for. */
@@ -281,11 +281,11 @@ abstract class QueueCore {
     if (lease != null) {
       lose(lease, reason, effects);
     }
-    askAnew(request, effects);
+    replaceRequest(request, effects);
   }
 
   /** A request that has come to nothing is replaced for those who still wait. */
-  private void askAnew(StoreRequest request, Effects effects) {
+  private void replaceRequest(StoreRequest request, Effects effects) {
     if (request == waiting.pending()) {
       waiting.setPending(null);
     }
@@ -293,9 +293,9 @@ abstract class QueueCore {
     if (own != null && own.late()) {
       own.refuse(effects);
     } else if (own != null) {
-      askFor(own, effects);
+      requestFor(own, effects);
     }
-    goOn(effects);
+    proceed(effects);
   }
 
   // ---- the end -----------------------------------------------------------------------------

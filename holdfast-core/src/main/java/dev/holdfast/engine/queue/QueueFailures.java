@@ -16,11 +16,11 @@ final class QueueFailures {
     String name = request.resource().name();
     if (answer instanceof RequestAnswer.TooLarge tooLarge) {
       return new CapacityExceededException(
-          "There are "
-              + tooLarge.capacity()
-              + " permits in all, and "
+          "Requested "
               + request.units()
-              + " were asked for. Ask for fewer, or add permits.",
+              + " but the total number of permits is "
+              + tooLarge.capacity()
+              + ". Request fewer, or add permits.",
           name,
           store,
           null);

@@ -12,12 +12,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What follows when an operator has taken a lease away: it is lost at once, and the store learns of
- * it, and passes the lock on, when the actions that the application registered for the loss have
- * run. So they can end the work under the lease while nobody else has the lock.
- *
- * <p>Not for ever: after half of the session's time to live the lock passes on all the same. A
- * holder that gives the lease back by itself before that waits for nothing.
+ * Handles the revocation of a request. Its lease is lost immediately, but released only after the
+ * loss callbacks have run, so that they can stop the work first. The delay ends after half the
+ * session TTL, or when the holder releases.
  */
 final class RevocationHandler {
 
@@ -72,7 +69,7 @@ final class RevocationHandler {
   private void log(EngineLease lease, Revocation revocation) {
     LOGGER.log(
         Level.WARNING,
-        "{0}'': {1} has taken the lease with token {2} away{3}; it is lost",
+        "{0}'': {1} revoked the lease with token {2}{3}",
         Failures.title(queue.resource()),
         revocation.by(),
         Long.toString(lease.token()),
@@ -81,7 +78,7 @@ final class RevocationHandler {
 
   private void releaseAfterCallbacks(EngineLease lease) {
     Runnable withdrawal = () -> queue.step(request::withdraw);
-    CompletableFuture<?> told = lease.lossTold();
+    CompletableFuture<?> told = lease.lossCallbacks();
     if (told == null) {
       withdrawal.run();
       return;

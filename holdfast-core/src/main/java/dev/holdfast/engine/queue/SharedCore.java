@@ -41,7 +41,7 @@ final class SharedCore extends QueueCore {
     } else if (!waiter.spec().mayWait() && cores.exclusive().busy()) {
       waiter.refuse(effects);
     } else {
-      askFor(waiter, effects);
+      requestFor(waiter, effects);
     }
   }
 
@@ -86,11 +86,11 @@ final class SharedCore extends QueueCore {
   Unlock ended(ThreadHold hold, Effects effects) {
     return cores.writesOn(hold)
         ? new Unlock(Kind.COUNTED, hold, null)
-        : new Unlock(Kind.RELEASING, hold, giveBack(hold.lease(), effects));
+        : new Unlock(Kind.RELEASING, hold, release(hold.lease(), effects));
   }
 
   @Override
-  CompletableFuture<ReleaseOutcome> giveBack(EngineLease lease, Effects effects) {
+  CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
     if (lease.open() && lease.remainingNanos(context.time().nanos()) <= 0) {
       expire(lease, effects);
     }
@@ -104,14 +104,14 @@ final class SharedCore extends QueueCore {
   }
 
   /** Gives a part back; null if there is less, and then nothing is changed. */
-  @Nullable CompletableFuture<ReleaseOutcome> giveBack(
+  @Nullable CompletableFuture<ReleaseOutcome> release(
       EngineLease lease, int units, Effects effects) {
     int left = lease.units() - units;
     if (left < 0) {
       return null;
     }
     boolean valid = lease.remainingNanos(context.time().nanos()) > 0;
-    return valid && left > 0 ? lease.shrink(left, effects) : giveBack(lease, effects);
+    return valid && left > 0 ? lease.shrink(left, effects) : release(lease, effects);
   }
 
   /** The store has given the whole lock to somebody, so all that is held is over, timers or not. */
@@ -160,7 +160,7 @@ final class SharedCore extends QueueCore {
   List<CompletableFuture<ReleaseOutcome>> close(Effects effects) {
     List<CompletableFuture<ReleaseOutcome>> releases = new ArrayList<>(endWaits(effects));
     for (EngineLease lease : List.copyOf(leases.values())) {
-      releases.add(giveBack(lease, effects));
+      releases.add(release(lease, effects));
     }
     return releases;
   }

@@ -37,6 +37,7 @@ public final class Waiter {
   private final @Nullable Thread parked;
   private final @Nullable Runnable onDone;
 
+  // Written under the queue's mutex.
   private volatile State state = State.WAITING;
   // Written once before state leaves WAITING; read after.
   private @Nullable EngineLease lease;

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a transition wants done after its mutex is left: calls to the store, wake-ups, callbacks.
- * Run in the order added, by the thread that made the transition. Confined to it.
+ * Store calls, wake-ups and callbacks that a transition defers until its mutex is released. They
+ * run in order. Confined to the transition's thread.
  */
 public final class Effects {
 

@@ -11,18 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A question to the store. It changes nothing there, so while the store can't be reached it is
- * asked again, for as long as one command may take: a moment later there may be another connection,
- * or another primary.
- *
- * <pre>
- *   ASKING --answered, refused--> over
- *     ^  '--not reached--> PAUSING --time is over, client closed--> over
- *     '-----------------------'
- * </pre>
- *
- * <p>One call is on its way at a time, and each leads to the next, on the store's threads and the
- * timer.
+ * An idempotent call, retried for up to one command timeout while the store is unavailable, to ride
+ * out a reconnect or failover. Attempts run one after the other on store and timer threads.
  */
 public final class RetryingQuery<T> {
 
@@ -43,17 +33,12 @@ public final class RetryingQuery<T> {
     this.deadlineNanos = client.nanos() + client.context().store().commandTimeout().toNanos();
   }
 
-  /**
-   * Asks.
-   *
-   * @param call asks the store once
-   * @return the answer, on a thread of the store or the timer; or why there is none
-   */
+  /** Starts the query. The result completes on a store or timer thread. */
   public static <T> CompletableFuture<T> run(
       SessionServices client, Supplier<CompletionStage<T>> call) {
-    RetryingQuery<T> question = new RetryingQuery<>(client, call);
-    question.send();
-    return question.answer;
+    RetryingQuery<T> query = new RetryingQuery<>(client, call);
+    query.send();
+    return query.answer;
   }
 
   private void send() {
@@ -79,7 +64,7 @@ public final class RetryingQuery<T> {
     }
   }
 
-  /** Sees to it that there is an end, whatever becomes of the next calls. */
+  /** Guarantees completion, even if a later attempt hangs. */
   private void bound(long remainingNanos) {
     Scheduler.Timer limit = client.context().scheduler().schedule(giveUp, remainingNanos);
     client.closingTasks().add(giveUp);

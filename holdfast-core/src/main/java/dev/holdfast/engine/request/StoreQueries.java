@@ -13,20 +13,20 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks the store who holds and who waits. */
+/** Read-only queries about holders, waiters and permits. */
 public final class StoreQueries {
 
   private static final Duration SHORT = Duration.ofMillis(500);
 
   private StoreQueries() {}
 
-  /** Asks, and waits for the answer at most a little longer than the command time-out. */
+  /** Blocks for at most two command timeouts. */
   public static LockView inspect(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
     return answer(client, resource, inspectAsync(client, resource));
   }
 
-  /** Asks how many permits a semaphore has, and waits for the answer as {@link #inspect} does. */
+  /** Blocks like {@link #inspect}; empty if the permits are not set. */
   public static Optional<Permits> permits(SessionServices client, ResourceId semaphore) {
     client.checkOpen(semaphore);
     return answer(
@@ -61,7 +61,7 @@ public final class StoreQueries {
     throw new StoreUnavailableException(message, "", client.store(), null);
   }
 
-  /** Asks for a message's sake: empty when the answer does not come soon. */
+  /** Best effort, for error messages: empty unless the store responds quickly. */
   public static Optional<LockView> tryInspect(SessionServices client, ResourceId resource) {
     try {
       return Optional.of(await(client, inspectOnce(client, resource), SHORT));
@@ -71,13 +71,12 @@ public final class StoreQueries {
     }
   }
 
-  /** Asks. */
   public static CompletableFuture<LockView> inspectAsync(
       SessionServices client, ResourceId resource) {
     return RetryingQuery.run(client, () -> client.context().store().inspect(resource));
   }
 
-  /** Asks once, for a message's sake, which is not worth waiting for a store that is away. */
+  /** Does not retry, because it only adds detail to an error message. */
   public static CompletableFuture<LockView> inspectOnce(
       SessionServices client, ResourceId resource) {
     return client.context().store().inspect(resource).toCompletableFuture();

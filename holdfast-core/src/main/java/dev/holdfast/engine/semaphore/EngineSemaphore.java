@@ -20,9 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * One view of a semaphore: turns the API's calls into asks, and their ends into results. Immutable.
- */
+/** A semaphore with its options. Immutable. */
 public final class EngineSemaphore implements DistributedSemaphore {
 
   private static final long NO_WAIT = 0;
@@ -168,7 +166,7 @@ public final class EngineSemaphore implements DistributedSemaphore {
 
   private static int checked(int permits) {
     if (permits < 1) {
-      throw new IllegalArgumentException("At least one permit must be asked for, not " + permits);
+      throw new IllegalArgumentException("At least one permit must be requested, not " + permits);
     }
     return permits;
   }

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Permits as the application sees them: any thread may use them and give them back. */
+/** A handle to permits. Any thread may use and release it. */
 final class PermitsHandle implements Permits {
 
   private final LeaseServices client;
@@ -64,19 +64,19 @@ final class PermitsHandle implements Permits {
   @Override
   public void close() {
     if (over.compareAndSet(false, true)) {
-      giveAllBack();
+      releaseAll();
     }
   }
 
   @Override
   public void release() {
     if (!over.compareAndSet(false, true)) {
-      throw notHeld("all were given back before");
+      throw notHeld("all were already released");
     }
-    giveAllBack();
+    releaseAll();
   }
 
-  private void giveAllBack() {
+  private void releaseAll() {
     long limit = LeaseRelease.limitNanos(lease, client.context().time());
     LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
   }
@@ -84,15 +84,16 @@ final class PermitsHandle implements Permits {
   @Override
   public void release(int permits) {
     if (permits < 1) {
-      throw new IllegalArgumentException("Not a number of permits to give back: " + permits);
+      throw new IllegalArgumentException(
+          "The number of permits to release must be positive: " + permits);
     }
     if (over.get()) {
-      throw notHeld("all were given back before");
+      throw notHeld("all were already released");
     }
     long limit = LeaseRelease.limitNanos(lease, client.context().time());
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease, permits);
     if (release == null) {
-      throw notHeld(permits + " were to be given back, and " + lease.units() + " are held");
+      throw notHeld("cannot release " + permits + " while holding " + lease.units());
     }
     if (lease.units() == 0 || lease.lossReason() != null) {
       over.set(true);
@@ -105,7 +106,7 @@ final class PermitsHandle implements Permits {
         LeaseRelease.title(lease.queue().resource())
             + ": "
             + detail
-            + ". Nothing was changed. Give each permit back once; close() may be called again.",
+            + ". Nothing was changed. Release each permit once; close() may be called again.",
         name(),
         client.store());
   }

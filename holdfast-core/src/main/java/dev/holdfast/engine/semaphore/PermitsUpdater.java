@@ -19,10 +19,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes how many permits a semaphore has, in the calling thread.
- *
- * <p>A call without an answer is made again for a while, under the same id, by which the store
- * knows it again, or knows that it can't: so a change is never made twice.
+ * Changes a semaphore's permits, blocking the caller. Retries reuse the request id, so a change is
+ * applied at most once.
  */
 final class PermitsUpdater {
 
@@ -36,7 +34,7 @@ final class PermitsUpdater {
     this.resource = resource;
   }
 
-  /** Makes a change; false if it was not to be made. */
+  /** False if the change did not apply. */
   boolean change(Action action, int permits) {
     return changed(new PermitsChange(client.nextRequestId(), resource, action, permits)).outcome()
         == Outcome.CHANGED;
@@ -55,14 +53,13 @@ final class PermitsUpdater {
                   + answer.permits()
                   + " permits; "
                   + permits
-                  + " more would make it fewer than none or more than "
+                  + " more would make it negative or greater than "
                   + Integer.MAX_VALUE
                   + ". Nothing was changed.");
       default -> throw notSet();
     };
   }
 
-  /** The failure of whoever needs permits that nobody has set. */
   PermitsNotSetException notSet() {
     return new PermitsNotSetException(
         Failures.title(resource) + "': Its permits are not set. Call trySetPermits first.",
@@ -91,7 +88,7 @@ final class PermitsUpdater {
       } catch (StoreUnavailableException noAnswer) {
         failure = noAnswer;
         pause();
-        // This call may be on its way for as long as the store may take to answer it.
+        // The failed call may still take effect for one command timeout.
         change =
             first.again(
                 client.context().store().commandTimeout().plusNanos(time.nanos() - beginNanos));
@@ -129,14 +126,14 @@ final class PermitsUpdater {
   }
 
   private StoreUnavailableException unknown(@Nullable HoldfastException cause) {
-    String detail = cause == null ? "it gave no answer in time" : cause.getMessage();
+    String detail = cause == null ? "the request timed out" : cause.getMessage();
     return new StoreUnavailableException(
         Failures.title(resource)
             + "': whether the store "
             + client.store()
             + " has changed its permits is unknown: "
             + detail
-            + ". Ask it with inspect() when it can be reached again.",
+            + ". Call inspect() once the store is reachable.",
         resource.name(),
         client.store(),
         cause);

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls to the store whose outcome nobody waits for: when one fails, its cause is told again by the
- * store, or ends with the session. Thread-safe.
+ * Best-effort calls. After a failure the store repeats its notification, or the session expires.
+ * Thread-safe.
  */
 final class BackgroundCleanup {
 
@@ -27,12 +27,12 @@ final class BackgroundCleanup {
   }
 
   /** Releases what was granted to a request that is finished, unless that is under way. */
-  void giveBack(RequestId id, ResourceId resource) {
+  void release(RequestId id, ResourceId resource) {
     release(id, resource, () -> {});
   }
 
   /** Releases what was revoked of a request that is finished, and says so when it is done. */
-  void giveBackRevoked(RequestId id, ResourceId resource) {
+  void releaseRevoked(RequestId id, ResourceId resource) {
     release(id, resource, () -> acknowledge(id));
   }
 
@@ -48,7 +48,7 @@ final class BackgroundCleanup {
               if (failure == null) {
                 afterwards.run();
               } else {
-                LOGGER.log(Level.DEBUG, "Giving back the orphan grant " + id + " failed", failure);
+                LOGGER.log(Level.DEBUG, "Releasing the orphaned grant " + id + " failed", failure);
               }
             });
   }

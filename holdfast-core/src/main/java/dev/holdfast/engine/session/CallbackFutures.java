@@ -11,9 +11,8 @@ public final class CallbackFutures {
   /**
    * A future that completes on the callback executor.
    *
-   * @param inner what the engine completes, on any of its threads
-   * @param giveUp what to do when the application has cancelled the future, or completed it in
-   *     another way, as orTimeout does: called at once, and again if a value comes all the same
+   * @param giveUp called when the application cancels or fails the future, and again if a value
+   *     still arrives
    */
   public static <T> CompletableFuture<T> of(
       CompletableFuture<T> inner, Callbacks callbacks, Runnable giveUp) {

@@ -5,6 +5,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.engine.session.SessionMember.DetectedBy;
 import dev.holdfast.engine.session.SessionMember.Phase;
 import dev.holdfast.engine.time.TimerSlot;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.RequestId;
@@ -192,10 +193,11 @@ public final class ClientSession implements SessionListener {
     LOGGER.log(
         Level.WARNING,
         "Session {0} in {1} is suspect: no renewal was confirmed for half of its TTL, or the"
-            + " machine was suspended. It is lost in {2} ms unless the store confirms it.",
+            + " machine was suspended. It is lost in {2} unless the store confirms it.",
         store.id(),
         context.store().address(),
-        Math.max(0, clock.remainingNanos(context.time().nanos())) / 1_000_000);
+        DurationText.of(
+            Duration.ofMillis(Math.max(0, remainingNanos(context.time().nanos())) / 1_000_000)));
     renewal.now();
   }
 
@@ -238,13 +240,13 @@ public final class ClientSession implements SessionListener {
     stop();
     LOGGER.log(
         Level.WARNING,
-        "Session {0} in {1} is lost ({2}), and with it {3} requests",
+        "Session {0} in {1} is lost ({2}); requests affected: {3}",
         store.id(),
         context.store().address(),
         reason,
         members.size());
     context.callbacks().tell(listener -> listener.onSessionLost(reason));
-    members.tellLost(reason);
+    members.notifyLost(reason);
     // If it still lives in the store, nobody must wait for its TTL. A failure is logged there.
     CompletableFuture<@Nullable Void> unused = cleanup.close();
   }
@@ -262,7 +264,7 @@ public final class ClientSession implements SessionListener {
     // What has no answer yet will get none that matters.
     return cleanup
         .close()
-        .thenRun(() -> members.tellLost(LossReason.STORE_SAID))
+        .thenRun(() -> members.notifyLost(LossReason.STORE_SAID))
         .thenApply(done -> null);
   }
 
@@ -270,7 +272,7 @@ public final class ClientSession implements SessionListener {
   CompletableFuture<@Nullable Void> abandon() {
     if (end.compareAndSet(null, End.LOST)) {
       stop();
-      members.tellLost(LossReason.EXPIRED);
+      members.notifyLost(LossReason.EXPIRED);
     }
     return CompletableFuture.completedFuture(null);
   }
@@ -323,7 +325,7 @@ public final class ClientSession implements SessionListener {
     if (member != null) {
       member.onGrant(grant);
     } else if (end.get() == null) {
-      cleanup.giveBack(id, resource);
+      cleanup.release(id, resource);
     }
   }
 
@@ -333,7 +335,7 @@ public final class ClientSession implements SessionListener {
     if (member != null) {
       member.onRevoked(revocation, () -> cleanup.acknowledge(revocation.id()));
     } else if (end.get() == null) {
-      cleanup.giveBackRevoked(revocation.id(), revocation.resource());
+      cleanup.releaseRevoked(revocation.id(), revocation.resource());
     }
   }
 

@@ -3,14 +3,10 @@ package dev.holdfast.engine.session;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * What is to be ended when the client is closed. Each task runs once at most: by the client's
- * closing, or at once when it comes too late for that. Thread-safe.
- */
+/** Tasks that run once when the client closes, or immediately if it has closed. Thread-safe. */
 public final class ClosingTasks {
 
-  // A task that is added while the client closes is seen by one of the two: it is put into the set
-  // before closed is looked at, and closed is set before the set is walked.
+  // Needs no lock: add() inserts before it reads closed, and run() sets closed before iterating.
   private final Set<Runnable> tasks = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 

@@ -22,7 +22,7 @@ public final class Failures {
   public static HoldfastException of(@Nullable Throwable failure, String store) {
     Throwable cause =
         failure == null
-            ? new NullPointerException("The store answered null")
+            ? new NullPointerException("The store returned null")
             : Futures.cause(failure);
     if (cause instanceof HoldfastException known) {
       return known;

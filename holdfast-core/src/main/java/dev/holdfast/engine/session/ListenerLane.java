@@ -83,7 +83,8 @@ final class ListenerLane {
     }
     if (slow) {
       warn.accept(
-          name() + " has been at one event for more than 10 seconds; the next ones wait for it");
+          name()
+              + " has been handling one event for more than 10 seconds; later events are queued");
     }
     if (firstDropped) {
       warn.accept(

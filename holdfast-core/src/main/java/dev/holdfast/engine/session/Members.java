@@ -54,7 +54,7 @@ final class Members {
   }
 
   /** Removes all; each is told by whoever removes it, so only once. */
-  void tellLost(LossReason reason) {
+  void notifyLost(LossReason reason) {
     for (RequestId id : List.copyOf(members.keySet())) {
       SessionMember member = members.remove(id);
       if (member != null) {

@@ -10,25 +10,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the store has been of no use for one lock or latch, and why: it gives no sign of life,
- * or it says that what is asked for is being moved. Only the first ends waits that have no limit.
- * Guarded by its user.
+ * Tracks how long a resource has been unreachable or migrating. Only unreachability ends waits that
+ * have no limit. Guarded by its owner's mutex.
  */
 public final class OutageTracker {
 
   private static final Logger LOGGER = System.getLogger(OutageTracker.class.getName());
 
-  /** How long callers without a limit wait for a store that gives no sign of life. */
+  /** How long an outage may last before unlimited waits fail. */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private enum Use {
-    /** The store has given a sign of life so far. */
     SERVING,
-    /** It answers, and moves what is asked for. */
+    /** The resource is migrating between servers. */
     MOVING,
-    /** As before, for so long that people were told. */
+    /** Still migrating, and a warning has been logged. */
     MOVING_LONG,
-    /** It gives no sign of life. */
+    /** The store is unreachable. */
     SILENT
   }
 
@@ -36,13 +34,13 @@ public final class OutageTracker {
   private long sinceNanos;
   private @Nullable HoldfastException reason;
 
-  /** The store gives signs of life. */
+  /** The store responded. */
   public void reset() {
     use = Use.SERVING;
     reason = null;
   }
 
-  /** The store gives no sign of life. */
+  /** Starts an outage, unless one is in progress. */
   public void begin(long nowNanos) {
     if (use != Use.SILENT) {
       use = Use.SILENT;
@@ -68,14 +66,14 @@ public final class OutageTracker {
       return () ->
           LOGGER.log(
               Level.WARNING,
-              "{0}'': for 30 seconds {1}. Waiting on.",
+              "{0}'': still waiting after 30s: {1}",
               Failures.title(resource),
               why.getMessage());
     }
     return () -> {};
   }
 
-  /** Whether a caller without a limit need not bear it any longer. */
+  /** Whether unlimited waits should fail. */
   public boolean tooLong(long nowNanos) {
     return use == Use.SILENT && nowNanos - sinceNanos >= NANOS_MAX;
   }
@@ -84,7 +82,7 @@ public final class OutageTracker {
   public HoldfastException failure(LockStore store, ResourceId resource, String suffix) {
     String problem =
         reason == null
-            ? store.description() + " can't be reached: it gave no answer"
+            ? store.description() + " can't be reached: no response"
             : reason.getMessage();
     return new StoreUnavailableException(
         problem + suffix, resource.name(), store.address(), reason);

@@ -35,14 +35,13 @@ final class Renewal {
   private final EngineContext context;
   private final StoreSession session;
   private final Outcome outcome;
+  private final TimerSlot timer;
   private final Supplier<List<Known>> held;
   private final long periodNanos;
   private final long silenceNanos;
   private final long pauseNanos;
 
   private final ReentrantLock mutex = new ReentrantLock();
-  private final TimerSlot timer;
-
   // Guarded by mutex.
   private boolean ended;
   // Guarded by mutex: attempts that were sent and have no answer.

@@ -12,15 +12,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks again, at a slow interval, about everything that waits: a message can be lost, and a dead
- * holder is noticed by whoever asks next.
+ * Polls queued requests, because a notification can be lost and a dead holder is only detected by
+ * the next request.
  *
- * <p>A request is due after the shortest remaining time of the present holders, at most a third of
- * the own TTL, less up to a fifth by chance so that clients don't ask in step. Requests that are
- * due within a tenth of that third go together, so that ten thousand waiters cost a few rounds per
- * period and not ten thousand timers.
- *
- * <p>Thread-safe. The map holds the due times; the mutex holds the one timer.
+ * <p>A request is due when the first holder could expire, or after a third of the TTL less up to 20
+ * % jitter. Requests due within a thirtieth of the TTL are polled together, on one timer.
+ * Thread-safe.
  */
 final class WaiterPoller {
 
@@ -45,7 +42,7 @@ final class WaiterPoller {
     this.intervalNanosMax = ttl.toNanos() / 3;
   }
 
-  /** The member waits, and the store proposes to ask again after a time. */
+  /** Schedules a poll, using the delay that the store suggests. */
   void watch(SessionMember member, Duration checkAgainIn) {
     long wanted =
         checkAgainIn.compareTo(Duration.ofDays(1)) > 0 ? Long.MAX_VALUE : checkAgainIn.toNanos();

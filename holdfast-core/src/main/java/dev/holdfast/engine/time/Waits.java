@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Checks and saturates durations at the door, so that nothing inside can overflow. */
+/** Validates and caps durations at the API boundary, so that deadlines cannot overflow. */
 public final class Waits {
 
   /** A hundred years: far beyond any use, and safe to add to any moment of the clocks. */

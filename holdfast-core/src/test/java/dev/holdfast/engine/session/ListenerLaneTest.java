@@ -108,7 +108,7 @@ class ListenerLaneTest {
     assertThat(warnings)
         .singleElement()
         .asString()
-        .contains(Hearing.class.getName(), "at one event for more than 10 seconds");
+        .contains(Hearing.class.getName(), "handling one event for more than 10 seconds");
     runAll();
     assertThat(heard).hasSize(5);
   }

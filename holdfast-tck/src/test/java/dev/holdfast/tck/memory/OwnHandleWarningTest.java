@@ -80,7 +80,7 @@ class OwnHandleWarningTest {
   void waitInVain_isTold() throws Exception {
     try (Lease own = lock.acquire(LONG)) {
       assertThat(lock.tryAcquire(SHORT)).isEmpty();
-      assertThat(warnings).singleElement().asString().contains("'x'", "acquired itself");
+      assertThat(warnings).singleElement().asString().contains("'x'", "its own handle");
 
       assertThat(client.multiLock(lock, client.lock("y")).tryLock(SHORT)).isFalse();
       assertThat(warnings).hasSize(2);
