@@ -18,6 +18,7 @@ import dev.holdfast.cli.fixture.CommandThatReachesIntoTheEngine;
 import dev.holdfast.demo.fixture.DemoThatReachesIntoTheEngine;
 import dev.holdfast.engine.fixture.EngineThatKnowsADriver;
 import dev.holdfast.engine.fixture.EngineThatKnowsAStore;
+import dev.holdfast.engine.fixture.FeatureThatKnowsTheClient;
 import dev.holdfast.engine.fixture.OneHalf;
 import dev.holdfast.engine.fixtureother.OtherHalf;
 import dev.holdfast.etcd.fixture.StoreThatKnowsGrpc;
@@ -61,7 +62,7 @@ enum Arrow {
   ENGINE_KNOWS_NO_STORE(
       noClasses()
           .that()
-          .resideInAnyPackage(Layer.ENGINE, Layer.SPI)
+          .resideInAnyPackage(Layer.ENGINE, Layer.SPI, Layer.STORE_LAYER)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(Layer.STORES),
@@ -79,7 +80,7 @@ enum Arrow {
   STORE_KNOWS_NO_ENGINE(
       noClasses()
           .that()
-          .resideInAnyPackage(Layer.STORES)
+          .resideInAnyPackage(Layer.plus(Layer.STORES, Layer.STORE_LAYER))
           .should()
           .dependOnClassesThat()
           .resideInAPackage(Layer.ENGINE),
@@ -94,7 +95,7 @@ enum Arrow {
   STORE_HAS_NO_THREAD_AND_NO_LOCK(
       noClasses()
           .that(
-              resideInAnyPackage(Layer.STORES)
+              resideInAnyPackage(Layer.plus(Layer.STORES, Layer.STORE_LAYER))
                   .and(not(Exemption.of(Exemption.FROM_NO_THREAD_AND_NO_LOCK))))
           .should()
           .dependOnClassesThat(
@@ -206,6 +207,16 @@ enum Arrow {
           .resideInAnyPackage(Layer.STORES),
       ContractThatKnowsAStore.class),
 
+  /** The slices of the next rule leave out the root package, where the client is. */
+  ONLY_THE_CLIENT_ASSEMBLES_THE_ENGINE(
+      noClasses()
+          .that()
+          .resideInAPackage("dev.holdfast.engine.*..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("dev.holdfast.engine"),
+      FeatureThatKnowsTheClient.class),
+
   ENGINE_HAS_NO_CYCLES(
       slices().matching("dev.holdfast.engine.(*)..").should().beFreeOfCycles(),
       OneHalf.class,
@@ -222,7 +233,8 @@ enum Arrow {
   }
 
   private static DescribedPredicate<JavaClass> belowTheApi() {
-    return resideInAnyPackage(Layer.plus(Layer.STORES, Layer.ENGINE, Layer.SPI)).and(not(syntax()));
+    return resideInAnyPackage(Layer.plus(Layer.STORES, Layer.STORE_LAYER, Layer.ENGINE, Layer.SPI))
+        .and(not(syntax()));
   }
 
   /** Every layer parses and prints addresses and durations with the same code. */

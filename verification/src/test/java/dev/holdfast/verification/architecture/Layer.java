@@ -11,6 +11,7 @@ final class Layer {
   static final String API = "dev.holdfast";
   static final String SPI = "dev.holdfast.spi..";
   static final String ENGINE = "dev.holdfast.engine..";
+  static final String STORE_LAYER = "dev.holdfast.store..";
 
   private static final Set<String> DOOR_OF_ENGINE =
       Set.of("dev.holdfast.engine.ClientFactory", "dev.holdfast.engine.ClientOptions");
@@ -30,7 +31,7 @@ final class Layer {
   };
 
   /** What is in the module holdfast-core. */
-  static final String[] CORE = {API, SPI, ENGINE, "dev.holdfast.memory.."};
+  static final String[] CORE = {API, SPI, ENGINE, STORE_LAYER, "dev.holdfast.memory.."};
 
   private Layer() {}
 
