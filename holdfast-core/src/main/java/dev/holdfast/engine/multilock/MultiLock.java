@@ -227,7 +227,7 @@ public final class MultiLock extends AbstractLock {
     String addition =
         members.size() == 1
             ? ""
-            : "; it is one of " + members.size() + " locks of a multi-lock, none of which is held";
+            : "; it is one of " + members.size() + " locks requested together; none was acquired";
     return AcquireFailures.failure(member.client(), member.resource(), busy.spec(), view, addition);
   }
 
