@@ -12,6 +12,10 @@ final class Exemption {
       Map.of(
           "dev.holdfast.redis.connection.HostLookup",
           "The JVM's resolver blocks, and must not delay renewals on a network thread.",
+          "dev.holdfast.zookeeper.connection.Connector",
+          "Creating and closing the Apache client blocks, so it needs threads of its own.",
+          "dev.holdfast.zookeeper.connection.Handle",
+          "It restores the interrupt flag after closing the Apache client.",
           "dev.holdfast.memory.MemorySpace",
           "It stands for the server, which makes one command after the other; nobody else can.",
           "dev.holdfast.memory.MemorySpaces",
@@ -27,6 +31,8 @@ final class Exemption {
   /** Class name to reason. */
   static final Map<String, String> FROM_NOT_KNOWING_A_DRIVER =
       Map.of(
+          "dev.holdfast.zookeeper.connection.Tls",
+          "It parses PEM files with Netty, which the Apache client also uses.",
           "dev.holdfast.spring.intercept.ReactiveCalls",
           "Reactor, which the driver uses, is also what methods of Spring beans return.");
 

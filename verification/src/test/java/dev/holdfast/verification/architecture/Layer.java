@@ -27,7 +27,10 @@ final class Layer {
 
   /** One pattern per store. */
   static final String[] STORES = {
-    "dev.holdfast.memory..", "dev.holdfast.redis..", "dev.holdfast.etcd.."
+    "dev.holdfast.memory..",
+    "dev.holdfast.redis..",
+    "dev.holdfast.etcd..",
+    "dev.holdfast.zookeeper.."
   };
 
   /** What is in the module holdfast-core. */
