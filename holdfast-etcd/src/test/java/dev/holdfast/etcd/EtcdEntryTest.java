@@ -68,7 +68,7 @@ class EtcdEntryTest {
       }
       assertThatThrownBy(() -> EtcdEntry.of(lease))
           .isInstanceOf(LockLostException.class)
-          .hasMessageContaining("'a b/ü': it was given back");
+          .hasMessageContaining("'a b/ü': it was released");
     }
   }
 
@@ -88,7 +88,7 @@ class EtcdEntryTest {
       await().atMost(WAIT).until(() -> lease.lossReason().isPresent());
       assertThatThrownBy(() -> EtcdEntry.of(lease))
           .isInstanceOf(LockLostException.class)
-          .hasMessageContaining("it was lost, an operator has taken it away");
+          .hasMessageContaining("the lease was lost: an operator revoked it");
     }
   }
 

@@ -79,7 +79,7 @@ class RefusalTest {
       assertThatThrownBy(lock::unlock)
           .isInstanceOf(ReleaseUnknownException.class)
           .hasCauseInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("it refuses: ")
+          .hasMessageContaining("the store refused it: ")
           .hasMessageContaining("until the store accepts it");
       assertThat(other.lock("refused").tryLock()).isFalse();
       raw.command("ACL", "SETUSER", "app", "+del");

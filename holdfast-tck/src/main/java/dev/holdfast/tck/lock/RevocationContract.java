@@ -70,7 +70,7 @@ final class RevocationContract {
         .isInstanceOfSatisfying(
             LockLostException.class,
             lost -> assertThat(lost.reason()).isEqualTo(LossReason.REVOKED))
-        .hasMessageContaining("an operator has taken it away");
+        .hasMessageContaining("an operator revoked it");
     assertThat(lock.isLocked()).isFalse();
   }
 

@@ -120,7 +120,7 @@ final class CapacityContract {
                 assertThatThrownBy(call)
                     .isInstanceOf(CapacityExceededException.class)
                     .hasMessageContaining(arena.name())
-                    .hasMessageContaining("2 permits in all"));
+                    .hasMessageContaining("number of permits is 2"));
     assertThat(semaphore.availablePermits()).isEqualTo(2);
   }
 

@@ -144,7 +144,7 @@ final class PermitsInUseContract {
       assertThatThrownBy(() -> other.acquire(2, Duration.ofMillis(50)))
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining(arena.name())
-          .hasMessageContaining("of 3 in all 3 are held");
+          .hasMessageContaining("of 3 in total 3 are held");
       CompletableFuture<Permits> late = other.acquireAsync(1, Duration.ofMillis(50));
       assertThatThrownBy(() -> late.get(10, TimeUnit.SECONDS))
           .hasCauseInstanceOf(LockNotAcquiredException.class);
