@@ -1,6 +1,7 @@
 package dev.holdfast.cli.report;
 
 import dev.holdfast.LockView;
+import dev.holdfast.LossReason;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -76,8 +77,20 @@ public final class JsonNotices implements Notices {
   }
 
   @Override
-  public void losing(String lock, String reason, Duration killIn) {
-    say("lost", fields("lock", lock, "reason", reason, "killInMillis", killIn.toMillis()));
+  public void losing(String lock, Optional<LossReason> reason, Duration killIn) {
+    String value = reason.map(JsonNotices::value).orElse("its validity is nearly over");
+    say("lost", fields("lock", lock, "reason", value, "killInMillis", killIn.toMillis()));
+  }
+
+  /** Scripts match these values, so they must not be reworded. */
+  private static String value(LossReason reason) {
+    return switch (reason) {
+      case EXPIRED -> "its validity ran out";
+      case STORE_SAID -> "the store knows nothing of it any more";
+      case TAKEN -> "another client holds it";
+      case REVOKED -> "an operator has taken it away";
+      case REVOKED_BY_FORCE -> "an operator has taken it away by force";
+    };
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.holdfast.cli.report;
 
 import dev.holdfast.LockView;
+import dev.holdfast.LossReason;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -20,8 +21,11 @@ public interface Notices {
   /** The lock is ours. */
   void acquired(String lock, long fencingToken, String store, Duration waited);
 
-  /** The lock is lost or about to be; the command has been told to end and will be killed. */
-  void losing(String lock, String reason, Duration killIn);
+  /**
+   * The lock is lost or, without a reason, about to be; the command was sent TERM and will be
+   * killed.
+   */
+  void losing(String lock, Optional<LossReason> reason, Duration killIn);
 
   /** The command has ended. */
   void commandEnded(String lock, int exitCode);

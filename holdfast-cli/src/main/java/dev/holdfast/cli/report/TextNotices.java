@@ -1,6 +1,7 @@
 package dev.holdfast.cli.report;
 
 import dev.holdfast.LockView;
+import dev.holdfast.LossReason;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -85,11 +86,24 @@ public final class TextNotices implements Notices {
   }
 
   @Override
-  public void losing(String lock, String reason, Duration killIn) {
+  public void losing(String lock, Optional<LossReason> reason, Duration killIn) {
     say(
         Verbosity.QUIET,
         "the lock '%s' is lost (%s): the command was sent TERM, and KILL follows in %d ms"
-            .formatted(lock, reason, killIn.toMillis()));
+            .formatted(
+                lock,
+                reason.map(TextNotices::words).orElse("its lease is about to expire"),
+                killIn.toMillis()));
+  }
+
+  private static String words(LossReason reason) {
+    return switch (reason) {
+      case EXPIRED -> "its lease expired";
+      case STORE_SAID -> "the store has no record of its lease";
+      case TAKEN -> "another client holds it";
+      case REVOKED -> "an operator revoked it";
+      case REVOKED_BY_FORCE -> "an operator revoked it by force";
+    };
   }
 
   @Override

@@ -169,7 +169,7 @@ final class Guarding {
     switch (watch.look(nowNanos)) {
       case TERMINATE -> {
         terminate(relay.reach(Signal.TERM, nowNanos));
-        notices.losing(lease.name(), watch.reason(), watch.untilKill(nowNanos));
+        notices.losing(lease.name(), lease.lossReason(), watch.untilKill(nowNanos));
         obeyLease(); // KILL may be due at once.
       }
       case KILL -> kill();

@@ -146,19 +146,4 @@ final class LeaseWatch {
       }
     };
   }
-
-  /** Why, for people. */
-  String reason() {
-    return lease.lossReason().map(LeaseWatch::words).orElse("its lease is about to expire");
-  }
-
-  private static String words(LossReason reason) {
-    return switch (reason) {
-      case EXPIRED -> "its lease expired";
-      case STORE_SAID -> "the store has no record of its lease";
-      case TAKEN -> "another client holds it";
-      case REVOKED -> "an operator revoked it";
-      case REVOKED_BY_FORCE -> "an operator revoked it by force";
-    };
-  }
 }
