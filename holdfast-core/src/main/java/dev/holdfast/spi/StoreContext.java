@@ -67,7 +67,7 @@ public record StoreContext(
     if (tls.isPresent() && !encrypted) {
       throw new IllegalArgumentException(
           "TLS certificates are configured, but the address does not enable TLS; use a TLS scheme"
-              + " such as rediss or etcds, or remove the certificates");
+              + " such as rediss, etcds or zookeepers, or remove the certificates");
     }
     return tls;
   }
