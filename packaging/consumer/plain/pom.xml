@@ -28,6 +28,28 @@
               <goal>copy-dependencies</goal>
             </goals>
           </execution>
+          <execution>
+            <!-- For the server that dev/test-dist starts. -->
+            <id>zookeeper-server</id>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/zookeeper-server</outputDirectory>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>io.dropwizard.metrics</groupId>
+                  <artifactId>metrics-core</artifactId>
+                  <version>4.1.12.1</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.xerial.snappy</groupId>
+                  <artifactId>snappy-java</artifactId>
+                  <version>1.1.10.5</version>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
