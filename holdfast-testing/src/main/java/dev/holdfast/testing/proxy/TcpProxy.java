@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 
 /**
@@ -34,6 +35,7 @@ public final class TcpProxy implements AutoCloseable {
   private final Listener listener;
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
+  private volatile Duration serverWait = Duration.ZERO;
 
   private TcpProxy(String serverHost, int serverPort, boolean framed) throws IOException {
     this.serverHost = serverHost;
@@ -76,6 +78,17 @@ public final class TcpProxy implements AutoCloseable {
 
   /** Runs on the accepting thread. Without a server the client sees its connection reset. */
   private void connect(Socket client) {
+    long deadline = System.nanoTime() + serverWait.toNanos();
+    while (!tryConnect(client)) {
+      if (closed || System.nanoTime() - deadline >= 0) {
+        abort(client);
+        return;
+      }
+      LockSupport.parkNanos(10_000_000);
+    }
+  }
+
+  private boolean tryConnect(Socket client) {
     Socket server = new Socket();
     try {
       client.setTcpNoDelay(true);
@@ -88,17 +101,18 @@ public final class TcpProxy implements AutoCloseable {
       if (closed) {
         connection.close();
       }
+      return true;
     } catch (IOException e) {
-      closeBoth(client, server);
+      abort(server);
+      return false;
     }
   }
 
-  private static void closeBoth(Socket client, Socket server) {
-    try (client;
-        server) {
-      client.setSoLinger(true, 0);
+  private static void abort(Socket socket) {
+    try (socket) {
+      socket.setSoLinger(true, 0);
     } catch (IOException e) {
-      // Both are out of use; there is nobody to tell.
+      // It is out of use; there is nobody to tell.
     }
   }
 
@@ -137,6 +151,16 @@ public final class TcpProxy implements AutoCloseable {
    */
   public void rewriteChunks(UnaryOperator<byte[]> rewriter) {
     faults.rewriteChunks(rewriter);
+  }
+
+  /**
+   * Waits for a server that is not listening yet, for clients that retry a refused connection but
+   * not a reset one.
+   *
+   * @param max per connection
+   */
+  public void awaitServer(Duration max) {
+    serverWait = max;
   }
 
   // Faults of the whole network.

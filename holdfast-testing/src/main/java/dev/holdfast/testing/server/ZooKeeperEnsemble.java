@@ -75,6 +75,8 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     for (Link link : links) {
       String direct = HOST + ":" + ports[SIZE + link.from];
       String proxied = HOST + ":" + link(link.to, link.from).orElseThrow().election.port();
+      // Followers dial a new leader before it listens.
+      link.quorum.awaitServer(Duration.ofSeconds(1));
       link.election.rewriteChunks(
           bytes ->
               new String(bytes, StandardCharsets.ISO_8859_1)
@@ -90,7 +92,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
   private List<String> config(int member, String... settings) {
     List<String> config =
         new ArrayList<>(
-            List.of("initLimit=100", "syncLimit=30", "fastleader.maxNotificationInterval=1000"));
+            List.of("initLimit=50", "syncLimit=30", "fastleader.maxNotificationInterval=1000"));
     for (int to = 0; to < SIZE; to++) {
       String route =
           link(member, to)
