@@ -1,7 +1,9 @@
 package dev.holdfast.zookeeper.connection;
 
 import dev.holdfast.spi.Endpoint;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.List;
 import org.apache.zookeeper.client.HostProvider;
@@ -42,7 +44,21 @@ final class ServerRotation implements HostProvider {
       current = next.equals(current) ? all.next(0) : next;
     }
     started = true;
-    return current;
+    return withFixedName(current);
+  }
+
+  /** SASL's reverse lookup would otherwise change the name that TLS verifies for an IP address. */
+  private static InetSocketAddress withFixedName(InetSocketAddress server) {
+    if (server.isUnresolved()) {
+      return server;
+    }
+    try {
+      return new InetSocketAddress(
+          InetAddress.getByAddress(server.getHostString(), server.getAddress().getAddress()),
+          server.getPort());
+    } catch (UnknownHostException invalidLength) {
+      throw new AssertionError(invalidLength);
+    }
   }
 
   @Override

@@ -61,6 +61,9 @@ public final class ZooKeeperOptions {
     require(
         options.text("layout").orElse("curator").equals("curator"),
         "Unknown layout; use layout=curator to share locks with Curator, or omit the option");
+    require(
+        !chroot().contains(","),
+        "Write the chroot once, after the last server: zookeeper://a,b,c/chroot");
     checkPath("chroot", chroot());
     require(
         prefix().length() <= PREFIX_MAX && (curatorLayout() || !prefix().isEmpty()),
