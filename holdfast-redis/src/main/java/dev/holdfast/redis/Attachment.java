@@ -61,7 +61,7 @@ final class Attachment {
               } else if (answer == ExtendSession.Answer.Plain.GONE) {
                 session.gone(attaching);
               } else {
-                link.fail(new LinkDownException("the session knows a newer connection"));
+                link.fail(new LinkDownException("a newer connection has taken over the session"));
               }
             });
   }
@@ -147,7 +147,7 @@ final class Attachment {
     }
     LOGGER.log(
         Level.WARNING,
-        "Session {0} can''t be verified: {1}",
+        "Verifying session {0} failed and will be retried: {1}",
         attaching.id(),
         parts.errors.at(attaching.link()).of(failure, "").getMessage());
     Scheduler.Timer unused =

@@ -180,7 +180,7 @@ final class Confirmations {
           .whenComplete(
               (released, failure) -> {
                 if (failure != null) {
-                  LOGGER.log(Level.DEBUG, "Taking back " + request.id() + " failed", failure);
+                  LOGGER.log(Level.DEBUG, "Releasing request " + request.id() + " failed", failure);
                 }
               });
     }

@@ -95,7 +95,7 @@ final class Listing {
               }
               LOGGER.log(
                   Level.WARNING,
-                  "''{0}'' is left out of a list, because its slot is being moved",
+                  "''{0}'' is omitted from the list because its slot is migrating",
                   resource.name());
               return Optional.<LockView>empty();
             })

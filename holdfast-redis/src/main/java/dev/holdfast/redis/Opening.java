@@ -28,7 +28,7 @@ final class Opening {
                 throw parts.errors.otherLayout(
                     parts.keys.layout(), other.version(), ShardKeys.LAYOUT_VERSION);
               } else {
-                throw new IllegalStateException("The session id " + id + " was used before");
+                throw new IllegalStateException("The session id " + id + " is already in use");
               }
             });
   }

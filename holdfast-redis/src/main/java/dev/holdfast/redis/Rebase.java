@@ -117,7 +117,8 @@ final class Rebase {
           missing.add(request.id());
         }
       }
-      case GONE, STALE -> throw new IllegalStateException("The fresh session has ended already");
+      case GONE, STALE ->
+          throw new IllegalStateException("The new session expired during recovery");
     }
     return CompletableFuture.completedFuture(null);
   }
@@ -140,7 +141,7 @@ final class Rebase {
                     yield CompletableFuture.completedFuture(null);
                   }
                   case GONE, STALE ->
-                      throw new IllegalStateException("The fresh session has ended already");
+                      throw new IllegalStateException("The new session expired during recovery");
                 });
   }
 
@@ -149,7 +150,7 @@ final class Rebase {
         .whenComplete(
             (answer, failure) -> {
               if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Taking back " + request.id() + " failed", failure);
+                LOGGER.log(Level.DEBUG, "Releasing request " + request.id() + " failed", failure);
               }
             });
   }

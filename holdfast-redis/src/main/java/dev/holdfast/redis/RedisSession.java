@@ -303,6 +303,11 @@ final class RedisSession implements StoreSession {
 
   @Override
   public CompletionStage<Void> close() {
+    return closeHolding(List.of());
+  }
+
+  @Override
+  public CompletionStage<Void> closeHolding(Iterable<Known> unreleased) {
     events.close();
     SessionState before = state.getAndUpdate(now -> now.to(Phase.ENDED));
     parts.channels.remove(parts.keys.channel(before.id()));
@@ -312,16 +317,20 @@ final class RedisSession implements StoreSession {
     if (before.phase() != Phase.ATTACHED) {
       return CompletableFuture.failedFuture(parts.detached(""));
     }
-    CompletionStage<Void> closed =
-        explained(before, "", CloseSession.call(before.link(), parts.keys, before.caller()))
-            .thenAccept(
+    Link link = before.link();
+    return explained(
+        before,
+        "",
+        CloseSession.call(link, parts.keys, before.caller())
+            .thenCompose(
                 answer -> {
                   if (answer == CloseSession.Answer.STALE) {
                     throw stale("");
                   }
-                });
-    before.link().unsubscribe(parts.keys.channel(before.id()));
-    return closed;
+                  return link.awaitMessages();
+                })
+            .whenComplete((closed, failure) -> link.unsubscribe(parts.keys.channel(before.id())))
+            .thenCompose(closed -> parts.bulkClose.handOff(parts, link, unreleased)));
   }
 
   /** Calls over the present link; when the session has ended, the answer is known. */
@@ -341,7 +350,8 @@ final class RedisSession implements StoreSession {
   }
 
   HoldfastException stale(String lockName) {
-    return parts.errors.unavailable("answers over another connection by now", lockName, null);
+    return parts.errors.unavailable(
+        "rejected a command from a replaced connection", lockName, null);
   }
 
   SessionState state() {

@@ -56,7 +56,7 @@ final class RenewalCalls {
         .schedule(
             () ->
                 link.failSilent(
-                    new LinkDownException("no answer to a renewal in " + DurationText.of(limit))),
+                    new LinkDownException("a renewal timed out after " + DurationText.of(limit))),
             limit.toNanos());
   }
 

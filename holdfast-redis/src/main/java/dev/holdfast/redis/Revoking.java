@@ -102,8 +102,8 @@ final class Revoking {
                   case GONE -> new RevokeAnswer.NotHeld();
                   case FULL ->
                       throw parts.errors.refused(
-                          "the holder's client has not acknowledged what was taken away from it"
-                              + " before, and no more is kept for it",
+                          "the holder's client has too many unacknowledged revocations;"
+                              + " retry later",
                           resource.name(),
                           null);
                 });

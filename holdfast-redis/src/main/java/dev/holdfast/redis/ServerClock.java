@@ -42,8 +42,8 @@ final class ServerClock {
       long step = forward > 0 ? forward : back;
       LOGGER.log(
           Level.WARNING,
-          "The clock of Redis at {0} was stepped by {1} ms. Sessions end by that clock: a step"
-              + " forward of more than the margin of their TTL ends them early.",
+          "The clock of Redis at {0} jumped by {1} ms. Sessions expire by that clock, so a jump"
+              + " forward beyond their safety margin ends them early.",
           link.serverName(),
           Long.toString(step));
     }

@@ -106,7 +106,7 @@ final class Shard {
                       ? parts
                           .errors
                           .at(link)
-                          .unavailable("was lost while a session was opened", "", null)
+                          .unavailable("disconnected while a session was being opened", "", null)
                       : parts.errors.at(link).of(failure, ""));
             });
   }
@@ -130,6 +130,7 @@ final class Shard {
 
     @Override
     public void onMessage(String channel, String message) {
+      parts.bulkClose.observe(message);
       RedisSession session = parts.channels.get(channel);
       if (session != null) {
         session.messages().deliver(message).ifPresent(parts::saw);

@@ -36,6 +36,7 @@ final class StoreParts {
 
   final ServerClock serverClock;
   final Sweep sweep;
+  final BulkClose bulkClose = new BulkClose();
   final SessionIds ids = new SessionIds();
 
   /** Who is to be told of what comes over a channel: every session that has not ended. */
@@ -83,7 +84,7 @@ final class StoreParts {
   StoreUnavailableException detached(String lockName) {
     StoreUnavailableException notVerified =
         errors.unavailable(
-            "can't be reached: the session is not verified yet over the new connection",
+            "can't be reached: the session is still being verified after a reconnect",
             lockName,
             null);
     return link.get()

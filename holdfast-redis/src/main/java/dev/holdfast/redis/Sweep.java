@@ -38,6 +38,11 @@ final class Sweep {
   /** A tenth of a sample: with this much garbage, another step is worthwhile. */
   private static final int REMOVED_TO_CONTINUE = 5;
 
+  /** Half of a sample, as after a client has closed with very many locks. */
+  private static final int REMOVED_IN_BACKLOG = 25;
+
+  private static final Duration BACKLOG_PAUSE = Duration.ofMillis(10);
+
   private final ShardKeys keys;
   private final RedisErrors errors;
   private final StoreContext context;
@@ -75,7 +80,11 @@ final class Sweep {
         .whenComplete(
             (replies, failure) -> {
               if (failure == null && worthContinuing(replies)) {
-                context.scheduler().schedule(() -> step(link), PAUSE.toNanos());
+                boolean backlog =
+                    Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_IN_BACKLOG;
+                context
+                    .scheduler()
+                    .schedule(() -> step(link), (backlog ? BACKLOG_PAUSE : PAUSE).toNanos());
                 return;
               }
               running.set(false);

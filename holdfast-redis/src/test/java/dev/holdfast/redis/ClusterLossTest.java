@@ -196,7 +196,7 @@ class ClusterLossTest {
         assertThatThrownBy(lock::tryLock)
             .isInstanceOf(StoreUnavailableException.class)
             .message()
-            .containsAnyOf("CLUSTERDOWN", "keeps the shard no more");
+            .containsAnyOf("CLUSTERDOWN", "no longer serves the shard");
         assertThatThrownBy(() -> lock.tryLock(Duration.ofMillis(300)))
             .isInstanceOf(StoreUnavailableException.class);
       } finally {

@@ -183,6 +183,6 @@ class CommandCountTest {
         .map(String::valueOf)
         .containsExactlyInAnyOrder("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
     assertThat(raw.command("HLEN", "{hf:0}:s")).isEqualTo(3L);
-    assertThat(calls()).containsEntry("evalsha", 200_000L);
+    assertThat(calls()).containsEntry("set", 100_000L).containsEntry("del", 100_000L);
   }
 }

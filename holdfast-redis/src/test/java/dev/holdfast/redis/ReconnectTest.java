@@ -211,7 +211,7 @@ class ReconnectTest {
       proxy.blackHole();
       assertThatThrownBy(() -> get(brief.session().renew()))
           .isInstanceOf(StoreUnavailableException.class)
-          .hasMessageContaining("no answer to a renewal in 2s");
+          .hasMessageContaining("a renewal timed out after 2s");
       proxy.restore();
       brief.awaitEvents(Event.Attached.class, 1);
       assertThat(get(brief.session().renew())).isEqualTo(RenewAnswer.RENEWED);

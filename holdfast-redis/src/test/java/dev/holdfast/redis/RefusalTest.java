@@ -176,7 +176,7 @@ class RefusalTest {
         a.request(waiting("r1", "n"));
         assertThatThrownBy(() -> a.request(waiting("r2", "n")))
             .isInstanceOf(StoreRefusedException.class)
-            .hasMessageContaining("(SETRANGE in request-lock-5.lua:")
+            .hasMessageContaining("(SETRANGE in formats.lua:")
             .hasMessageContaining("docs/protocol/redis.md");
       }
     }

@@ -211,7 +211,7 @@ class SentinelTest {
     RedisServer server = group.servers().get(0);
     assertThatThrownBy(() -> Peer.connect(uri(server), "a"))
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContaining("see that they are sentinels");
+        .hasMessageContaining("make sure that they are sentinels");
     RedisServer sentinel = group.sentinels().get(0);
     assertThatThrownBy(() -> Peer.connect("redis://:s3ntinel@127.0.0.1:" + sentinel.port(), "a"))
         .isInstanceOf(StoreRefusedException.class)

@@ -82,7 +82,7 @@ final class Attempt {
               if (failure != null) {
                 end.completeExceptionally(there.of(failure, ""));
               } else if (!end.complete(link)) {
-                link.fail(new LinkDownException("the connection came too late"));
+                link.fail(new LinkDownException("the connection attempt was abandoned"));
               }
             });
     if (primaries.canMove()) {
@@ -107,7 +107,7 @@ final class Attempt {
               if (now != null && !now.equals(server)) {
                 end.completeExceptionally(
                     there.of(
-                        new LinkDownException("it did not answer, and is the primary no more"),
+                        new LinkDownException("it did not respond and is no longer the primary"),
                         ""));
               } else {
                 lookAgainLater(server);

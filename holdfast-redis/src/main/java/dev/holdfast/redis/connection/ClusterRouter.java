@@ -98,7 +98,7 @@ final class ClusterRouter implements KeyRouter {
               Link kept =
                   links.merge(server, made, (first, second) -> first.isDown() ? second : first);
               if (kept != made) {
-                made.fail(new LinkDownException("another link was made first"));
+                made.fail(new LinkDownException("another connection was established first"));
               }
               return kept;
             });

@@ -28,6 +28,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** How the driver is set up: it connects once, repeats nothing, and shares nothing with others. */
@@ -39,6 +40,7 @@ final class Driver {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(3);
   private static final int KEEP_ALIVE_COUNT = 3;
   private static final int FLUSHES_JOINED_MAX = 256;
+  private static final ThreadLocal<Executor> LOOP = new ThreadLocal<>();
 
   private final RedisOptions options;
   private final String clientName;
@@ -75,10 +77,16 @@ final class Driver {
     return loops.shutdown(0, waitMaxMillis, TimeUnit.MILLISECONDS);
   }
 
+  /** The event loop that runs the calling thread, if any. */
+  static Optional<Executor> currentLoop() {
+    return Optional.ofNullable(LOOP.get());
+  }
+
   /** Commands that are sent at about the same time leave in one write to the socket. */
   private static final class JoinedWrites implements NettyCustomizer {
     @Override
     public void afterChannelInitialized(Channel channel) {
+      LOOP.set(channel.eventLoop());
       channel.pipeline().addFirst(new FlushConsolidationHandler(FLUSHES_JOINED_MAX, true));
     }
   }

@@ -57,6 +57,7 @@ public final class Link implements ScriptRunner {
   private final String epochText;
   private final Listener listener;
   private final Redirects redirects;
+  private final Outbox outbox;
   private final AtomicReference<@Nullable Throwable> down = new AtomicReference<>();
 
   /** What is listened to for this link, over a wire that may outlast it. */
@@ -77,6 +78,7 @@ public final class Link implements ScriptRunner {
     this.epochText = Long.toString(epoch);
     this.listener = listener;
     this.redirects = redirects;
+    this.outbox = new Outbox(new Direct(), wire::execute);
   }
 
   /** Makes a link over a wire; null if that has ended. */
@@ -150,12 +152,25 @@ public final class Link implements ScriptRunner {
 
   @Override
   public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
-    return evaluate(ScriptCall.line(script, keys, arguments));
+    return outbox.run(script, keys, arguments);
   }
 
   @Override
   public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
-    return evaluate(ScriptCall.list(script, keys, arguments));
+    return outbox.list(script, keys, arguments);
+  }
+
+  /** Sends each call as a command of its own. */
+  private final class Direct implements ScriptRunner {
+    @Override
+    public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
+      return evaluate(ScriptCall.line(script, keys, arguments));
+    }
+
+    @Override
+    public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
+      return evaluate(ScriptCall.list(script, keys, arguments));
+    }
   }
 
   private <T> CompletionStage<T> evaluate(ScriptCall<T> call) {
@@ -388,13 +403,18 @@ public final class Link implements ScriptRunner {
   /** The server has ended a subscription, unless we have. */
   void onUnsubscribed(String channel) {
     if (channels.contains(channel)) {
-      fail(new LinkDownException(wire.server() + " keeps the shard no more"));
+      fail(new LinkDownException(wire.server() + " no longer serves the shard"));
     }
   }
 
   /** Sees that messages can still come. The link goes down if not. */
   public void checkMessages() {
-    wire.checkMessages();
+    var unused = wire.checkMessages();
+  }
+
+  /** Completes when the messages published before the last reply have arrived, or are lost. */
+  public CompletionStage<Void> awaitMessages() {
+    return wire.checkMessages().exceptionally(lost -> "").thenAccept(reply -> {});
   }
 
   // ---- the end -----------------------------------------------------------------------------

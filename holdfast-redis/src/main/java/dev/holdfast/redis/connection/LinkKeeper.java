@@ -201,7 +201,7 @@ public final class LinkKeeper {
   }
 
   private HoldfastException closed() {
-    return errors.unavailable("was left: the client is closed", "", null);
+    return errors.unavailable("is disconnected: the client is closed", "", null);
   }
 
   private static CompletableFuture<Void> attempt(State connecting) {
@@ -227,7 +227,7 @@ public final class LinkKeeper {
 
   private void made(State connecting, Link link) {
     if (!state.compareAndSet(connecting, connecting.up(link, time.nanos()))) {
-      link.fail(new LinkDownException("the connection came too late"));
+      link.fail(new LinkDownException("the connection attempt was abandoned"));
       return;
     }
     listener.onUp(link);
@@ -247,7 +247,7 @@ public final class LinkKeeper {
       // Of a single failure the caller is told, or nobody needs to know.
       if (waiting.failures() == TOLD_FAILURES
           || (waiting.failures() > TOLD_FAILURES && newlyRefused)) {
-        LOGGER.log(Level.WARNING, "{0}. Trying again until it works.", why.getMessage());
+        LOGGER.log(Level.WARNING, "{0}. Retrying in the background.", why.getMessage());
       }
       waitThenConnect(
           waiting, waiting.epoch() == 1 ? PAUSE_FIRST_MILLIS : pauseMillis(waiting.failures()));
@@ -266,9 +266,7 @@ public final class LinkKeeper {
     State waiting =
         now.waiting(
             steady ? 0 : now.failures() + 1,
-            errors
-                .at(link)
-                .of(why == null ? new LinkDownException("for no known reason") : why, ""));
+            errors.at(link).of(why == null ? new LinkDownException("unknown cause") : why, ""));
     if (state.compareAndSet(now, waiting)) {
       LOGGER.log(Level.DEBUG, "The {0} is down", link);
       listener.onDown(link);

@@ -33,7 +33,7 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
   CompletionStage<StoreFinding> run(Scheduler scheduler) {
     Link link = Link.over(wire, 0, this, this);
     if (link == null) {
-      return CompletableFuture.failedFuture(new LinkDownException("the connection has ended"));
+      return CompletableFuture.failedFuture(new LinkDownException("the connection was closed"));
     }
     Scheduler.Timer limit =
         scheduler.schedule(
@@ -42,7 +42,7 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
     link.subscribe(channel)
         .thenCompose(subscribed -> inScript(wire.isSharded() ? "SPUBLISH" : "PUBLISH", channel, ""))
         .exceptionally(
-            failure -> RedisErrors.serverError(failure).orElse("the connection has ended"))
+            failure -> RedisErrors.serverError(failure).orElse("the connection was closed"))
         .thenAccept(
             refusal -> {
               if (!refusal.isEmpty()) {
@@ -100,7 +100,7 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
 
   @Override
   public void onDown(Link link) {
-    error.complete("the connection has ended");
+    error.complete("the connection was closed");
   }
 
   @Override

@@ -48,7 +48,7 @@ final class Questions {
             () ->
                 answer.completeExceptionally(
                     new LinkDownException(
-                        "no answer of %s:%d in %s"
+                        "no answer from %s:%d in %s"
                             .formatted(uri.getHost(), uri.getPort(), DurationText.of(answerMax)))),
             answerMax.toNanos());
     CompletableFuture<?> unused =

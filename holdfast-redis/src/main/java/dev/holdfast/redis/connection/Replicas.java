@@ -262,20 +262,20 @@ final class Replicas {
   }
 
   private static Throwable unknown() {
-    return new LinkDownException("the replicas could not be asked");
+    return new LinkDownException("replication could not be confirmed");
   }
 
   private TooFewReplicasException tooFew(Count count) {
     if (count.connected() < needed) {
       return new TooFewReplicasException(
-          "minReplicas=%d, and %d of its replicas are connected; connect replicas to it, or ask for"
+          "minReplicas=%d, and %d of its replicas are connected; connect more replicas or"
                   .formatted(needed, count.connected())
-              + " fewer by ?minReplicas=. Nothing was granted");
+              + " lower ?minReplicas=. Nothing was granted");
     }
     return new TooFewReplicasException(
-        "minReplicas=%d, and %d of its replicas had the grant within %s, of %d connected; see that"
+        "minReplicas=%d, and %d of its replicas had the grant within %s, of %d connected; check the"
                 .formatted(needed, count.confirmed(), DurationText.of(timeout), count.connected())
-            + " they keep up, or give them more time by ?minReplicasTimeout=. Nothing was granted");
+            + " replication lag or raise ?minReplicasTimeout=. Nothing was granted");
   }
 
   private void tell(Count count) {
@@ -288,9 +288,9 @@ final class Replicas {
       LOGGER.log(
           enough ? Level.INFO : Level.WARNING,
           enough
-              ? "Enough replicas confirm again: {0} of {1} connected"
-              : "Too few replicas confirm: {0} of {1} connected. Until they do, nothing is granted,"
-                  + " and what is held is lost when its session is not confirmed in time.",
+              ? "Enough replicas acknowledge writes again: {0} of {1} connected"
+              : "Too few replicas acknowledge writes: {0} of {1} connected. No lock is granted,"
+                  + " and held leases are lost unless a renewal is confirmed in time.",
           Long.toString(count.confirmed()),
           Integer.toString(count.connected()));
     }

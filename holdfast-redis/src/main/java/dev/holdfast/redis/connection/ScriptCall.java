@@ -2,16 +2,13 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.script.Script;
 import io.lettuce.core.RedisFuture;
-import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
-import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.output.CommandOutput;
 import io.lettuce.core.output.StatusOutput;
 import io.lettuce.core.output.ValueListOutput;
 import io.lettuce.core.output.ValueOutput;
 import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
-import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import java.util.List;
 import java.util.function.Supplier;
@@ -20,19 +17,16 @@ import java.util.function.Supplier;
 final class ScriptCall<T> {
 
   private final Script script;
-  private final ScriptOutputType type;
   private final Supplier<CommandOutput<String, String, T>> output;
   private final String[] keys;
   private final String[] arguments;
 
   private ScriptCall(
       Script script,
-      ScriptOutputType type,
       Supplier<CommandOutput<String, String, T>> output,
       String[] keys,
       String[] arguments) {
     this.script = script;
-    this.type = type;
     this.output = output;
     this.keys = keys;
     this.arguments = arguments;
@@ -40,30 +34,32 @@ final class ScriptCall<T> {
 
   /** A script that answers a line. */
   static ScriptCall<String> line(Script script, String[] keys, String[] arguments) {
-    return new ScriptCall<>(
-        script,
-        ScriptOutputType.VALUE,
-        () -> new ValueOutput<>(TextCodec.INSTANCE),
-        keys,
-        arguments);
+    return new ScriptCall<>(script, () -> new ValueOutput<>(TextCodec.INSTANCE), keys, arguments);
   }
 
   /** A script that answers a list. */
   static ScriptCall<List<String>> list(Script script, String[] keys, String[] arguments) {
     return new ScriptCall<>(
-        script,
-        ScriptOutputType.MULTI,
-        () -> new ValueListOutput<>(TextCodec.INSTANCE),
-        keys,
-        arguments);
+        script, () -> new ValueListOutput<>(TextCodec.INSTANCE), keys, arguments);
   }
 
-  RedisFuture<T> byDigest(RedisAsyncCommands<String, String> commands, boolean sharded) {
-    return commands.evalsha(script.form(sharded).digest(), type, keys, arguments);
+  RedisFuture<T> byDigest(StatefulRedisConnection<String, String> connection, boolean sharded) {
+    return send(connection, CommandType.EVALSHA, script.form(sharded).digest());
   }
 
-  RedisFuture<T> byText(RedisAsyncCommands<String, String> commands, boolean sharded) {
-    return commands.eval(script.form(sharded).text(), type, keys, arguments);
+  RedisFuture<T> byText(StatefulRedisConnection<String, String> connection, boolean sharded) {
+    return send(connection, CommandType.EVAL, script.form(sharded).text());
+  }
+
+  private RedisFuture<T> send(
+      StatefulRedisConnection<String, String> connection, CommandType type, String scriptName) {
+    AsyncCommand<String, String, T> call = command(type, scriptName);
+    connection.dispatch(call);
+    return call;
+  }
+
+  private AsyncCommand<String, String, T> command(CommandType type, String scriptName) {
+    return new AsyncCommand<>(new EvalCommand<>(type, output.get(), scriptName, keys, arguments));
   }
 
   RedisFuture<T> askingByDigest(
@@ -81,14 +77,7 @@ final class ScriptCall<T> {
     AsyncCommand<String, String, String> permission =
         new AsyncCommand<>(
             new Command<>(CommandType.ASKING, new StatusOutput<>(TextCodec.INSTANCE)));
-    CommandArgs<String, String> words =
-        new CommandArgs<>(TextCodec.INSTANCE)
-            .add(scriptName)
-            .add(keys.length)
-            .addKeys(keys)
-            .addValues(arguments);
-    AsyncCommand<String, String, T> call =
-        new AsyncCommand<>(new Command<>(command, output.get(), words));
+    AsyncCommand<String, String, T> call = command(command, scriptName);
     connection.dispatch(List.of(permission, call));
     return call;
   }

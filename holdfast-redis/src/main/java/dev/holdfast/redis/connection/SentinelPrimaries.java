@@ -76,7 +76,7 @@ final class SentinelPrimaries implements Primaries {
         .whenComplete(
             (primary, failure) -> {
               if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Asking the sentinels failed", failure);
+                LOGGER.log(Level.DEBUG, "Querying the sentinels failed", failure);
               } else {
                 onPrimary.accept(primary);
               }

@@ -70,7 +70,7 @@ final class SentinelWatch {
         .whenComplete(
             (connection, failure) -> {
               if (failure != null) {
-                LOGGER.log(Level.DEBUG, "A sentinel can''t be listened to", failure);
+                LOGGER.log(Level.DEBUG, "Subscribing to a sentinel failed", failure);
                 connectLater();
               } else {
                 listen(connection);

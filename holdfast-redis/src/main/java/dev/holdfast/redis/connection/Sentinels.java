@@ -101,7 +101,7 @@ final class Sentinels {
       return errors.refused(
           "no sentinel knows a master named '"
               + master
-              + "'; check the name behind the hosts"
+              + "'; check the master name in the address"
               + options.unknownMasterHint(),
           "",
           failure);
@@ -109,9 +109,9 @@ final class Sentinels {
     Optional<String> error = RedisErrors.serverError(failure);
     return error.isPresent() && !RedisErrors.isTemporary(error.get())
         ? errors.refused(
-            "its sentinels answer "
+            "its sentinels replied "
                 + error.get()
-                + "; see that they are sentinels, and check the options sentinelUser and"
+                + "; make sure that they are sentinels, and check the options sentinelUser and"
                 + " sentinelPassword, which are not taken from the rest of the address"
                 + options.sentinelLoginHint(),
             "",

@@ -18,7 +18,9 @@ final class TextCodec implements RedisCodec<String, String> {
 
   @Override
   public String decodeKey(ByteBuffer bytes) {
-    return StandardCharsets.UTF_8.decode(bytes).toString();
+    byte[] array = new byte[bytes.remaining()];
+    bytes.get(array);
+    return new String(array, StandardCharsets.UTF_8);
   }
 
   @Override

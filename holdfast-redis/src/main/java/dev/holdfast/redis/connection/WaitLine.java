@@ -56,11 +56,11 @@ final class WaitLine {
         new RedisConnectionStateListener() {
           @Override
           public void onRedisDisconnected(RedisChannelHandler<?, ?> ended) {
-            fail(new LinkDownException("the connection that asks the replicas has ended"));
+            fail(new LinkDownException("the WAIT connection was closed"));
           }
         });
     if (!connection.isOpen()) {
-      fail(new LinkDownException("the connection that asks the replicas has ended"));
+      fail(new LinkDownException("the WAIT connection was closed"));
     }
   }
 
@@ -79,8 +79,7 @@ final class WaitLine {
   }
 
   private LinkDownException replaced() {
-    LinkDownException why =
-        new LinkDownException("another server process answers there, or other data");
+    LinkDownException why = new LinkDownException("the server's run id or replication id changed");
     onReplaced.accept(why);
     return why;
   }
@@ -144,14 +143,16 @@ final class WaitLine {
       lane.call(
           taken,
           () ->
-              asking ? call.askingByDigest(connection, sharded) : call.byDigest(commands, sharded),
-          () -> asking ? call.askingByText(connection, sharded) : call.byText(commands, sharded));
+              asking
+                  ? call.askingByDigest(connection, sharded)
+                  : call.byDigest(connection, sharded),
+          () -> asking ? call.askingByText(connection, sharded) : call.byText(connection, sharded));
       return answer;
     }
 
     @Override
     public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
-      throw new UnsupportedOperationException("Only signs are written here");
+      throw new UnsupportedOperationException("The WAIT connection only runs mark-write");
     }
   }
 }

@@ -11,17 +11,21 @@ import io.lettuce.core.ScanCursor;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisAsyncCommands;
+import io.lettuce.core.output.StatusOutput;
+import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.lettuce.core.pubsub.api.async.RedisPubSubAsyncCommands;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -67,6 +71,7 @@ final class Wire {
   private volatile List<String> warnings = List.of();
   private volatile long startedNanos;
   private volatile boolean sharded;
+  private volatile Executor loop = Runnable::run;
   private volatile @Nullable Replicas replicas;
 
   /** Takes over connections that have just been made; the same one twice over RESP3. */
@@ -109,7 +114,7 @@ final class Wire {
         new RedisConnectionStateListener() {
           @Override
           public void onRedisDisconnected(RedisChannelHandler<?, ?> ended) {
-            fail(new LinkDownException("the connection has ended"));
+            fail(new LinkDownException("the connection was closed"));
           }
         };
     messages.addListener(end);
@@ -117,7 +122,7 @@ final class Wire {
       connection.addListener(end);
     }
     if (!messages.isOpen() || !connection.isOpen()) {
-      fail(new LinkDownException("the connection has ended"));
+      fail(new LinkDownException("the connection was closed"));
     }
   }
 
@@ -232,10 +237,15 @@ final class Wire {
 
   // ---- commands ----------------------------------------------------------------------------
 
+  /** Runs a task on the event loop of the command connection. */
+  void execute(Runnable task) {
+    loop.execute(task);
+  }
+
   /** Runs a script; with its text, if the server does not know it. */
   <T> void evaluate(ScriptCall<T> call, Lane.Answer<T> answer) {
     commandLane.call(
-        answer, () -> call.byDigest(commands, sharded), () -> call.byText(commands, sharded));
+        answer, () -> call.byDigest(connection, sharded), () -> call.byText(connection, sharded));
   }
 
   /** Runs a one-off script that returns a string. */
@@ -264,7 +274,16 @@ final class Wire {
 
   /** Asks the server about itself. */
   CompletableFuture<String> info() {
-    return commandLane.call(commands::info);
+    // The driver does not expose a connection's event loop, but decodes replies on it.
+    StatusOutput<String, String> output =
+        new StatusOutput<>(TextCodec.INSTANCE) {
+          @Override
+          public void set(ByteBuffer bytes) {
+            Driver.currentLoop().ifPresent(current -> loop = current);
+            super.set(bytes);
+          }
+        };
+    return commandLane.call(() -> commands.dispatch(CommandType.INFO, output));
   }
 
   /** Sends any command, for diagnostics. */
@@ -328,10 +347,10 @@ final class Wire {
    * Sees that messages can still come, where they have a connection of their own, on which nothing
    * else would be missed. The wire goes down if it is silent.
    */
-  void checkMessages() {
-    if (messageLane != commandLane) {
-      CompletableFuture<String> unused = messageLane.call(subscriptions::ping);
-    }
+  CompletableFuture<String> checkMessages() {
+    return isShared()
+        ? CompletableFuture.completedFuture("")
+        : messageLane.call(subscriptions::ping);
   }
 
   // ---- the end -----------------------------------------------------------------------------

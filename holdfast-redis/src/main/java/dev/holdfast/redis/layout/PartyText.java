@@ -40,7 +40,10 @@ public final class PartyText {
 
   private static String oneLine(String text) {
     // Nearly every text is one already, and this runs once for every request.
-    boolean controls = text.chars().anyMatch(Character::isISOControl);
+    boolean controls = false;
+    for (int i = 0; i < text.length(); i++) {
+      controls |= Character.isISOControl(text.charAt(i));
+    }
     String line = controls ? CONTROLS.matcher(text).replaceAll(" ") : text;
     return line.length() <= TEXT_MAX ? line : cut(line);
   }

@@ -100,7 +100,7 @@ public final class ViewText {
   private static String[] words(String text, int count) {
     String[] words = text.split(" ", count);
     if (words.length < count) {
-      throw new IllegalArgumentException("Not a text of ours in Redis: " + text);
+      throw new IllegalArgumentException("Unrecognized lock record in Redis: " + text);
     }
     return words;
   }

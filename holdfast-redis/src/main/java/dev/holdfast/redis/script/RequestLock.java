@@ -2,6 +2,7 @@ package dev.holdfast.redis.script;
 
 import dev.holdfast.redis.layout.LockKeys;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
 
 /** Calls {@code request-lock-5.lua}. */
@@ -96,17 +97,19 @@ public final class RequestLock {
       long leaseMillis,
       Patience patience,
       String about) {
+    String[] arguments = {
+      caller.session(),
+      caller.epoch(),
+      request,
+      about,
+      units.word,
+      patience.word,
+      Long.toString(leaseMillis)
+    };
+    // Trailing defaults are omitted.
+    int count = leaseMillis != 0 ? 7 : patience != Patience.WAIT ? 6 : units != Units.ALL ? 5 : 4;
     return runner
-        .run(
-            SCRIPT,
-            keys.forRequests(),
-            caller.session(),
-            caller.epoch(),
-            request,
-            Long.toString(leaseMillis),
-            patience.word,
-            about,
-            units.word)
+        .run(SCRIPT, keys.forRequests(), Arrays.copyOf(arguments, count))
         .thenApply(RequestLock::parse);
   }
 

@@ -16,6 +16,7 @@ public final class Script {
   static final Script ACKNOWLEDGE_REVOCATION = new Script("acknowledge-revocation-1.lua");
   static final Script ACQUIRE_HASH = new Script("acquire-hash-1.lua");
   static final Script AWAIT_LATCH = new Script("await-latch-4.lua");
+  static final Script BATCH_LOCKS = new Script("batch-locks-1.lua");
   static final Script CHANGE_PERMITS = new Script("change-permits-5.lua");
   static final Script CLOSE_SESSION = new Script("close-session-2.lua");
   static final Script COUNT_LATCH_DOWN = new Script("count-latch-down-4.lua");
@@ -55,6 +56,7 @@ public final class Script {
       List.of(
           ACKNOWLEDGE_REVOCATION,
           AWAIT_LATCH,
+          BATCH_LOCKS,
           CHANGE_PERMITS,
           CLOSE_SESSION,
           COUNT_LATCH_DOWN,

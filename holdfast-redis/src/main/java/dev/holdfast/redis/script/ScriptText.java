@@ -1,94 +1,88 @@
 package dev.holdfast.redis.script;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The text of a script, put together from its resource file and the files that it includes.
+ * A script linked with the library functions and constants that it uses.
  *
- * <p>A line {@code -- include NAME.lua} stands for the whole text of that file, which may include
- * others. Redis counts the lines of the whole, which nobody can look up, so that each line's origin
- * is kept for messages.
+ * <p>Redis has no modules, and creates a script's closures again on every call. Each definition is
+ * therefore placed just before the first top-level statement that needs it, so that an early return
+ * pays only for its own functions. The origin of each line is kept for error messages.
  */
 final class ScriptText {
+  static final List<String> LIBRARIES =
+      List.of(
+          "formats.lua",
+          "handoff.lua",
+          "hash-owner.lua",
+          "latch.lua",
+          "lock.lua",
+          "requests.lua",
+          "shard.lua",
+          "sharers.lua",
+          "uncontended.lua");
 
-  private static final Pattern INCLUDE = Pattern.compile(" *-- include ([a-z-]+\\.lua)");
+  private static final Map<String, LuaSource.Statement> DEFINITIONS =
+      LIBRARIES.stream()
+          .flatMap(file -> LuaSource.parse(file).stream())
+          .collect(Collectors.toMap(LuaSource.Statement::name, definition -> definition));
 
-  /** A command as it stands in a script, with its second word if it is one of several. */
+  /** A Redis command, with its subcommand if it has one. */
   private static final Pattern COMMAND =
       Pattern.compile("redis\\.p?call\\('([A-Z]+)'(?:, '([A-Z]{3,})')?");
 
-  private final StringBuilder text = new StringBuilder();
-  private final List<String> origins = new ArrayList<>();
-  private final List<String> commands = new ArrayList<>();
+  private final List<LuaSource.Line> lines = new ArrayList<>();
 
   private ScriptText() {}
 
-  /** Reads a script and what it includes. */
   static ScriptText load(String file) {
-    ScriptText whole = new ScriptText();
-    whole.append(file);
-    return whole;
+    ScriptText script = new ScriptText();
+    Set<String> linked = new HashSet<>();
+    LuaSource.parse(file).forEach(statement -> script.append(statement, linked));
+    return script;
   }
 
-  private void append(String file) {
-    int number = 0;
-    for (String line : read(file)) {
-      number++;
-      Matcher include = INCLUDE.matcher(line);
-      if (include.matches()) {
-        append(include.group(1));
-      } else {
-        append(file, number, line);
+  private void append(LuaSource.Statement statement, Set<String> linked) {
+    for (String name : statement.references()) {
+      LuaSource.Statement definition = DEFINITIONS.get(name);
+      if (definition != null && linked.add(name)) {
+        append(definition, linked);
       }
     }
-  }
-
-  private void append(String file, int number, String line) {
-    text.append(line).append('\n');
-    origins.add(file + ":" + number);
-    commands.add(
-        COMMAND
-            .matcher(line)
-            .results()
-            .map(call -> call.group(1) + (call.group(2) == null ? "" : " " + call.group(2)))
-            .distinct()
-            .collect(Collectors.joining(" or ")));
-  }
-
-  private static List<String> read(String file) {
-    try (InputStream in = ScriptText.class.getResourceAsStream(file)) {
-      if (in == null) {
-        throw new IllegalStateException("Resource " + file + " is missing beside the classes");
-      }
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException("Reading the script " + file + " failed", e);
-    }
+    lines.addAll(statement.lines());
   }
 
   /** What is sent to Redis. */
   String text() {
-    return text.toString();
+    return lines.stream().map(LuaSource.Line::text).collect(Collectors.joining("\n", "", "\n"));
   }
 
-  /**
-   * What a line, counted from 1 in the whole text, calls, and where it stands: {@code HSET in
-   * file:line}.
-   */
-  Optional<String> origin(int line) {
-    if (line < 1 || line > origins.size()) {
+  /** Describes a line of the linked text, counted from 1, as {@code HSET in file:line}. */
+  Optional<String> origin(int number) {
+    if (number < 1 || number > lines.size()) {
       return Optional.empty();
     }
-    String command = commands.get(line - 1);
-    return Optional.of((command.isEmpty() ? "" : command + " in ") + origins.get(line - 1));
+    LuaSource.Line line = lines.get(number - 1);
+    String command =
+        COMMAND
+            .matcher(line.text())
+            .results()
+            .map(call -> call.group(1) + (call.group(2) == null ? "" : " " + call.group(2)))
+            .distinct()
+            .collect(Collectors.joining(" or "));
+    String script = lines.get(lines.size() - 1).file();
+    return Optional.of(
+        (command.isEmpty() ? "" : command + " in ")
+            + line.file()
+            + ":"
+            + line.number()
+            + (line.file().equals(script) ? "" : ", called from " + script));
   }
 }

@@ -43,6 +43,7 @@ final class Words {
 
   /** The answer is none of those that the script is known to give. */
   static IllegalStateException unknown(Script script, String line) {
-    return new IllegalStateException("The script " + script + " gave an unknown answer: " + line);
+    return new IllegalStateException(
+        "The script " + script + " returned an unexpected reply: " + line);
   }
 }

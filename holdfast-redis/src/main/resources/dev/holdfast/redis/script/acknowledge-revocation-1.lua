@@ -14,22 +14,24 @@ Returns 'acknowledged'  no note about the request is left
 Complexity  O(n) with n notes that wait for the client, 50,000 bytes at most
 Called by   AcknowledgeRevocation
 Keeps       Notes about other requests stay.
-            Without memory: the first command that writes is one that Redis then still allows.
+            Out of memory: the first write is one that Redis still allows.
 Twice       The second time there is no note, and nothing is changed.
 ]]
 local sessions = KEYS[1]
 local session, epoch, request = ARGV[1], ARGV[2], ARGV[3]
 
-local notes = '!' .. session
-local known = redis.call('HMGET', sessions, session, notes)
-local entry, noted = known[1], known[2]
--- include caller.lua
--- include revocations.lua
-
-if line then
-  redis.call('HDEL', sessions, notes)
-  if #others > 13 then
-    redis.call('HSET', sessions, notes, others)
+local fields = redis.call('HMGET', sessions, session, '!' .. session)
+local shard = newShard(sessions, session, fields[1])
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
+end
+local expiry, notes = decodeRevocations(fields[2])
+local note, others = extractNote(notes, request)
+if note then
+  redis.call('HDEL', sessions, '!' .. session)
+  if others ~= '' then
+    redis.call('HSET', sessions, '!' .. session, expiry .. others)
   end
 end
 return 'acknowledged'

@@ -19,7 +19,7 @@ Twice       The expiry is extended, never shortened.
 local hash = KEYS[1]
 local field, grant, expiry = ARGV[1], ARGV[2], ARGV[3]
 
--- include hash-owner.lua
+local left, owner, value = readHashOwner(hash)
 if left ~= -2 and not owner then
   return 'no-lock'
 end

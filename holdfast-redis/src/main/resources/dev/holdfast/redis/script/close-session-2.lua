@@ -2,7 +2,7 @@
 Ends a session. Whatever still names it is dead from then on.
 
 KEYS[1] sessions      the shard's session table
-KEYS[2] descriptions  what is known of each session's client
+KEYS[2] descriptions  the client of each session
 
 ARGV[1] session       the caller's session
 ARGV[2] epoch         number of the caller's connection, 1 or more
@@ -16,21 +16,22 @@ Complexity  O(1)
 Called by   CloseSession
 Keeps       Nothing is granted to the session afterwards. What operators have taken away from it
             is kept for the heir.
-            Without memory: nothing is written but deletions.
+            Out of memory: nothing is written but deletions.
 Twice       The second call is answered 'gone'.
 ]]
 local sessions, descriptions = KEYS[1], KEYS[2]
 local session, epoch, heir = ARGV[1], ARGV[2], ARGV[3]
 
-local notes = '!' .. session
-local known = redis.call('HMGET', sessions, session, notes, '!' .. heir)
-local entry, noted = known[1], known[2]
--- include caller.lua
-
-redis.call('HDEL', sessions, session, notes)
+local fields = redis.call('HMGET', sessions, session, '!' .. session, '!' .. heir)
+local shard = newShard(sessions, session, fields[1])
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
+end
+redis.call('HDEL', sessions, session, '!' .. session)
 redis.call('HDEL', descriptions, session)
-if noted and heir ~= '' then
-  redis.call('HSET', sessions, '!' .. heir,
-    (known[3] or string.sub(noted, 1, 13)) .. string.sub(noted, 14))
+if fields[2] and heir ~= '' then
+  local expiry, notes = decodeRevocations(fields[2])
+  redis.call('HSET', sessions, '!' .. heir, (fields[3] or expiry) .. notes)
 end
 return 'closed'

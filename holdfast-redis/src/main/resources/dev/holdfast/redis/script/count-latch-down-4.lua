@@ -1,10 +1,10 @@
 --[[
-Counts a latch down once, and tells those who await it when the count has reached zero.
+Counts a latch down once, and notifies those who await it when the count has reached zero.
 
 KEYS[1] sessions   the shard's session table
 KEYS[2] latch      the last round of the latch
 KEYS[3] counted    the count-downs of an open round
-KEYS[4] awaiting   whom to tell of its end: session by request
+KEYS[4] awaiting   its waiters: session by request
 
 ARGV[1] session    the caller's session
 ARGV[2] epoch      number of the caller's connection, 1 or more
@@ -18,37 +18,35 @@ Returns 'applied ROUND FROM COUNT'  this request has counted, or the count is ze
         'gone'                      the session has ended
         'stale'                     a newer connection has taken over
 
-Complexity  O(1), with up to 500 clients told, and the count-downs freed in the background
+Complexity  O(1), with up to 500 clients notified, and the count-downs freed in the background
 Called by   CountLatchDown
 Keeps       A request counts once in a round, and in no other round.
-            Without memory: the first command that writes is one that Redis then still allows.
+            Out of memory: the first write is one that Redis still allows.
 Twice       The request is among those that have counted, or the round is over.
 ]]
 local sessions, latch, counted, awaiting = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local session, epoch, request, round = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
-local entry = redis.call('HGET', sessions, session)
--- include caller.lua
--- include latch.lua
-
-if tonumber(current) ~= tonumber(round) then
-  return 'other ' .. state
+local shard = readShard(sessions, session)
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
 end
-if left > 0 and redis.call('SISMEMBER', counted, request) == 0 then
+local state = readLatch(latch, counted)
+if tonumber(state.round) ~= tonumber(round) then
+  return 'other ' .. describeLatch(state)
+end
+if state.count > 0 and redis.call('SISMEMBER', counted, request) == 0 then
   redis.call('PERSIST', latch)
   redis.call('SADD', counted, request)
-  left = left - 1
-  if left == 0 then
-    redis.call('SET', latch, table.concat({current, from, '0000000000000000', setter}, ' '))
-    -- include retain-round.lua
+  state.count = state.count - 1
+  if state.count == 0 then
+    writeLatch(latch, state)
+    retainRound(shard, latch, state.round)
     redis.call('UNLINK', counted)
   end
 end
-if left == 0 then
-  local how = 'counted'
-  -- include tell-latch.lua
-  if more then
-    return 'more'
-  end
+if state.count == 0 and notifyLatchWaiters(shard, awaiting, state.round, 'counted') then
+  return 'more'
 end
-return 'applied ' .. string.format('%.0f %.0f %.0f', current, from, left)
+return 'applied ' .. describeLatch(state)

@@ -23,7 +23,7 @@ local hash = KEYS[1]
 local field, grant, expiry, atLeast = ARGV[1], ARGV[2], tonumber(ARGV[3]), tonumber(ARGV[4])
 local topic, broadcast = ARGV[5], ARGV[6]
 
--- include hash-owner.lua
+local left, owner, value, hold = readHashOwner(hash)
 local named = owner and (owner == field or string.match(owner, '^%S+ %S+ ') == field)
 if not named or (grant ~= '0' and value ~= grant) then
   return left == -2 and 'none' or 'other'

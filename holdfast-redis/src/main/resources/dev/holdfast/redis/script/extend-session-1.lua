@@ -20,31 +20,33 @@ Returns 'extended MILLISECONDS'  the session lives; the server's time. Behind it
 Complexity  O(n) with n records
 Called by   ExtendSession
 Keeps       A session that has ended is never brought back.
-            Without memory: the first command that writes is one that Redis then still allows.
+            Out of memory: the first write is one that Redis still allows.
 Twice       The session is extended again; nothing else changes.
 ]]
 local sessions = KEYS[1]
 local session, epoch = ARGV[1], ARGV[2]
 local records, requests = {unpack(KEYS, 2)}, {unpack(ARGV, 3)}
 
-local known = redis.call('HMGET', sessions, session, '!' .. session)
-local entry, noted = known[1], known[2]
--- include caller.lua
+local fields = redis.call('HMGET', sessions, session, '!' .. session)
+local shard = newShard(sessions, session, fields[1])
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
+end
 
 local missing = ''
 for place, request in ipairs(requests) do
-  local held = redis.call('GET', records[place])
-  local holder = held and string.match(held, '^%S*', 34)
-  if not holder or holder ~= request and holder ~= '' then
+  local holder = decodeRecord(redis.call('GET', records[place]) or '')
+  if not holder or holder.request ~= request and holder.request ~= '' then
     missing = missing .. ' ' .. place
-  elseif holder == request then
+  elseif holder.request == request then
     -- An older client's script sets a TTL when it hands the lock off or polls it.
     redis.call('PERSIST', records[place])
   end
 end
 
-local now, ttl = math.ceil(clock / 1000), string.sub(entry, 15, 24)
+local now, ttl = math.ceil(shard.now), sessionTtl(shard.entry)
+local _, notes = decodeRevocations(fields[2])
 redis.call('HDEL', sessions, session)
-redis.call('HSET', sessions, session,
-  string.format('%013.0f', now + ttl) .. ' ' .. ttl .. ' ' .. epoch)
-return string.format('extended %.0f', now) .. missing .. string.sub(noted or '', 14)
+redis.call('HSET', sessions, session, encodeSession(now + ttl, ttl, epoch))
+return 'extended ' .. integer(now) .. missing .. notes

@@ -4,11 +4,11 @@ queue, with a session of its own that nobody renews. Both are named hold:SEQUENC
 every version hand the lock to it when the holder releases or dies.
 
 KEYS[1] sessions      the shard's session table
-KEYS[2] record        who holds all units of the lock
-KEYS[3] queue         who waits, by order of arrival
-KEYS[4] waiters       what is known of each who waits or shares
-KEYS[5] holders       who shares, by the time at which it ends
-KEYS[6] descriptions  what is known of each session's client
+KEYS[2] record        the lock's exclusive holder
+KEYS[3] queue         the waiters in FIFO order
+KEYS[4] waiters       details of the waiters and sharers
+KEYS[5] holders       the sharers by expiry
+KEYS[6] descriptions  the client of each session
 
 ARGV[1] session       the caller's session
 ARGV[2] epoch         number of the caller's connection, 1 or more
@@ -23,27 +23,28 @@ Returns 'stored'       the minimum hold is set or removed
 Complexity  O(log n) with n waiters
 Called by   HoldLock
 Keeps       The holder's own lease is not changed.
-            Without memory: the first write is one that Redis then still allows.
+            Out of memory: the first write is one that Redis then still allows.
 Twice       The time counts from the second call.
 ]]
 local sessions, record, queue, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local descriptions = KEYS[6]
 local session, epoch, request, holdMillis = ARGV[1], ARGV[2], ARGV[3], tonumber(ARGV[4])
 
-local entry = redis.call('HGET', sessions, session)
--- include caller.lua
-local held = redis.call('GET', record)
--- include holder.lua
-local own = held and holder == '' and redis.call('HGET', waiters, request)
--- include sharer.lua
-if holder == request and remaining > 0 then
-  share = {sequence = string.sub(held, 17, 32), units = 'all',
-    about = string.match(held, '^%S+ %S+ (.*)$', 34)}
-elseif not share or share.last <= now then
-  return 'not-holding'
+local shard = readShard(sessions, session)
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
+end
+local lock = loadLock(shard, record, queue, waiters, holders, redis.call('GET', record))
+local grant = heldBy(lock, request)
+if not grant then
+  grant = lock.text and not lock.named and readRequest(lock, request)
+  if not grant or not grant.live then
+    return 'not-holding'
+  end
 end
 
-local hold = 'hold:' .. share.sequence
+local hold = 'hold:' .. grant.sequence
 if holdMillis == 0 then
   redis.call('HDEL', sessions, hold)
   redis.call('HDEL', descriptions, hold)
@@ -51,16 +52,15 @@ if holdMillis == 0 then
 end
 local exists = redis.call('HGET', waiters, hold)
 local description = redis.call('HGET', descriptions, session) or ''
--- include retain.lua
--- Readers cap a deadline at the TTL, which has ten characters: 115 days without an exponent.
-local ttl = holdMillis < 9999999999 and string.format('%010.0f', holdMillis + 1) or '0000001e13'
-redis.call('HSET', sessions, hold, string.format('%013.0f %s 1', math.ceil(now) + holdMillis, ttl))
+retain(lock)
+redis.call('HSET', sessions, hold,
+  encodeSession(math.ceil(shard.now) + holdMillis, holdMillis + 1, '1'))
 redis.call('HSET', descriptions, hold, description)
 if not exists then
   -- Arrivals are numbered from 1.
   redis.call('ZADD', queue, '0', hold)
   redis.call('HSET', waiters, hold,
-    table.concat({'f', hold, string.format('%013.0f', now), share.units, share.about}, ' '))
-  redis.call('SETRANGE', record, 0, 'w')
+    encodeWaiter(true, hold, timestamp(shard.now), grant.units or 'all', grant.about))
+  setContended(record, true)
 end
 return 'stored'

@@ -13,7 +13,7 @@ Twice       Changes nothing.
 ]]
 local hash = KEYS[1]
 
--- include hash-owner.lua
+local left, owner = readHashOwner(hash)
 local client, thread = string.match(owner or '', '^(%S+):(%S+)$')
 if not client then
   return 'none'

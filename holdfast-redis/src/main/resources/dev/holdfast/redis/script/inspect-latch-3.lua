@@ -1,5 +1,5 @@
 --[[
-Tells the count of a latch. Changes nothing.
+Reads the count of a latch. Changes nothing.
 
 KEYS[1] sessions   the shard's session table
 KEYS[2] latch      the last round of the latch
@@ -9,7 +9,7 @@ ARGV[1] session    the caller's session
 ARGV[2] epoch      number of the caller's connection, 1 or more
 
 Returns 'applied ROUND FROM COUNT'  the last round, 0 for none; the first of its unbroken series;
-                                    how often is still to be counted down
+                                    the remaining count
         'gone'                      the session has ended
         'stale'                     a newer connection has taken over
 
@@ -21,8 +21,9 @@ Twice       Nothing is ever changed.
 local sessions, latch, counted = KEYS[1], KEYS[2], KEYS[3]
 local session, epoch = ARGV[1], ARGV[2]
 
-local entry = redis.call('HGET', sessions, session)
--- include caller.lua
--- include latch.lua
-
-return 'applied ' .. state
+local shard = readShard(sessions, session)
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
+end
+return 'applied ' .. describeLatch(readLatch(latch, counted))

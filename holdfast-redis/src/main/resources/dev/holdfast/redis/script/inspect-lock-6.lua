@@ -1,12 +1,12 @@
 --[[
-Tells who holds a lock or semaphore and who waits for it. Changes nothing.
+Reads who holds a lock or semaphore and who waits for it. Changes nothing.
 
 KEYS[1] sessions      the shard's session table
-KEYS[2] record        who holds all units of the lock, or how many permits the semaphore has
-KEYS[3] queue         who waits, by order of arrival
-KEYS[4] waiters       what is known of each who waits or shares
-KEYS[5] holders       who shares, by the time at which it ends
-KEYS[6] descriptions  what is known of each session's client
+KEYS[2] record        the lock's exclusive holder, or the semaphore's permit count
+KEYS[3] queue         the waiters in FIFO order
+KEYS[4] waiters       details of the waiters and sharers
+KEYS[5] holders       the sharers by expiry
+KEYS[6] descriptions  the client of each session
 
 ARGV[1] skipped       how many to leave out of those that share and, behind them, wait: 0 or more
 
@@ -24,20 +24,17 @@ Twice       Nothing is ever changed.
 local sessions, record, queue, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local descriptions, skipped = KEYS[6], tonumber(ARGV[1])
 
-local time = redis.call('TIME')
-local clock = time[1] .. string.sub('00000' .. time[2], -6)
-local session, entry = '', false
-local held = redis.call('GET', record)
--- include holder.lua
-local answer = {'end', string.format('%.0f', capacity)}
+local shard = newShard(sessions)
+local lock = loadLock(shard, record, queue, waiters, holders, redis.call('GET', record))
+local answer = {'end', integer(lock.capacity)}
 local function add(milliseconds, text, id, owner)
-  answer[#answer + 1] = string.format('%.0f', math.floor(milliseconds))
+  answer[#answer + 1] = integer(math.floor(milliseconds))
   answer[#answer + 1] = text
   answer[#answer + 1] = id
   answer[#answer + 1] = redis.call('HGET', descriptions, owner) or ''
 end
-if remaining > 0 and skipped == 0 then
-  add(remaining, held, '', holderSession)
+if lock.holder and skipped == 0 then
+  add(lock.holder.remaining, lock.text, '', lock.holder.session)
 end
 local sharing = redis.call('ZCARD', holders)
 local found = redis.call('ZRANGE', holders, skipped, skipped + 500)
@@ -49,16 +46,11 @@ if #found <= 500 then
   end
 end
 for k = 1, math.min(#found, 500) do
-  local own = redis.call('HGET', waiters, found[k]) or '- - 0 1 '
-  -- include sharer.lua
-  local owner = string.match(own, '^%S+', 3)
-  local last = share and share.last
-  if not share then
-    local alive = redis.call('HGET', sessions, owner)
-    last = alive and tonumber(string.sub(alive, 1, 13)) or 0
-  end
-  if last > now then
-    add(last - now, own, found[k], owner)
+  local text = redis.call('HGET', waiters, found[k])
+  local party = decodeSharer(text) or decodeWaiter(text)
+  local expiry = party and leaseExpiry(liveSession(shard, party.session), party.bound or NO_BOUND)
+  if party and expiry > shard.now then
+    add(expiry - shard.now, text, found[k], party.session)
   end
 end
 if #found > 500 then

@@ -1,14 +1,52 @@
---[[
-Included where a latch is looked at; expects the keys latch and counted.
+-- Count-down latches. The record is ROUND FROM COUNT REQUEST.
 
-Binds found (what is kept of the latch, if anything), current (its last round, 0 for none), from
-(the first of its unbroken series of rounds), setter (the request that began the round), left (how
-often is still to be counted down) and state: what an answer tells of these.
-]]
-local found = redis.call('GET', latch)
-local current, from, setter, left = 0, 0, '', 0
-if found then
-  current, from, left, setter = string.match(found, '^(%d+) (%d+) (%d+) (%S+)$')
-  left = left - redis.call('SCARD', counted)
+-- Returns the last `round` (0 if none), the first round of its unbroken series (`from`), the
+-- request that began it (`setter`) and the remaining `count`.
+local function readLatch(latch, counted)
+  local text = redis.call('GET', latch)
+  if not text then
+    return {round = 0, from = 0, count = 0}
+  end
+  local round, from, count, setter = string.match(text, '^(%d+) (%d+) (%d+) (%S+)$')
+  return {round = round, from = from, count = count - redis.call('SCARD', counted), setter = setter}
 end
-local state = string.format('%.0f %.0f %.0f', current, from, left)
+
+local function writeLatch(latch, state)
+  redis.call('SET', latch,
+    string.format('%s %s %016.0f %s', state.round, state.from, state.count, state.setter))
+end
+
+local function describeLatch(state)
+  return string.format('%.0f %.0f %.0f', state.round, state.from, state.count)
+end
+
+-- Indexes a finished round one day ahead, so that the sweep keeps it for clients that missed its
+-- end. The entry names the round, because older clients begin rounds without updating it.
+local function retainRound(shard, latch, round)
+  redis.call('HSET', shard.sessions, latch,
+    string.format('9%016.0f %s', shard.clock + 86400000000, round))
+end
+
+-- Notifies and removes up to 500 waiters. Returns whether others remain.
+local function notifyLatchWaiters(shard, awaiting, round, outcome)
+  local sample = redis.call('HRANDFIELD', awaiting, 500, 'WITHVALUES')
+  for i = 1, #sample, 2 do
+    local request, session = sample[i], sample[i + 1]
+    redis.call('HDEL', awaiting, request)
+    if liveSession(shard, session) then
+      notify(shard, session, 'latch ' .. request .. ' ' .. round .. ' ' .. outcome)
+    end
+  end
+  return redis.call('EXISTS', awaiting) == 1
+end
+
+-- Removes the dead waiters in a random sample. Returns their number.
+local function pruneLatchWaiters(shard, awaiting, size)
+  local sample, removed = redis.call('HRANDFIELD', awaiting, size, 'WITHVALUES'), 0
+  for i = 1, #sample, 2 do
+    if not liveSession(shard, sample[i + 1]) then
+      removed = removed + redis.call('HDEL', awaiting, sample[i])
+    end
+  end
+  return removed
+end

@@ -9,7 +9,7 @@ Returns 'marked'
 
 Complexity  O(1)
 Called by   MarkWrite
-Keeps       Without memory: the first command that writes is one that Redis then still allows.
+Keeps       Out of memory: the first write is one that Redis still allows.
 Twice       Writes again; nothing changes.
 ]]
 local sign = KEYS[1]

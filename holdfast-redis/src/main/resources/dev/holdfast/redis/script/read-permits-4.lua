@@ -1,10 +1,10 @@
 --[[
-Tells how many permits a semaphore has and how many are free. Changes nothing.
+Reads how many permits a semaphore has and how many are free. Changes nothing.
 
 KEYS[1] sessions   the shard's session table
 KEYS[2] record     how many permits the semaphore has
-KEYS[3] waiters    what is known of each who waits or shares
-KEYS[4] holders    who shares, by the time at which it ends
+KEYS[3] waiters    details of the waiters and sharers
+KEYS[4] holders    the sharers by expiry
 
 Returns 'permits PERMITS FREE'  so many there are, and so many are free; fewer than 0 when more are
                                 held than there are
@@ -17,15 +17,11 @@ Twice       Nothing is ever changed.
 ]]
 local sessions, record, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 
-local time = redis.call('TIME')
-local clock = time[1] .. string.sub('00000' .. time[2], -6)
-local held = redis.call('GET', record)
-if not held then
+local shard = newShard(sessions)
+local lock = loadLock(shard, record, nil, waiters, holders, redis.call('GET', record))
+if not lock.text then
   return 'not-set'
 end
-local session, entry = '', false
--- include holder.lua
-local used, fresh, alive, seen = tonumber(redis.call('HGET', waiters, '#') or 0), 0, 0, 0
-local units, need, soonest, gone, later, caps = 'free', 1, nil, {}, {}, {}
--- include find-dead.lua
-return string.format('permits %.0f %.0f', capacity, capacity - used)
+lock.used = tonumber(redis.call('HGET', waiters, '#') or 0)
+findDeadSharers(lock, newScan())
+return string.format('permits %.0f %.0f', lock.capacity, lock.capacity - lock.used)

@@ -3,9 +3,9 @@ Moves a request that the client knows from an earlier session of the same client
 after another server process has taken over.
 
 KEYS[1] sessions   the shard's session table
-KEYS[2] record     who holds all units of the lock, or how many permits the semaphore has
-KEYS[3] queue      who waits, by order of arrival
-KEYS[4] waiters    what is known of each who waits or shares
+KEYS[2] record     the lock's exclusive holder, or the semaphore's permit count
+KEYS[3] queue      the waiters in FIFO order
+KEYS[4] waiters    details of the waiters and sharers
 
 ARGV[1] session    the fresh session
 ARGV[2] epoch      number of the caller's connection, 1 or more
@@ -23,42 +23,41 @@ Complexity  O(1)
 Called by   RebaseLock
 Keeps       S4: only this very request is moved, and its sequence and place stay. Not from just any
             session: a call that arrives late must not take it from a session that is fresher.
-            Without memory: the first command that writes is one that Redis then still allows.
+            Out of memory: the first write is one that Redis still allows.
 Twice       The second call finds it under the fresh session and changes nothing.
 ]]
 local sessions, record, queue, waiters = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local session, epoch, request, former = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
-local entry = redis.call('HGET', sessions, session)
--- include caller.lua
+local shard = readShard(sessions, session)
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
+end
+local holder = decodeRecord(redis.call('GET', record) or '')
+holder = holder and holder.request == request and holder
+local text = not holder and redis.call('HGET', waiters, request)
+local sharer, waiter = decodeSharer(text), decodeWaiter(text)
+local party = holder or sharer or waiter and redis.call('ZSCORE', queue, request) and waiter
+if not party then
+  return 'missing'
+end
 
-local held = redis.call('GET', record)
-local waiter = redis.call('HGET', waiters, request)
-if held and string.find(held, '^[w-]') and string.sub(held, 34, 34 + #request) == request .. ' '
-then
-  local its, about = string.match(held, '^%S* (%S*) (.*)$', 34)
-  if its == session then
-    return 'held'
-  end
-  if not string.find(former, ' ' .. its .. ' ', 1, true) then
+if party.session ~= session then
+  if not string.find(former, ' ' .. party.session .. ' ', 1, true) then
     return 'missing'
   end
-  redis.call('PERSIST', record)
-  redis.call('SET', record, string.sub(held, 1, 33) .. request .. ' ' .. session .. ' ' .. about)
-  return 'held'
-end
-local units = waiter and string.match(waiter, '^h %S+ %S+ (%S+)')
-if not waiter or not units and not redis.call('ZSCORE', queue, request) then
-  return 'missing'
-end
-local its = string.match(waiter, '^%S+', 3)
-if its ~= session and not string.find(former, ' ' .. its .. ' ', 1, true) then
-  return 'missing'
-end
-if its ~= session then
-  -- Changes nothing, but Redis allows it when out of memory, and then also what follows.
+  -- Redis allows this write when it is out of memory, and then those that follow.
   redis.call('PERSIST', sessions)
-  redis.call('HSET', waiters, request,
-    string.sub(waiter, 1, 2) .. session .. string.match(waiter, '^%S+(.*)$', 3))
+  if holder then
+    holder.session = session
+    writeHolder(record, holder)
+  elseif sharer then
+    redis.call('HSET', waiters, request,
+      encodeSharer(session, sharer.sequence, sharer.units, sharer.bound, sharer.about))
+  else
+    redis.call('HSET', waiters, request,
+      encodeWaiter(waiter.fair, session, waiter.since, waiter.units, waiter.about))
+  end
 end
-return units and 'shared ' .. units or 'queued'
+return holder and 'held' or sharer and 'shared ' .. sharer.units or 'queued'

@@ -1,5 +1,5 @@
 --[[
-Notes that an operator takes a lease away, and tells the client that has it.
+Notes that an operator takes a lease away, and notifies the client that has it.
 
 KEYS[1] sessions   the shard's session table
 
@@ -15,31 +15,26 @@ Complexity  O(n) with n notes that wait for the client, 50,000 bytes at most
 Called by   RevokeLease
 Keeps       S3: nothing is taken away here. The client gives the lease up, by an ordinary release,
             when it has made sure that nobody believes in it any more.
-            Without memory: the first command that writes is one that Redis then still allows.
+            Out of memory: the first write is one that Redis still allows.
 Twice       The client is told again; nothing else changes.
 ]]
 local sessions = KEYS[1]
 local session, note = ARGV[1], ARGV[2]
 
-local time = redis.call('TIME')
-local clock = time[1] .. string.sub('00000' .. time[2], -6)
-local notes, request = '!' .. session, string.match(note, '^%S+')
-local known = redis.call('HMGET', sessions, session, notes)
-local entry, noted = known[1], known[2]
-if not entry or entry <= clock then
+local fields = redis.call('HMGET', sessions, session, '!' .. session)
+local shard = newShard(sessions, session, fields[1])
+if not liveSession(shard, session) then
   return 'gone'
 end
--- include revocations.lua
-
-local answer = 'pending'
-if line ~= note then
+local _, notes = decodeRevocations(fields[2])
+local previous, others = extractNote(notes, string.match(note, '^%S+'))
+if previous ~= note then
   if #others > 50000 then
     return 'full'
   end
-  answer = 'noted'
-  redis.call('HDEL', sessions, notes)
-  redis.call('HSET', sessions, notes, string.format('%013.0f', math.ceil(clock / 1000) + 86400000)
-    .. string.sub(others, 14) .. '\n' .. note)
+  redis.call('HDEL', sessions, '!' .. session)
+  redis.call('HSET', sessions, '!' .. session,
+    timestamp(math.ceil(shard.now) + 86400000) .. others .. '\n' .. note)
 end
-redis.pcall('PUBLISH', string.sub(sessions, 1, -2) .. 'c:' .. session, 'revoke ' .. note)
-return answer
+notify(shard, session, 'revoke ' .. note)
+return previous == note and 'pending' or 'noted'

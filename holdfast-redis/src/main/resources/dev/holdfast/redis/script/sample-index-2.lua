@@ -2,19 +2,16 @@
 Begins a step of the sweep: samples the session table, and removes the expired sessions it finds.
 
 KEYS[1] sessions      the shard's session table
-KEYS[2] descriptions  what is known of each session's client
+KEYS[2] descriptions  the client of each session
 
 Returns a list: the keys of the sampled records that are due for sweep-lock or sweep-latch
 
 Complexity  O(1), with 50 fields sampled
 Called by   SampleIndex
-Keeps       Live sessions and the index stay. Without memory: nothing is written but deletions.
+Keeps       Live sessions and the index stay. Out of memory: nothing is written but deletions.
 Twice       Another sample is taken.
 ]]
 local sessions, descriptions = KEYS[1], KEYS[2]
 
-local time = redis.call('TIME')
-local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local some = redis.call('HRANDFIELD', sessions, 50, 'WITHVALUES')
--- include sample.lua
-return due
+local shard = newShard(sessions)
+return sweepSample(shard, descriptions, redis.call('HRANDFIELD', sessions, 50, 'WITHVALUES'))

@@ -4,7 +4,7 @@ Begins a round of a latch, unless one is open.
 KEYS[1] sessions   the shard's session table
 KEYS[2] latch      the last round of the latch
 KEYS[3] counted    the count-downs of an open round
-KEYS[4] awaiting   whom to tell of its end: session by request
+KEYS[4] awaiting   its waiters: session by request
 
 ARGV[1] session    the caller's session
 ARGV[2] epoch      number of the caller's connection, 1 or more
@@ -13,53 +13,49 @@ ARGV[4] round      the last round, which has ended; 0 if there is none
 ARGV[5] count      how often is to be counted down, 0 to 2^53 - 1
 
 Returns 'applied ROUND FROM COUNT'  the round that this request has begun; the first of its unbroken
-                                    series; how often is still to be counted down
+                                    series; the remaining count
         'other ROUND FROM COUNT'    another round is the last one, or it is open
         'more'                      some who await the ended round were told, call again
         'exhausted'                 no number is left below 2^53
         'gone'                      the session has ended
         'stale'                     a newer connection has taken over
 
-Complexity  O(1), with up to 500 clients told
+Complexity  O(1), with up to 500 clients notified
 Called by   SetLatch
 Keeps       No number of a round is used twice, and an open round is never replaced.
-            Without memory it is refused.
+            Out of memory it is refused.
 Twice       The request that began the round is known by its id, and begins no other.
 ]]
 local sessions, latch, counted, awaiting = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local session, epoch, request, round, count = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
-local known = redis.call('HMGET', sessions, session, '#')
-local entry, last = known[1], known[2]
--- include caller.lua
--- include sequence.lua
--- include latch.lua
-
-if setter == request then
-  return 'applied ' .. state
+local shard = readShard(sessions, session)
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
 end
-if tonumber(current) ~= tonumber(round) or left > 0 then
-  return 'other ' .. state
+local state = readLatch(latch, counted)
+if state.setter == request then
+  return 'applied ' .. describeLatch(state)
 end
+if tonumber(state.round) ~= tonumber(round) or state.count > 0 then
+  return 'other ' .. describeLatch(state)
+end
+local sequence = nextSequence(shard)
 if not sequence then
   return 'exhausted'
 end
-if found then
-  local how = 'counted'
-  -- include tell-latch.lua
-  if more then
-    return 'more'
-  end
-else
-  from = sequence
+if state.setter and notifyLatchWaiters(shard, awaiting, state.round, 'counted') then
+  return 'more'
 end
-redis.call('SET', latch,
-  table.concat({sequence, from, string.format('%016.0f', count), request}, ' '))
+
+state = {round = sequence, from = state.setter and state.from or sequence, count = tonumber(count),
+  setter = request}
+writeLatch(latch, state)
 redis.call('HSET', sessions, '#', sequence)
--- What lies there belongs to a round whose record was deleted by hand.
+-- These exist only if the record of an earlier round was deleted by hand.
 redis.call('UNLINK', counted, awaiting)
-if tonumber(count) == 0 then
-  current = sequence
-  -- include retain-round.lua
+if state.count == 0 then
+  retainRound(shard, latch, sequence)
 end
-return 'applied ' .. string.format('%.0f %.0f %.0f', sequence, from, count)
+return 'applied ' .. describeLatch(state)

@@ -2,9 +2,9 @@
 Bounds the lease of a request that was granted through the queue.
 
 KEYS[1] sessions   the shard's session table
-KEYS[2] record     who holds all units of the lock, or how many permits the semaphore has
-KEYS[3] waiters    what is known of each who waits or shares
-KEYS[4] holders    who shares, by the time at which it ends
+KEYS[2] record     the lock's exclusive holder, or the semaphore's permit count
+KEYS[3] waiters    details of the waiters and sharers
+KEYS[4] holders    the sharers by expiry
 
 ARGV[1] session    the caller's session
 ARGV[2] epoch      number of the caller's connection, 1 or more
@@ -24,29 +24,30 @@ Twice       The bound stays that of the first call.
 local sessions, record, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local session, epoch, request, lease = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
-local entry = redis.call('HGET', sessions, session)
--- include caller.lua
-
-local held = redis.call('GET', record)
--- include holder.lua
-local ends = string.format('%013.0f', math.ceil(now) + lease)
-if holder ~= '' and holder == request and remaining > 0 then
-  -- Written first because Redis allows it without memory, and then also what follows.
+local shard = readShard(sessions, session)
+local rejected = checkCaller(shard, epoch)
+if rejected then
+  return rejected
+end
+local lock = loadLock(shard, record, nil, waiters, holders, redis.call('GET', record))
+local holder, bound = heldBy(lock, request), leaseBound(shard, lease)
+if holder then
+  -- Redis allows this write when it is out of memory, and then those that follow.
   redis.call('PERSIST', record)
-  if bound == 0 then
-    redis.call('SETRANGE', record, 2, ends)
+  if holder.bound == NO_BOUND then
+    holder.bound = bound
+    writeHolder(record, holder)
   end
   return 'settled'
 end
-local own = redis.call('HGET', waiters, request)
--- include sharer.lua
-if not share or share.last <= now then
+
+local sharer = readRequest(lock, request)
+if not sharer or not sharer.live then
   return 'not-holding'
 end
-if share.bound + 0 == 0 then
-  redis.call('HDEL', waiters, request)
-  redis.call('HSET', waiters, request, table.concat(
-    {'h', share.session, share.sequence, share.units, ends, share.about}, ' '))
-  redis.call('ZADD', holders, string.format('%.0f', math.min(share.last, ends + 0)), request)
+if sharer.bound == NO_BOUND then
+  sharer.bound, sharer.expiry = bound, math.min(sharer.expiry, tonumber(bound))
+  redis.call('PERSIST', sessions)
+  writeSharer(lock, request, sharer)
 end
 return 'settled'

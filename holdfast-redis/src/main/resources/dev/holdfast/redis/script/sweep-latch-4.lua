@@ -13,44 +13,36 @@ Returns 'removed'  nothing is left to sweep, and its index entry is deleted
 Complexity  O(1), with up to 100 waiters checked
 Called by   SweepLatch
 Keeps       An open round, its count-downs and its live waiters stay.
-            Without memory: the first write is one that Redis then still allows.
+            Out of memory: the first write is one that Redis then still allows.
 Twice       Another sample of the waiters is checked.
 ]]
 local sessions, latch, counted, awaiting = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 
-local time = redis.call('TIME')
-local clock = time[1] .. string.sub('00000' .. time[2], -6)
--- include latch.lua
-
-if found and left == 0 then
+local shard = newShard(sessions)
+local state = readLatch(latch, counted)
+if state.setter and state.count == 0 then
   local ends, round = string.match(redis.call('HGET', sessions, latch) or '', '^9(%d+) (%d+)$')
-  if round ~= current then
+  if round ~= state.round then
     -- An older client ended this round, at an unknown time.
     redis.call('PERSIST', latch)
-    -- include retain-round.lua
+    retainRound(shard, latch, state.round)
   end
-  if round ~= current or ends > clock then
+  if round ~= state.round or ends > shard.clock then
     return 'kept'
   end
 end
-if left == 0 then
+if state.count == 0 then
   redis.call('UNLINK', latch, counted, awaiting)
 end
 
-local some, dead = redis.call('HRANDFIELD', awaiting, 100, 'WITHVALUES'), 0
-for i = 1, #some, 2 do
-  local its = redis.call('HGET', sessions, some[i + 1])
-  if not its or its <= clock then
-    dead = dead + redis.call('HDEL', awaiting, some[i])
-  end
-end
+local dead = pruneLatchWaiters(shard, awaiting, 100)
 if redis.call('EXISTS', awaiting) == 0 then
-  redis.call('HDEL', sessions, latch)
+  removeFromIndex(shard, latch)
   return 'removed'
 end
 if dead >= 50 then
   return 'more'
 end
 redis.call('PERSIST', awaiting)
-redis.call('HSET', sessions, latch, '9' .. clock)
+addToIndex(shard, latch)
 return 'kept'

@@ -2,10 +2,10 @@
 Removes what dead sessions and expired leases have left of a lock or semaphore.
 
 KEYS[1] sessions   the shard's session table
-KEYS[2] record     who holds all units of the lock, or how many permits the semaphore has
-KEYS[3] queue      who waits, by order of arrival
-KEYS[4] waiters    what is known of each who waits or shares
-KEYS[5] holders    who shares, by the time at which it ends
+KEYS[2] record     the lock's exclusive holder, or the semaphore's permit count
+KEYS[3] queue      the waiters in FIFO order
+KEYS[4] waiters    details of the waiters and sharers
+KEYS[5] holders    the sharers by expiry
 
 Returns 'removed'  nobody holds or waits; its keys and its index entry are deleted
         'kept'     it is in use, and is due again in a minute
@@ -14,39 +14,33 @@ Returns 'removed'  nobody holds or waits; its keys and its index entry are delet
 Complexity  O(log n) with n waiters and sharers, for each of 100 of them at most
 Called by   SweepLock
 Keeps       Live requests and the number of permits stay. Nothing is granted: waiters poll when a
-            holder expires. Without memory: the first write is one that Redis then still allows.
+            holder expires. Out of memory: the first write is one that Redis then still allows.
 Twice       Another sample of the requests is checked.
 ]]
 local sessions, record, queue, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 
-local time = redis.call('TIME')
-local clock = time[1] .. string.sub('00000' .. time[2], -6)
-local session, entry = '', false
-local held = redis.call('GET', record)
--- include holder.lua
-
-local some = redis.call('HRANDFIELD', waiters, 100, 'WITHVALUES')
-local complete, live, dead, used, freed = #some < 200, remaining > 0, {}, 0, 0
-for i = 1, #some, 2 do
-  if some[i] ~= '#' then
-    local own = some[i + 1]
-    -- include sharer.lua
-    local waiting = not share and redis.call('HGET', sessions, string.match(own, '^%S+', 3))
-    local units = share and share.units or 0
-    if share and share.last > now or waiting and waiting > clock then
+local shard = newShard(sessions)
+local lock = loadLock(shard, record, queue, waiters, holders, redis.call('GET', record))
+local sample = redis.call('HRANDFIELD', waiters, 100, 'WITHVALUES')
+local complete, live, dead, used, freed = #sample < 200, lock.holder, {}, 0, 0
+for i = 1, #sample, 2 do
+  if sample[i] ~= '#' then
+    local sharer, waiter = loadSharer(shard, sample[i + 1]), decodeWaiter(sample[i + 1])
+    local units = sharer and sharer.units or 0
+    if sharer and sharer.live or waiter and liveSession(shard, waiter.session) then
       live, used = true, used + units
     else
-      dead[#dead + 1], freed = some[i], freed + units
+      dead[#dead + 1], freed = sample[i], freed + units
     end
   end
 end
 
 if complete and not live then
   redis.call('UNLINK', queue, waiters, holders)
-  if not counted then
+  if not lock.semaphore then
     redis.call('DEL', record)
   end
-  redis.call('HDEL', sessions, record)
+  removeFromIndex(shard, record)
   return 'removed'
 end
 if #dead > 0 then
@@ -65,5 +59,5 @@ end
 if #dead >= 50 then
   return 'more'
 end
--- include retain.lua
+retain(lock)
 return 'kept'

@@ -53,10 +53,10 @@ class RequestLockScriptTest {
             session,
             epoch,
             request,
-            lease,
-            patience,
             "thread\tnote",
-            "all");
+            "all",
+            patience,
+            lease);
   }
 
   /** Asks twice, and sees that the second time nothing has changed and the answer is the same. */

@@ -54,10 +54,10 @@ class RequestSharedScriptTest {
             session,
             epoch,
             request,
-            lease,
-            patience,
             "thread\tnote",
-            units);
+            units,
+            patience,
+            lease);
   }
 
   private static long sequence(String shared) {

@@ -50,8 +50,7 @@ class SampleIndexScriptTest {
   /** Older clients delete every field whose first 13 digits are a time in the past. */
   @Test
   void indexEntry_looksUnexpiredToOlderClients() {
-    stage.run(
-        Script.REQUEST_LOCK, stage.lock().forRequests(), "s", "3", "r", "0", "once", "", "all");
+    stage.run(Script.REQUEST_LOCK, stage.lock().forRequests(), "s", "3", "r", "");
     assertThat(stage.field("{hf:0}:s", stage.record())).matches("9[0-9]{16}");
   }
 }

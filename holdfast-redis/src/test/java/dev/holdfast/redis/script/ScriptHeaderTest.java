@@ -52,11 +52,6 @@ class ScriptHeaderTest {
     return text.substring(0, text.indexOf("\n]]\n"));
   }
 
-  /** What is run: the whole text without comments. */
-  private static String code(Script script) {
-    return script.text().replaceAll("(?s)--\\[\\[.*?\\n]]\\n", "").replaceAll("(?m)^ *--.*$", "");
-  }
-
   private static List<String> declared(Script script, String array) {
     Matcher line =
         Pattern.compile("(?m)^" + array + "\\[(\\d+)] (\\w+) +\\S").matcher(header(script));
@@ -71,7 +66,7 @@ class ScriptHeaderTest {
   /** The names that the first lines bind to an array's elements, in the order of the elements. */
   private static List<String> bound(Script script, String array) {
     Matcher line =
-        Pattern.compile("(?m)^local ([\\w, ]+) = (.*(?:KEYS|ARGV)\\[.*)$").matcher(code(script));
+        Pattern.compile("(?m)^local ([\\w, ]+) = (.*(?:KEYS|ARGV)\\[.*)$").matcher(script.text());
     List<String> names = new ArrayList<>();
     while (line.find()) {
       String[] left = line.group(1).split(", ", -1);
@@ -109,7 +104,7 @@ class ScriptHeaderTest {
     for (String array : List.of("KEYS", "ARGV")) {
       List<String> names = declared(script, array);
       assertThat(names).isEqualTo(bound(script, array));
-      String body = code(script).replaceAll("(?m)^local [\\w, ]+ = .*(?:KEYS|ARGV)\\[.*$", "");
+      String body = script.text().replaceAll("(?m)^local [\\w, ]+ = .*(?:KEYS|ARGV)\\[.*$", "");
       assertThat(body).doesNotContain(array + "[");
       for (String name : names) {
         assertThat(Pattern.compile("\\b" + name + "\\b").matcher(body).find()).as(name).isTrue();
@@ -170,7 +165,11 @@ class ScriptHeaderTest {
 
   private static Stream<Script> scriptsThatAnswerALine() {
     return scripts()
-        .filter(script -> script != Script.INSPECT_LOCK && script != Script.SAMPLE_INDEX);
+        .filter(
+            script ->
+                script != Script.INSPECT_LOCK
+                    && script != Script.SAMPLE_INDEX
+                    && script != Script.BATCH_LOCKS);
   }
 
   @ParameterizedTest
@@ -203,7 +202,7 @@ class ScriptHeaderTest {
     words.remove("7");
     Set<String> inCode = new TreeSet<>();
     Matcher line =
-        Pattern.compile("(?m)^ *(?:return|(?:local )?answer =) (.*)$").matcher(code(script));
+        Pattern.compile("(?m)^ *(?:return|(?:local )?answer =) (.*)$").matcher(script.text());
     while (line.find()) {
       Matcher text = Pattern.compile("'([^']*)'").matcher(line.group(1));
       while (text.find()) {
@@ -218,29 +217,31 @@ class ScriptHeaderTest {
   }
 
   @Test
-  void everyFile_isAScriptOrIncludedByOne() throws IOException {
-    Set<String> used = new TreeSet<>();
+  void everyFile_isAScriptOrALibrary() throws IOException {
+    Set<String> used = new TreeSet<>(ScriptText.LIBRARIES);
     for (Script script : Script.ALL) {
-      addWithIncluded(script.file(), used);
+      used.add(script.file());
     }
     try (Stream<Path> files = Files.list(SOURCES)) {
       assertThat(files.map(file -> file.getFileName().toString())).hasSameElementsAs(used);
     }
   }
 
-  private static void addWithIncluded(String file, Set<String> used) throws IOException {
-    used.add(file);
-    String text = Files.readString(SOURCES.resolve(file));
-    Matcher include = Pattern.compile("(?m)^ *-- include (\\S+)$").matcher(text);
-    while (include.find()) {
-      addWithIncluded(include.group(1), used);
+  @Test
+  void everyLibraryDefinition_isUsed() {
+    for (String file : ScriptText.LIBRARIES) {
+      for (LuaSource.Statement definition : LuaSource.parse(file)) {
+        String first = definition.lines().get(0).text();
+        assertThat(Script.ALL).as(first).anyMatch(script -> script.text().contains(first));
+      }
     }
   }
 
   @Test
-  void included_areResolved() {
-    for (Script script : Script.ALL) {
-      assertThat(script.text()).doesNotContain("-- include");
+  void fastPath_returnsBeforeTheOtherFunctionsAreCreated() {
+    for (Script script : List.of(Script.REQUEST_LOCK, Script.RELEASE_LOCK)) {
+      assertThat(script.text().substring(0, script.text().indexOf("\n  return '")))
+          .doesNotContain("loadLock", "Shared", "handOff");
     }
   }
 
@@ -261,10 +262,10 @@ class ScriptHeaderTest {
   void lineOfAnError_isFoundInItsFile() {
     Script script = Script.REQUEST_LOCK;
     List<String> lines = script.text().lines().toList();
-    int number = lines.indexOf("  waited = string.sub(held, 1, 1)") + 1;
+    int number = lines.indexOf("local function decodeRecord(text)") + 1;
     String error =
         "ERR something script: %s, on @user_script:%d.".formatted(script.digest(), number);
-    assertThat(Script.place(error).orElseThrow()).startsWith("holder.lua:");
+    assertThat(Script.place(error).orElseThrow()).startsWith("formats.lua:");
     assertThat(Script.place("ERR something else")).isEmpty();
   }
 }

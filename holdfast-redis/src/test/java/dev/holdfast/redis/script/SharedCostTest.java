@@ -60,7 +60,7 @@ class SharedCostTest {
   }
 
   private Map<String, Long> ask(String session, String request, String units) {
-    return calls(Script.REQUEST_LOCK, session, "3", request, "0", "wait", "", units);
+    return calls(Script.REQUEST_LOCK, session, "3", request, "", units);
   }
 
   private static long sum(Map<String, Long> calls) {
@@ -71,16 +71,17 @@ class SharedCostTest {
   @Test
   void eachStep_makesTheCallsThatThePageNames() {
     stage.session("s");
-    assertThat(sum(ask("s", "r1", "1"))).isEqualTo(15);
-    assertThat(sum(ask("s", "r2", "1"))).isEqualTo(14);
-    assertThat(sum(release("s", "r1"))).isEqualTo(12);
-    assertThat(sum(release("s", "r2"))).isEqualTo(10);
+    assertThat(sum(ask("s", "r1", "1"))).isEqualTo(7);
+    assertThat(sum(ask("s", "r2", "1"))).isEqualTo(10);
+    assertThat(sum(release("s", "r1"))).isEqualTo(9);
+    assertThat(sum(release("s", "r2"))).isEqualTo(6);
     ask("s", "r3", "all");
     assertThat(sum(calls(Script.SHRINK_LOCK, "s", "3", "r3", "1"))).isEqualTo(12);
     stage.semaphore();
     assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c1", "set", "5", "0"))).isEqualTo(8);
     assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c2", "add", "-1", "0"))).isEqualTo(9);
-    assertThat(sum(ask("s", "p", "2"))).isEqualTo(13);
+    assertThat(sum(ask("s", "p", "2"))).isEqualTo(7);
+    assertThat(sum(release("s", "p"))).isEqualTo(6);
   }
 
   /** The same table, for a lock that goes from one holder to the next. */

@@ -1,0 +1,167 @@
+package dev.holdfast.redis.script;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.testing.server.RedisVersion;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+@ParameterizedClass
+@EnumSource(RedisVersion.class)
+class BatchLocksScriptTest {
+  @Parameter RedisVersion version;
+  private ScriptStage stage;
+
+  @BeforeEach
+  void open() {
+    stage = ScriptStage.on(version.assumeAvailable()).session("s");
+  }
+
+  @AfterEach
+  void close() {
+    stage.close();
+  }
+
+  /** An operation is a name and the arguments from the request on. The name m is a semaphore. */
+  private static String[] keys(String operation) {
+    String name = operation.split(" ", 2)[0];
+    ResourceKind kind = name.equals("m") ? ResourceKind.SEMAPHORE : ResourceKind.LOCK;
+    return ScriptStage.KEYS.lock(new ResourceId(kind, name)).forRequests();
+  }
+
+  private static String[] arguments(String caller, String operation) {
+    return (caller + operation.substring(operation.indexOf(' '))).split(" ", -1);
+  }
+
+  private List<String> batch(String caller, List<String> operations) {
+    BatchLocks batch = new BatchLocks();
+    operations.forEach(operation -> batch.add(keys(operation), arguments(caller, operation)));
+    return batch
+        .call(
+            new ScriptRunner() {
+              @Override
+              public CompletionStage<String> run(
+                  Script script, String[] keys, String... arguments) {
+                throw new AssertionError("A batch returns a list");
+              }
+
+              @Override
+              public CompletionStage<List<String>> list(
+                  Script script, String[] keys, String... arguments) {
+                return CompletableFuture.completedFuture(
+                    ((List<?>) stage.run(script, keys, arguments))
+                        .stream().map(String::valueOf).toList());
+              }
+            })
+        .toCompletableFuture()
+        .join();
+  }
+
+  private String alone(String operation) {
+    String[] arguments = arguments("s 3", operation);
+    return (String)
+        stage.run(
+            arguments.length == 3 ? Script.RELEASE_LOCK : Script.REQUEST_LOCK,
+            keys(operation),
+            arguments);
+  }
+
+  /** Replies, keys and index, without times. The counter is ahead of the clock, so it repeats. */
+  private String outcome(Supplier<List<String>> run) {
+    stage.redis().command("FLUSHALL");
+    stage.session("s").counter(8_000_000_000_000_000L);
+    stage.redis().command("SET", keys("m")[1], "3");
+    return (run.get()
+            + " "
+            + stage.everything()
+            + List.of("a", "b", "m").stream().map(name -> stage.isIndexed(keys(name)[1])).toList())
+        .replaceAll("\\b[1-9]\\d{12}\\b", "TIME")
+        .replaceAll("(queued \\d+) \\d+", "$1");
+  }
+
+  @Test
+  void randomOperations_haveTheSameEffectAsSingleCalls() {
+    Random random = new Random(1);
+    for (int round = 0; round < 8; round++) {
+      List<String> operations = new ArrayList<>();
+      for (int i = 0; i < BatchLocks.OPERATIONS_MAX; i++) {
+        String name = List.of("a", "b", "m").get(random.nextInt(3));
+        int id = random.nextInt(4);
+        String units = name.equals("m") ? Integer.toString(id + 1) : id < 2 ? "all" : "1";
+        String options = List.of("", " fair", " once", " fair 60000").get(random.nextInt(4));
+        operations.add(name + " r" + id + (random.nextBoolean() ? "" : " t " + units + options));
+      }
+      assertThat(outcome(() -> batch("s 3", operations)))
+          .as("%s", operations)
+          .isEqualTo(outcome(() -> operations.stream().map(this::alone).toList()));
+    }
+  }
+
+  @Test
+  void uncontendedCycles_takeThreeCommandsEach() {
+    stage.redis().resetStats();
+    assertThat(batch("s 3", IntStream.range(0, 64).mapToObj(i -> "n" + i + " r t").toList()))
+        .isSorted()
+        .doesNotHaveDuplicates();
+    assertThat(batch("s 3", IntStream.range(0, 64).mapToObj(i -> "n" + i + " r").toList()))
+        .containsOnly("released free");
+    Map<String, Long> calls = new HashMap<>(stage.redis().commandStats());
+    calls.keySet().removeIf(name -> name.matches("config.*|info|eval"));
+    assertThat(calls)
+        .isEqualTo(
+            Map.of(
+                "set", 64L, "get", 64L, "del", 64L, "time", 2L, "hmget", 2L, "hset", 4L, "hdel",
+                1L));
+  }
+
+  @Test
+  void staleOrExpiredCaller_changesNothing() {
+    Map<String, String> before = stage.expired("x").held("r", "s").everything();
+    assertThat(batch("s 2", List.of("n r", "a q t"))).isEmpty();
+    assertThat(batch("x 3", List.of("n r", "a q t"))).isEmpty();
+    assertThat(stage.everything()).isEqualTo(before);
+  }
+
+  @Test
+  void outOfMemory_releaseHandsOff_andDoesNotAdmitAnAcquire() {
+    stage.held("r", "s").waitsFair("w", "s").outOfMemory();
+    assertThat(batch("s 3", List.of("n r", "a q t"))).containsExactly("released held", "");
+    assertThat(stage.holder()).isEqualTo("w s");
+    assertThat(stage.everything()).doesNotContainKey(keys("a")[1]);
+  }
+
+  @Test
+  void error_affectsOnlyItsOperation() {
+    stage.redis().command("LPUSH", stage.record(), "x");
+    assertThat(batch("s 3", List.of("a r t", "n q t", "b p t")))
+        .map(reply -> reply.split(" ", 2)[0])
+        .containsExactly("granted", "", "granted");
+    assertThat(stage.isIndexed(keys("a")[1])).isTrue();
+  }
+
+  @Test
+  void expensiveOperations_endTheBatchEarly() {
+    stage.held("r", "s");
+    for (int i = 0; i < 50; i++) {
+      stage.waits("not-listening-" + i, "s");
+    }
+    List<String> replies = batch("s 3", IntStream.range(0, 30).mapToObj(i -> "n r").toList());
+    assertThat(replies.subList(0, 20)).doesNotContain("");
+    assertThat(replies.subList(20, 30)).containsOnly("");
+  }
+}
