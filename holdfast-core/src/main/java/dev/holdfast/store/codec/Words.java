@@ -51,7 +51,7 @@ public final class Words {
   }
 
   /** Parses the pairs and ignores everything else. */
-  static Map<String, String> read(String text) {
+  public static Map<String, String> read(String text) {
     Map<String, String> words = new HashMap<>();
     for (String word : text.split(" ", -1)) {
       int equals = word.indexOf('=');
@@ -63,7 +63,7 @@ public final class Words {
   }
 
   /** A non-negative number; 0 if it is missing or malformed. */
-  static long number(Map<String, String> words, String name) {
+  public static long number(Map<String, String> words, String name) {
     String text = words.getOrDefault(name, "");
     try {
       return !text.isEmpty() && text.length() <= 19 && isDigits(text) ? Long.parseLong(text) : 0;
