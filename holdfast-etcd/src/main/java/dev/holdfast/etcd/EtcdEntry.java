@@ -1,6 +1,7 @@
 package dev.holdfast.etcd;
 
 import dev.holdfast.Lease;
+import dev.holdfast.etcd.session.EntrySession;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.StoreLease.OwnRequest;
 import java.time.Duration;

@@ -1,12 +1,16 @@
 package dev.holdfast.etcd;
 
-import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
 import dev.holdfast.StoreFinding;
+import dev.holdfast.etcd.admin.LockLister;
+import dev.holdfast.etcd.admin.QueueInspector;
+import dev.holdfast.etcd.admin.RevokeOperation;
+import dev.holdfast.etcd.admin.SharedLayoutLister;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.EtcdErrors;
 import dev.holdfast.etcd.connection.EtcdOptions;
-import dev.holdfast.etcd.layout.Keys;
+import dev.holdfast.etcd.latch.LatchViews;
+import dev.holdfast.etcd.session.SessionOpener;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -17,12 +21,14 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.ordered.LockViews;
+import dev.holdfast.store.ordered.PendingReleases;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -31,17 +37,15 @@ final class EtcdStore implements LockStore {
 
   private final EtcdOptions options;
   private final EtcdErrors errors;
-  private final Parts parts;
+  private final Cluster cluster;
+  private final PendingReleases releases = new PendingReleases();
+  private final SessionOpener sessions;
 
   EtcdStore(EtcdOptions options, StoreContext context) {
     this.options = options;
     this.errors = new EtcdErrors(options);
-    this.parts =
-        new Parts(
-            options.sharedLayout() ? Keys.shared(options.prefix()) : new Keys(options.prefix()),
-            errors,
-            context,
-            new Cluster(options, errors, context));
+    this.cluster = new Cluster(options, errors, context);
+    this.sessions = new SessionOpener(cluster, releases);
   }
 
   @Override
@@ -72,12 +76,12 @@ final class EtcdStore implements LockStore {
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return parts.cluster.diagnose(parts.keys::session, ttl);
+    return cluster.diagnose(cluster.keys()::session, ttl);
   }
 
   @Override
   public List<String> warnings() {
-    return parts.cluster.warnings();
+    return cluster.warnings();
   }
 
   @Override
@@ -97,20 +101,13 @@ final class EtcdStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    return explained("", () -> parts.cluster.check(parts.keys.session(0)));
+    return explained("", () -> cluster.check(cluster.keys().session(0)));
   }
 
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return explained(
-        "",
-        () ->
-            new Opening(parts, ttl, listener)
-                .open()
-                .thenApply(
-                    session ->
-                        options.sharedLayout() ? new ConcurrencySession(parts, session) : session));
+    return explained("", () -> sessions.open(ttl, listener));
   }
 
   @Override
@@ -122,11 +119,10 @@ final class EtcdStore implements LockStore {
         resource.name(),
         () ->
             resource.kind() == ResourceKind.LATCH
-                ? new LatchViews(parts).view(resource)
-                : parts
-                    .releases
+                ? new LatchViews(cluster).view(resource)
+                : releases
                     .done(resource::equals)
-                    .thenCompose(done -> new Inspection(parts, resource).run()));
+                    .thenCompose(done -> inspector().inspect(resource)));
   }
 
   @Override
@@ -136,10 +132,10 @@ final class EtcdStore implements LockStore {
         : explained(
             semaphore.name(),
             () ->
-                parts
-                    .releases
+                releases
                     .done(semaphore::equals)
-                    .thenCompose(done -> new PermitsCalls(parts, semaphore).permits()));
+                    .thenCompose(done -> inspector().read(semaphore))
+                    .thenApply(LockViews::permits));
   }
 
   @Override
@@ -148,15 +144,15 @@ final class EtcdStore implements LockStore {
         "",
         () ->
             options.sharedLayout()
-                ? new SharedListing(parts, pattern, options.prefix()).page(cursor)
-                : new Listing(parts, pattern).page(cursor));
+                ? new SharedLayoutLister(cluster, pattern, options.prefix()).page(cursor)
+                : new LockLister(cluster, pattern).page(cursor));
   }
 
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return explained(
-        resource.name(), () -> new Revoking(parts, resource).run(sequence, token, force));
+        resource.name(), () -> new RevokeOperation(cluster, resource).run(sequence, token, force));
   }
 
   private <T> CompletionStage<T> notInLayout(ResourceId resource) {
@@ -165,22 +161,18 @@ final class EtcdStore implements LockStore {
   }
 
   private <T> CompletionStage<T> explained(String lockName, Supplier<CompletionStage<T>> call) {
-    if (parts.cluster.closed()) {
+    if (cluster.closed()) {
       return CompletableFuture.failedFuture(errors.unavailable("was closed", lockName, null));
     }
-    return call.get()
-        .handle(
-            (value, failure) -> {
-              if (failure != null) {
-                HoldfastException known = errors.of(failure, lockName);
-                throw new CompletionException(known);
-              }
-              return value;
-            });
+    return Futures.mapFailure(call.get(), failure -> errors.of(failure, lockName));
+  }
+
+  private QueueInspector inspector() {
+    return new QueueInspector(cluster, cluster.calls().deadline());
   }
 
   @Override
   public CompletionStage<Void> close() {
-    return parts.cluster.close();
+    return cluster.close();
   }
 }

@@ -1,8 +1,7 @@
 package dev.holdfast.etcd.connection;
 
+import dev.holdfast.store.support.Futures;
 import io.grpc.Status;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** A call had no answer, or one that is an error. */
@@ -34,12 +33,7 @@ public final class CallFailedException extends RuntimeException {
 
   /** The failed call in a failure of a stage. */
   static @Nullable CallFailedException in(Throwable failure) {
-    Throwable cause = failure;
-    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause instanceof CallFailedException failed ? failed : null;
+    return Futures.cause(failure) instanceof CallFailedException failed ? failed : null;
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

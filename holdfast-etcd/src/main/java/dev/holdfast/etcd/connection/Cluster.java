@@ -2,10 +2,12 @@ package dev.holdfast.etcd.connection;
 
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.etcd.layout.Keys;
 import dev.holdfast.etcd.wire.MemberStatus;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +26,7 @@ public final class Cluster {
   private final StoreContext context;
   private final EtcdErrors errors;
   private final AtomicReference<@Nullable CompletableFuture<Void>> closed = new AtomicReference<>();
+  private final Keys keys;
   private final Members members;
   private final Calls calls;
   private final Watches watches;
@@ -36,10 +39,26 @@ public final class Cluster {
     this.options = options;
     this.context = context;
     this.errors = errors;
+    this.keys = options.sharedLayout() ? Keys.shared(options.prefix()) : new Keys(options.prefix());
     this.members = new Members(options, context);
     Login login = new Login(options, context, errors);
     this.calls = new Calls(options, context, members, login);
     this.watches = new Watches(context, members, login, calls.attemptNanos());
+  }
+
+  /** The key layout that the address selects. */
+  public Keys keys() {
+    return keys;
+  }
+
+  /** Creates exceptions that name this cluster. */
+  public EtcdErrors errors() {
+    return errors;
+  }
+
+  /** The client's identity, clock and scheduler. */
+  public StoreContext context() {
+    return context;
   }
 
   /** The calls. */

@@ -4,6 +4,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;

@@ -8,6 +8,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.Probes;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,6 +5,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.LinkageErrors;
+import dev.holdfast.store.support.Futures;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -209,6 +210,12 @@ public final class EtcdErrors {
             + "; a store of etcd:// without that option has",
         lockName,
         null);
+  }
+
+  /** Concurrent changes have defeated every attempt of an operation. */
+  public StoreUnavailableException contended(String lockName) {
+    return unavailable(
+        "has too many concurrent changes of '" + lockName + "'; retry later", lockName, null);
   }
 
   /** It may pass by itself. */

@@ -5,6 +5,7 @@ import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.CredentialsSource;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;

@@ -4,6 +4,7 @@ import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;

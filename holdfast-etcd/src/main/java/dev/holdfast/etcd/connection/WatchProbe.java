@@ -9,6 +9,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.WatchMessage.Event;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreCheck;
+import dev.holdfast.store.support.Futures;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -22,6 +22,11 @@ public final class Rpcs {
     return new Rpc<>("etcdserverpb.KV/Txn", request, TxnAnswer::read);
   }
 
+  /** A transaction with one condition and no else branch. */
+  public static Rpc<TxnAnswer> onlyIf(Compare condition, Op... then) {
+    return txn(List.of(condition), List.of(then), List.of());
+  }
+
   /** Reads several things at one moment, the newest that the cluster has agreed on. */
   public static Rpc<TxnAnswer> read(Op... ops) {
     return read(List.of(ops));

@@ -1,0 +1,33 @@
+package dev.holdfast.store.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.RequestId;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PermitsTextTest {
+
+  @Test
+  void whatIsWritten_isReadBack() {
+    PermitsText first = new PermitsText(0, 0, List.of());
+    assertThat(PermitsText.parse(first.format())).isEqualTo(first);
+    PermitsText second =
+        first.changed(4, 17, new RequestId("a.1")).changed(3, 5, new RequestId("b.2"));
+    assertThat(second)
+        .isEqualTo(new PermitsText(3, 17, List.of(new RequestId("b.2"), new RequestId("a.1"))));
+    assertThat(PermitsText.parse(second.format())).isEqualTo(second);
+  }
+
+  @Test
+  void changesAreRemembered_upToTheirNumber() {
+    PermitsText text = new PermitsText(0, 0, List.of());
+    for (int i = 0; i < 2 * PermitsChange.REMEMBERED; i++) {
+      text = text.changed(i, 0, new RequestId("c" + i));
+    }
+    assertThat(text.changes())
+        .hasSize(PermitsChange.REMEMBERED)
+        .startsWith(new RequestId("c" + (2 * PermitsChange.REMEMBERED - 1)));
+  }
+}

@@ -1,0 +1,104 @@
+package dev.holdfast.etcd.admin;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.latch.LatchViews;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.ordered.LockViews;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lists the resources in use. Key order keeps a resource's keys together; the cursor is the next
+ * key.
+ */
+public final class LockLister {
+
+  private static final int KEYS_PER_PAGE = 500;
+
+  private final Cluster cluster;
+  private final NamePattern pattern;
+  private final long deadlineNanos;
+
+  /** Prepares one query. */
+  public LockLister(Cluster cluster, NamePattern pattern) {
+    this.cluster = cluster;
+    this.pattern = pattern;
+    this.deadlineNanos = cluster.calls().deadline();
+  }
+
+  /** Reads the page that starts at a cursor. */
+  public CompletableFuture<ListPage> page(String cursor) {
+    if (cluster.keys().isAmong(ResourceKind.LATCH, cursor)) {
+      return new LatchViews(cluster).page(pattern, cursor);
+    }
+    ResourceKind kind =
+        cluster.keys().isAmong(ResourceKind.SEMAPHORE, cursor)
+            ? ResourceKind.SEMAPHORE
+            : ResourceKind.LOCK;
+    KeyRange all = cluster.keys().requests(kind);
+    KeyRange rest = new KeyRange(cursor.isEmpty() ? all.first() : cursor, all.end());
+    return cluster
+        .calls()
+        .repeat(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)), deadlineNanos)
+        .thenCompose(answer -> page(kind, answer.steps().get(0)));
+  }
+
+  private CompletableFuture<ListPage> page(ResourceKind kind, Found found) {
+    Map<ResourceId, List<KeyValue>> resources = new LinkedHashMap<>();
+    ResourceId last = null;
+    for (KeyValue stored : found.keys()) {
+      last = cluster.keys().resourceOf(kind, stored.key());
+      resources.computeIfAbsent(last, first -> new ArrayList<>()).add(stored);
+    }
+    if (last == null || found.count() <= found.keys().size()) {
+      return summaries(resources, afterAll(kind));
+    }
+    if (resources.size() == 1) {
+      return longQueue(last);
+    }
+    // The last resource may continue on the next page.
+    resources.remove(last);
+    return summaries(resources, Optional.of(cluster.keys().requests(last).first()));
+  }
+
+  private Optional<String> afterAll(ResourceKind kind) {
+    ResourceKind next = kind == ResourceKind.LOCK ? ResourceKind.SEMAPHORE : ResourceKind.LATCH;
+    return Optional.of(cluster.keys().requests(next).first());
+  }
+
+  /** A resource whose keys fill a page. */
+  private CompletableFuture<ListPage> longQueue(ResourceId resource) {
+    Optional<String> next = Optional.of(cluster.keys().requests(resource).end());
+    return pattern.matches(resource.name())
+        ? new QueueInspector(cluster, deadlineNanos)
+            .inspect(resource)
+            .thenApply(view -> LockViews.page(List.of(view), next))
+        : CompletableFuture.completedFuture(new ListPage(List.of(), next));
+  }
+
+  private CompletableFuture<ListPage> summaries(
+      Map<ResourceId, List<KeyValue>> resources, Optional<String> next) {
+    Map<ResourceId, QueueSnapshot> queues = new LinkedHashMap<>();
+    resources.forEach(
+        (resource, stored) -> {
+          if (pattern.matches(resource.name())) {
+            queues.put(resource, new QueueLayout(cluster.keys(), resource).snapshot(stored));
+          }
+        });
+    return new QueueInspector(cluster, deadlineNanos).page(queues, next);
+  }
+}

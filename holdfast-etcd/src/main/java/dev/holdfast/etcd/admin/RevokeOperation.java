@@ -1,0 +1,117 @@
+package dev.holdfast.etcd.admin;
+
+import dev.holdfast.etcd.connection.CallFailedException;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.hold.HoldLeases;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.support.Futures;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Writes a revocation notice under the holder's lease, provided that its entry still exists. */
+public final class RevokeOperation {
+
+  private final Cluster cluster;
+  private final ResourceId resource;
+  private final long deadlineNanos;
+
+  /** Prepares one call. */
+  public RevokeOperation(Cluster cluster, ResourceId resource) {
+    this.cluster = cluster;
+    this.resource = resource;
+    this.deadlineNanos = cluster.calls().deadline();
+  }
+
+  /** Revokes the grant with this sequence. */
+  public CompletableFuture<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
+    RevocationText text =
+        new RevocationText(resource, token, force, EntryText.partyOf(cluster.context(), "", ""));
+    return new QueueInspector(cluster, deadlineNanos)
+        .read(resource)
+        .thenCompose(
+            queue -> {
+              Optional<QueueEntry> hold = queue.minimumHold(sequence);
+              if (hold.isPresent()) {
+                return endMinimum(hold.get())
+                    .thenCompose(changed -> run(sequence, token, force))
+                    .thenApply(
+                        rest ->
+                            rest instanceof RevokeAnswer.NotHeld ? RevokeAnswer.HOLD_ENDED : rest);
+              }
+              Optional<QueueEntry> holder = queue.revocable(sequence);
+              if (holder.isEmpty()) {
+                return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
+              }
+              return cluster.keys().isShared() && holder.get().text().request().isEmpty()
+                  ? foreign(holder.get(), force)
+                  : note(holder.get(), text.format());
+            });
+  }
+
+  /** Returns the entry to its holder's session, or deletes it if the holder is gone. */
+  private CompletableFuture<Boolean> endMinimum(QueueEntry entry) {
+    HoldLeases leases = new HoldLeases(cluster, deadlineNanos);
+    if (entry.owner() == 0) {
+      return leases.delete(entry);
+    }
+    return leases
+        .move(entry, entry.text().withMinimum(Optional.empty()), entry.owner())
+        .exceptionallyCompose(
+            failure ->
+                CallFailedException.saysNoLease(failure)
+                    ? leases.delete(entry)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Other programs do not read notices. */
+  private CompletableFuture<RevokeAnswer> foreign(QueueEntry holder, boolean force) {
+    return force
+        ? CompletableFuture.completedFuture(new RevokeAnswer.Noted(holder.id(), false))
+        : CompletableFuture.failedFuture(
+            cluster
+                .errors()
+                .plainly(
+                    "Cannot revoke '"
+                        + resource.name()
+                        + "': its holder is another program, which cannot be notified;"
+                        + " RevokeMode.FORCE frees the lock without notifying it",
+                    resource.name()));
+  }
+
+  private CompletableFuture<RevokeAnswer> note(QueueEntry holder, String text) {
+    String key = cluster.keys().revocation(holder.session(), holder.id());
+    return cluster
+        .calls()
+        .repeat(
+            Rpcs.txn(
+                List.of(Compare.createdAt(holder.key(), holder.sequence())),
+                List.of(Op.get(key), Op.put(key, text, holder.session())),
+                List.of()),
+            deadlineNanos)
+        .handle(
+            (answer, failure) -> {
+              if (failure != null) {
+                if (CallFailedException.saysNoLease(failure)) {
+                  return new RevokeAnswer.NotHeld();
+                }
+                throw new CompletionException(Futures.cause(failure));
+              }
+              if (!answer.held()) {
+                return new RevokeAnswer.NotHeld();
+              }
+              Optional<String> before = answer.steps().get(0).key().map(KeyValue::value);
+              return new RevokeAnswer.Noted(holder.id(), before.equals(Optional.of(text)));
+            });
+  }
+}

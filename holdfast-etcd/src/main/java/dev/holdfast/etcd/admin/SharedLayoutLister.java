@@ -1,0 +1,93 @@
+package dev.holdfast.etcd.admin;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lists locks in the shared layout, where an entry is any key that ends with its own lease id. The
+ * locks found are read again, because other locks' keys may lie between theirs.
+ */
+public final class SharedLayoutLister {
+
+  /** A transaction of etcd has at most 128 steps. */
+  private static final int KEYS_PER_PAGE = 128;
+
+  private final Cluster cluster;
+  private final NamePattern pattern;
+  private final KeyRange all;
+
+  /** Prepares one query. */
+  public SharedLayoutLister(Cluster cluster, NamePattern pattern, String prefix) {
+    this.cluster = cluster;
+    this.pattern = pattern;
+    this.all = KeyRange.startingWith(prefix);
+  }
+
+  /** Reads the page that starts at a cursor. */
+  public CompletableFuture<ListPage> page(String cursor) {
+    KeyRange rest = new KeyRange(cursor.isEmpty() ? all.first() : cursor, all.end());
+    return cluster
+        .calls()
+        .repeat(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)), cluster.calls().deadline())
+        .thenCompose(answer -> page(answer.steps().get(0)));
+  }
+
+  private CompletableFuture<ListPage> page(Found found) {
+    List<KeyValue> keys = found.keys();
+    Optional<String> next =
+        found.count() > keys.size()
+            ? Optional.of(keys.get(keys.size() - 1).key() + "\0")
+            : Optional.empty();
+    List<QueueLayout> locks =
+        keys.stream()
+            .filter(SharedLayoutLister::isRequest)
+            .map(cluster.keys()::lockOf)
+            .distinct()
+            .filter(lock -> !lock.name().isEmpty() && pattern.matches(lock.name()))
+            .map(lock -> new QueueLayout(cluster.keys(), lock))
+            .toList();
+    return locks.isEmpty()
+        ? CompletableFuture.completedFuture(new ListPage(List.of(), next))
+        : summarize(locks, next);
+  }
+
+  private CompletableFuture<ListPage> summarize(List<QueueLayout> locks, Optional<String> next) {
+    QueueInspector views = new QueueInspector(cluster, cluster.calls().deadline());
+    return cluster
+        .calls()
+        .readEach(
+            locks.stream().map(lock -> Op.oldest(lock.range(), 0)).toList(),
+            cluster.calls().deadline())
+        .thenCompose(
+            answer -> {
+              Map<ResourceId, QueueSnapshot> queues = new LinkedHashMap<>();
+              for (QueueLayout lock : locks) {
+                queues.put(lock.resource(), lock.snapshot(answer, queues.size()));
+              }
+              return views.page(queues, next);
+            });
+  }
+
+  /** Session keys of the default layout match too, but have no request id. */
+  private static boolean isRequest(KeyValue stored) {
+    return stored.lease() != 0
+        && stored.key().endsWith("/" + Long.toHexString(stored.lease()))
+        && !(EntryText.isOurs(stored.value())
+            && EntryText.parse(stored.value()).request().isEmpty());
+  }
+}

@@ -1,0 +1,5 @@
+/** Inspection, listing and revocation. */
+@NullMarked
+package dev.holdfast.etcd.admin;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,192 @@
+package dev.holdfast.etcd.entry;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.OrderedSession;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.support.Futures;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Acquires several locks in one transaction, if none of them has another entry. Otherwise the
+ * transaction reads the head of each queue, and a second one may acquire the locks before the first
+ * busy one. The entries share a create revision; sequences are compared only within a lock.
+ */
+public final class BatchAcquire {
+  private static final int TRIES = 20;
+
+  private final Cluster cluster;
+  private final OrderedSession session;
+  private final EtcdEntryStore store;
+  private final List<Request> requests;
+  private final List<EntryText> texts;
+  private final boolean allOrNone;
+  private final long deadlineNanos;
+
+  /** Prepares one call of {@link StoreSession#requestTogether}. */
+  public BatchAcquire(
+      Cluster cluster,
+      OrderedSession session,
+      EtcdEntryStore store,
+      List<Request> requests,
+      boolean allOrNone) {
+    this.cluster = cluster;
+    this.session = session;
+    this.store = store;
+    this.requests = List.copyOf(requests);
+    this.texts = requests.stream().map(request -> session.newEntry(request, Request.ALL)).toList();
+    this.allOrNone = allOrNone;
+    this.deadlineNanos = store.deadline();
+  }
+
+  /** Runs the call. */
+  public CompletableFuture<List<RequestAnswer>> run() {
+    int count = requests.size();
+    // One condition and one read are for the session.
+    return cluster
+        .calls()
+        .txnLimit()
+        .fit(limit -> count < limit ? acquire(count, Set.of(), TRIES) : split(limit - 1))
+        .thenApply(this::freeUnusedKeys);
+  }
+
+  private List<RequestAnswer> freeUnusedKeys(List<RequestAnswer> answers) {
+    for (int i = 0; i < requests.size(); i++) {
+      if (i >= answers.size() || !(answers.get(i) instanceof RequestAnswer.Granted)) {
+        store.finished(requests.get(i).id());
+      }
+    }
+    return answers;
+  }
+
+  /** Splits a batch that exceeds the transaction limit. */
+  private CompletableFuture<List<RequestAnswer>> split(int at) {
+    return part(0, at)
+        .thenCompose(head -> isRefused(head) ? completedFuture(head) : continueAfter(head));
+  }
+
+  private CompletableFuture<List<RequestAnswer>> continueAfter(List<RequestAnswer> head) {
+    return part(head.size(), requests.size())
+        .thenCompose(
+            tail ->
+                allOrNone && isRefused(tail)
+                    ? rollBack(head.size(), requests.subList(0, head.size()))
+                    : completedFuture(Stream.concat(head.stream(), tail.stream()).toList()));
+  }
+
+  private CompletableFuture<List<RequestAnswer>> part(int from, int to) {
+    return new BatchAcquire(cluster, session, store, requests.subList(from, to), allOrNone).run();
+  }
+
+  private static boolean isRefused(List<RequestAnswer> answers) {
+    return answers.get(answers.size() - 1) instanceof RequestAnswer.Refused;
+  }
+
+  /** Acquires the first locks, of which an earlier attempt may have acquired some. */
+  private CompletableFuture<List<RequestAnswer>> acquire(int count, Set<Request> held, int tries) {
+    return store
+        .epoch()
+        .write(epoch -> txn(count, held, epoch), cluster.calls().attempts(), deadlineNanos)
+        .thenCompose(
+            answer -> answer.held() ? granted(count, answer) : conflicted(answer.steps(), tries));
+  }
+
+  private Rpc<TxnAnswer> txn(int count, Set<Request> held, long epoch) {
+    String sessionKey = cluster.keys().session(store.session());
+    List<Compare> conditions = new ArrayList<>(List.of(Compare.writtenAt(sessionKey, epoch)));
+    List<Op> writes = new ArrayList<>();
+    List<Op> reads = new ArrayList<>(List.of(Op.look(sessionKey)));
+    for (int i = 0; i < requests.size(); i++) {
+      KeyRange range = layout(i).range();
+      reads.add(Op.oldest(range, 2));
+      if (held.contains(requests.get(i))) {
+        conditions.add(Compare.present(key(i)));
+        writes.add(Op.oldest(range, 2));
+      } else if (i < count) {
+        conditions.add(Compare.noneIn(range));
+        writes.add(Op.put(key(i), texts.get(i).format(), store.session()));
+      }
+    }
+    return Rpcs.txn(conditions, writes, reads);
+  }
+
+  private CompletableFuture<List<RequestAnswer>> granted(int count, TxnAnswer answer) {
+    List<CompletableFuture<RequestAnswer>> answers = new ArrayList<>();
+    long revision = answer.revision();
+    long lease = store.session();
+    for (int i = 0; i < count; i++) {
+      Request request = requests.get(i);
+      Found found = answer.steps().get(i);
+      QueueEntry created =
+          new QueueEntry(request.id(), key(i), lease, revision, revision, texts.get(i));
+      boolean othersWait =
+          found.count() > 2 || found.keys().stream().anyMatch(stored -> stored.lease() != lease);
+      answers.add(
+          session.grant(request, found.key().map(layout(i)::entry).orElse(created), othersWait));
+    }
+    if (count < requests.size()) {
+      answers.add(completedFuture(new RequestAnswer.Refused()));
+    }
+    return Futures.forEach(answers, each -> each)
+        .thenApply(
+            done ->
+                answers.stream().map(each -> each.getNow(new RequestAnswer.Refused())).toList());
+  }
+
+  private CompletableFuture<List<RequestAnswer>> conflicted(List<Found> steps, int tries) {
+    SessionEpoch.requireAlive(steps.get(0));
+    Set<Request> held = new HashSet<>();
+    int free = 0;
+    for (Request request : requests) {
+      Optional<QueueEntry> head = steps.get(free + 1).key().map(layout(free)::entry);
+      if (head.isPresent()) {
+        if (!head.get().id().equals(request.id())) {
+          break;
+        }
+        held.add(request);
+      }
+      free++;
+    }
+    if (free < requests.size() && (allOrNone || free == 0)) {
+      return rollBack(free, held);
+    }
+    return tries > 1 && cluster.calls().leavesTime(deadlineNanos)
+        ? acquire(free, held, tries - 1)
+        : failedFuture(store.contended(requests.get(0).resource()));
+  }
+
+  private CompletableFuture<List<RequestAnswer>> rollBack(int free, Collection<Request> held) {
+    return Futures.forEach(held, request -> session.release(request.resource(), request.id()))
+        .thenApply(done -> Collections.nCopies(free + 1, new RequestAnswer.Refused()));
+  }
+
+  private QueueLayout layout(int i) {
+    return new QueueLayout(cluster.keys(), requests.get(i).resource());
+  }
+
+  private String key(int i) {
+    return store.slots().take(requests.get(i).resource(), requests.get(i).id());
+  }
+}

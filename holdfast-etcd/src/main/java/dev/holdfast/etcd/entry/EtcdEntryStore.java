@@ -1,0 +1,266 @@
+package dev.holdfast.etcd.entry;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.etcd.connection.Calls;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.watch.QueueWatches;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.EntryStore;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+
+/**
+ * The entries of one session: keys attached to its lease, ordered by create revision. Thread-safe.
+ */
+public final class EtcdEntryStore implements EntryStore {
+  private final Cluster cluster;
+  private final Calls calls;
+  private final long lease;
+  private final String sessionKey;
+  private final SessionEpoch epoch;
+  private final KeySlots slots;
+  private final QueueWatches watches;
+
+  /** For a session whose key was last written at the revision {@code epoch}. */
+  public EtcdEntryStore(Cluster cluster, long lease, long epoch) {
+    this.cluster = cluster;
+    this.calls = cluster.calls();
+    this.lease = lease;
+    this.sessionKey = cluster.keys().session(lease);
+    this.epoch = new SessionEpoch(cluster, lease, epoch);
+    this.slots = new KeySlots(cluster.keys(), lease);
+    this.watches = new QueueWatches(cluster);
+  }
+
+  /** The fence against delayed transactions. */
+  public SessionEpoch epoch() {
+    return epoch;
+  }
+
+  /** The keys of the session's requests. */
+  public KeySlots slots() {
+    return slots;
+  }
+
+  @Override
+  public long session() {
+    return lease;
+  }
+
+  @Override
+  public long deadline() {
+    return calls.deadline();
+  }
+
+  private QueueLayout layout(ResourceId resource) {
+    return new QueueLayout(cluster.keys(), resource);
+  }
+
+  @Override
+  public CompletableFuture<Position> enqueue(
+      ResourceId resource, EntryText text, long condition, long deadlineNanos) {
+    if (condition != IF_EMPTY || !cluster.keys().isShared()) {
+      return put(layout(resource), text, condition, deadlineNanos);
+    }
+    // The range may contain keys that are not entries, so etcd cannot test it for emptiness.
+    RequestId id = new RequestId(text.request());
+    return read(resource, id, deadlineNanos)
+        .thenCompose(
+            queue ->
+                queue.holders().isEmpty()
+                    ? put(layout(resource), text, queue.revision(), deadlineNanos)
+                    : completedFuture(new Position(queue.find(id), queue)));
+  }
+
+  private CompletableFuture<Position> put(
+      QueueLayout layout, EntryText text, long condition, long deadlineNanos) {
+    RequestId id = new RequestId(text.request());
+    String key = slots.take(layout.resource(), id);
+    long[] sentEpoch = new long[1];
+    LongFunction<Rpc<TxnAnswer>> txn =
+        current -> {
+          sentEpoch[0] = current;
+          return Rpcs.txn(
+              conditions(layout, key, condition, current),
+              layout.limited(Op.put(key, text.format(), lease)),
+              layout.limited(Op.look(sessionKey), Op.get(key)));
+        };
+    return epoch
+        .write(txn, calls.attempts(), deadlineNanos)
+        .thenCompose(
+            answer -> {
+              long revision = answer.revision();
+              if (answer.held()) {
+                QueueEntry own = new QueueEntry(id, key, lease, revision, revision, text);
+                QueueSnapshot queue = layout.snapshot(answer.steps(), 1).at(revision);
+                return completedFuture(
+                    new Position(Optional.of(own), queue, condition != ALWAYS || queue.holds(id)));
+              }
+              Position found = position(layout, answer, false);
+              boolean raised = answer.steps().get(0).modRevision() != sentEpoch[0];
+              if (found.own().isPresent() || (condition == IF_EMPTY && !raised)) {
+                return completedFuture(found);
+              }
+              if (!calls.leavesTime(deadlineNanos)) {
+                throw contended(layout.resource());
+              }
+              return raised ? put(layout, text, condition, deadlineNanos) : completedFuture(found);
+            });
+  }
+
+  private List<Compare> conditions(QueueLayout layout, String key, long condition, long current) {
+    List<Compare> all = new ArrayList<>();
+    all.add(Compare.writtenAt(sessionKey, current));
+    all.add(Compare.absent(key));
+    if (condition == IF_EMPTY) {
+      all.add(Compare.noneIn(layout.range()));
+    } else if (condition != ALWAYS) {
+      all.add(Compare.unchangedSince(layout.range(), condition));
+    }
+    if (layout.isSemaphore()) {
+      all.add(Compare.present(layout.permitsKey()));
+    }
+    return all;
+  }
+
+  /** Decodes the session's key, the request's entry, and the queue or only its permits. */
+  private static Position position(QueueLayout layout, TxnAnswer answer, boolean permitsOnly) {
+    List<Found> steps = answer.steps();
+    SessionEpoch.requireAlive(steps.get(0));
+    QueueSnapshot queue =
+        permitsOnly ? layout.unread(steps.get(2).keys()) : layout.snapshot(steps, 2);
+    return new Position(steps.get(1).key().map(layout::entry), queue.at(answer.revision()));
+  }
+
+  @Override
+  public CompletableFuture<Position> refresh(
+      ResourceId resource, QueueEntry entry, long deadlineNanos) {
+    QueueLayout layout = layout(resource);
+    // Every waiter polls, so a long queue is left to the mirror.
+    boolean isLong = watches.isLong(resource);
+    Op session = Op.look(sessionKey);
+    Op own = Op.get(entry.key());
+    List<Op> reads =
+        isLong ? List.of(session, own, Op.get(layout.permitsKey())) : layout.limited(session, own);
+    return calls
+        .repeat(Rpcs.read(reads), deadlineNanos)
+        .thenApply(answer -> position(layout, answer, isLong));
+  }
+
+  @Override
+  public CompletableFuture<QueueSnapshot> read(
+      ResourceId resource, RequestId id, long deadlineNanos) {
+    QueueLayout layout = layout(resource);
+    return epoch
+        .current(deadlineNanos)
+        .thenCompose(fenced -> readWithSession(layout, deadlineNanos))
+        .thenApply(answer -> layout.snapshot(answer.steps(), 1).at(answer.revision()));
+  }
+
+  /** Reads the session's key, then the whole queue. Fails if the session has ended. */
+  public CompletableFuture<TxnAnswer> readWithSession(QueueLayout layout, long deadlineNanos) {
+    return calls
+        .repeat(Rpcs.read(layout.whole(Op.look(sessionKey))), deadlineNanos)
+        .thenApply(
+            answer -> {
+              SessionEpoch.requireAlive(answer.steps().get(0));
+              return answer;
+            });
+  }
+
+  @Override
+  public CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos) {
+    return calls
+        .readEach(QueueLayout.lookUp(entries), deadlineNanos)
+        .thenApply(found -> QueueLayout.missing(entries, found));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos) {
+    return ifUnchanged(entry, Op.put(entry.key(), text.format(), entry.session()), deadlineNanos);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos) {
+    return ifUnchanged(entry, Op.delete(entry.key()), deadlineNanos);
+  }
+
+  private CompletableFuture<Boolean> ifUnchanged(QueueEntry entry, Op op, long deadlineNanos) {
+    return calls
+        .repeat(Rpcs.onlyIf(Compare.writtenAt(entry.key(), entry.version()), op), deadlineNanos)
+        .thenApply(TxnAnswer::held);
+  }
+
+  @Override
+  public CompletableFuture<ReleaseAnswer> delete(
+      ResourceId resource, QueueEntry entry, long deadlineNanos) {
+    Op anyOther = layout(resource).anyEntry();
+    Rpc<TxnAnswer> txn =
+        Rpcs.txn(
+            List.of(Compare.createdAt(entry.key(), entry.sequence())),
+            List.of(Op.delete(entry.key()), anyOther),
+            List.of(Op.look(sessionKey), anyOther));
+    return epoch
+        .current(deadlineNanos)
+        .thenCompose(fenced -> calls.once(txn, deadlineNanos))
+        .thenApply(
+            answer -> {
+              if (!answer.held()) {
+                SessionEpoch.requireAlive(answer.steps().get(0));
+              }
+              Outcome outcome = answer.held() ? Outcome.RELEASED : Outcome.NOT_HOLDING;
+              return new ReleaseAnswer(outcome, !answer.steps().get(1).keys().isEmpty());
+            });
+  }
+
+  @Override
+  public void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer) {
+    watches.add(layout(resource), waiter, seen, observer);
+  }
+
+  @Override
+  public void unwatch(ResourceId resource, QueueEntry waiter) {
+    watches.remove(resource, waiter.id());
+  }
+
+  /** Other programs in the shared layout do not announce that they wait. */
+  @Override
+  public boolean notifiesHolders() {
+    return !cluster.keys().isShared();
+  }
+
+  @Override
+  public void notifyHolder(ResourceId resource, QueueEntry holder) {
+    Op put = Op.put(cluster.keys().waitOf(holder.session()), holder.id().value(), holder.session());
+    var unused =
+        calls.once(
+            Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put), deadline());
+  }
+
+  @Override
+  public void finished(RequestId id) {
+    slots.free(id);
+  }
+
+  @Override
+  public RuntimeException contended(ResourceId resource) {
+    return cluster.errors().contended(resource.name());
+  }
+}

@@ -1,0 +1,82 @@
+package dev.holdfast.etcd.entry;
+
+import dev.holdfast.etcd.layout.Keys;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Assigns keys to a session's requests, and reuses a key once its entry is certainly gone. etcd
+ * keeps deleted keys in its index until compaction and range reads scan them, so unique keys would
+ * slow a lock down with every acquisition.
+ *
+ * <p>A key alone therefore identifies no request: every update or deletion also compares a
+ * revision.
+ *
+ * <p>Thread-safe: a lock's slot numbers change only within {@code compute}.
+ */
+public final class KeySlots {
+
+  private record Slot(ResourceId resource, int number) {}
+
+  private final Keys keys;
+  private final long lease;
+  private final Map<RequestId, Slot> taken = new ConcurrentHashMap<>();
+  private final Map<ResourceId, BitSet> numbers = new ConcurrentHashMap<>();
+
+  KeySlots(Keys keys, long lease) {
+    this.keys = keys;
+    this.lease = lease;
+  }
+
+  /** The key of a request, which it keeps until it is freed. */
+  public String take(ResourceId resource, RequestId id) {
+    return key(taken.computeIfAbsent(id, first -> new Slot(resource, lowest(resource))));
+  }
+
+  private int lowest(ResourceId resource) {
+    int[] number = new int[1];
+    numbers.compute(
+        resource,
+        (same, before) -> {
+          BitSet used = before == null ? new BitSet() : before;
+          number[0] = used.nextClearBit(0);
+          used.set(number[0]);
+          return used;
+        });
+    return number[0];
+  }
+
+  /** The key of a request that has one. */
+  public Optional<String> find(RequestId id) {
+    return Optional.ofNullable(taken.get(id)).map(this::key);
+  }
+
+  private String key(Slot slot) {
+    return keys.request(slot.resource(), lease, slot.number());
+  }
+
+  /** Passes a key to another id, so that a repeated release of the first cannot free it. */
+  public void rename(RequestId from, RequestId to) {
+    Slot slot = taken.remove(from);
+    if (slot != null) {
+      taken.put(to, slot);
+    }
+  }
+
+  /** Frees the key of a request that has no entry and will not get one. */
+  public void free(RequestId id) {
+    Slot slot = taken.remove(id);
+    if (slot != null) {
+      numbers.computeIfPresent(
+          slot.resource(),
+          (same, used) -> {
+            used.clear(slot.number());
+            return used.isEmpty() ? null : used;
+          });
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package dev.holdfast.etcd.hold;
+
+import dev.holdfast.etcd.connection.CallFailedException;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.QueueEntry;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** The etcd leases of minimum holds, which nobody renews. One instance serves one operation. */
+public final class HoldLeases {
+
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final Cluster cluster;
+  private final long deadlineNanos;
+
+  /** For an operation with this deadline. */
+  public HoldLeases(Cluster cluster, long deadlineNanos) {
+    this.cluster = cluster;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  <T> CompletableFuture<T> call(Rpc<T> rpc) {
+    return cluster.calls().repeat(rpc, deadlineNanos);
+  }
+
+  /** Grants a lease that lasts at least so long, and writes under it. */
+  <T> CompletableFuture<T> withLease(Duration time, Function<Long, CompletableFuture<T>> write) {
+    long lease = RANDOM.nextLong() >>> 1 | 1;
+    return cluster
+        .calls()
+        .once(
+            Rpcs.grant(lease, Math.max(1, time.plusNanos(999_999_999).toSeconds())), deadlineNanos)
+        .thenCompose(granted -> write.apply(lease))
+        // It must not be mistaken for the end of the session.
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    CallFailedException.saysNoLease(failure)
+                        ? cluster
+                            .errors()
+                            .unavailable("was too slow to store a minimum hold", "", null)
+                        : failure));
+  }
+
+  /** Rewrites an entry under a lease, keeping its place; false if it has changed since the read. */
+  public CompletableFuture<Boolean> move(QueueEntry entry, EntryText text, long lease) {
+    return change(entry, Op.put(entry.key(), text.format(), lease));
+  }
+
+  /** Deletes an entry; false if it has changed since the read. */
+  public CompletableFuture<Boolean> delete(QueueEntry entry) {
+    return change(entry, Op.delete(entry.key()))
+        .thenApply(
+            deleted -> {
+              if (deleted) {
+                vacated(entry);
+              }
+              return deleted;
+            });
+  }
+
+  private CompletableFuture<Boolean> change(QueueEntry entry, Op op) {
+    return call(Rpcs.onlyIf(Compare.writtenAt(entry.key(), entry.version()), op))
+        .thenApply(TxnAnswer::held);
+  }
+
+  /** Revokes the hold lease that an entry has left for good; if that fails, it expires. */
+  void vacated(QueueEntry before) {
+    if (before.session() != before.owner()) {
+      var unused = revoke(before.session());
+    }
+  }
+
+  CompletableFuture<Long> revoke(long lease) {
+    return call(Rpcs.revoke(lease))
+        .exceptionallyCompose(
+            failure ->
+                CallFailedException.saysNoLease(failure)
+                    ? CompletableFuture.completedFuture(lease)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Runs a cleanup when a hold has surely ended: etcd rounds leases up to seconds. */
+  void after(Duration left, Function<HoldLeases, CompletableFuture<?>> cleanup) {
+    var unusedTimer =
+        cluster
+            .context()
+            .scheduler()
+            .schedule(
+                () -> {
+                  if (!cluster.closed()) {
+                    var unused = cleanup.apply(new HoldLeases(cluster, cluster.calls().deadline()));
+                  }
+                },
+                left.plus(left.dividedBy(100)).toNanos());
+  }
+}

@@ -1,0 +1,225 @@
+package dev.holdfast.etcd.hold;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.KeepAlive;
+import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryText.Minimum;
+import dev.holdfast.store.ordered.OrderedSession;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.SessionGoneException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * The minimum hold of one request. A key has one lease, so the entry is attached to whichever ends
+ * later: the session's, or one that lasts for the minimum. A renewal that promises more than the
+ * latter counts only once the entry is back on the session's lease.
+ *
+ * <p>Operations run one after the other, on etcd's threads. Each write compares the entry's
+ * revision, so that a late copy of an earlier one has no effect.
+ */
+public final class MinimumHold {
+
+  private final Cluster cluster;
+  private final OrderedSession session;
+  private final EtcdEntryStore store;
+  private final ResourceId resource;
+  private final RequestId id;
+  private final String key;
+  private final long created;
+  private final AtomicReference<CompletableFuture<?>> last =
+      new AtomicReference<>(completedFuture(true));
+  // Confined to the running operation.
+  private long endNanos;
+  // The earliest end of a hold's lease that the entry may be attached to. Also read by renewals.
+  private volatile OptionalLong expiryNanos = OptionalLong.empty();
+
+  /** Tracks a granted entry, which has no minimum yet. */
+  public MinimumHold(
+      Cluster cluster,
+      OrderedSession session,
+      EtcdEntryStore store,
+      ResourceId resource,
+      QueueEntry entry) {
+    this.cluster = cluster;
+    this.session = session;
+    this.store = store;
+    this.resource = resource;
+    this.id = entry.id();
+    this.key = entry.key();
+    this.created = entry.sequence();
+    this.endNanos = cluster.context().time().nanos();
+  }
+
+  /** Replaces the minimum. */
+  public CompletableFuture<HoldAnswer> set(Duration minimum) {
+    return inTurn(
+            cluster.calls().timeout(),
+            leases -> {
+              endNanos = cluster.context().time().nanos() + minimum.toNanos();
+              long endsMillis = cluster.context().time().wallMillis() + minimum.toMillis();
+              Optional<Minimum> hold =
+                  minimum.isZero()
+                      ? Optional.empty()
+                      : Optional.of(new Minimum(created, store.session(), endsMillis));
+              UnaryOperator<EntryText> text = before -> before.withMinimum(hold);
+              if (minimum.compareTo(session.ttl()) > 0) {
+                return toOwnLease(leases, minimum, text);
+              }
+              return new KeepAlive(cluster, store.session())
+                  .secondsLeft(cluster.calls().timeout())
+                  .thenCompose(
+                      seconds ->
+                          seconds > 0
+                              ? toSession(leases, text)
+                              : CompletableFuture.failedFuture(new SessionGoneException()));
+            })
+        .thenApply(held -> held ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING);
+  }
+
+  private CompletableFuture<Boolean> toOwnLease(
+      HoldLeases leases, Duration minimum, UnaryOperator<EntryText> text) {
+    if (!expiresBefore(endNanos)) {
+      expiryNanos = OptionalLong.of(endNanos);
+    }
+    return leases.withLease(
+        minimum, lease -> attach(leases, lease, text, OptionalLong.of(endNanos)));
+  }
+
+  private CompletableFuture<Boolean> toSession(HoldLeases leases, UnaryOperator<EntryText> text) {
+    return attach(leases, store.session(), text, OptionalLong.empty());
+  }
+
+  private CompletableFuture<Boolean> attach(
+      HoldLeases leases, long lease, UnaryOperator<EntryText> text, OptionalLong expiry) {
+    return read(leases)
+        .thenCompose(
+            found -> {
+              if (found.isEmpty() || found.get().owner() == 0) {
+                return completedFuture(false);
+              }
+              return leases
+                  .move(found.get(), text.apply(found.get().text()), lease)
+                  .thenCompose(
+                      moved -> {
+                        if (!moved) {
+                          return attach(leases, lease, text, expiry);
+                        }
+                        if (found.get().session() != lease) {
+                          leases.vacated(found.get());
+                        }
+                        expiryNanos = expiry;
+                        return completedFuture(true);
+                      });
+            });
+  }
+
+  private boolean expiresBefore(long nanos) {
+    OptionalLong expiry = expiryNanos;
+    return expiry.isPresent() && expiry.getAsLong() - nanos < 0;
+  }
+
+  /** The session was renewed: completes when the entry lasts as long, or is reported missing. */
+  public CompletableFuture<?> renewed(long validUntilNanos, Duration limit) {
+    if (!expiresBefore(validUntilNanos)) {
+      return completedFuture(true);
+    }
+    return inTurn(
+            limit,
+            leases ->
+                expiresBefore(validUntilNanos)
+                    ? toSession(leases, UnaryOperator.identity())
+                    : completedFuture(true))
+        .thenAccept(
+            held -> {
+              if (!held) {
+                session.events().onMissing(Set.of(id));
+              }
+            });
+  }
+
+  /** Leaves the entry to the rest of its minimum; false if there is none, so it may be deleted. */
+  public CompletableFuture<Boolean> detach() {
+    return inTurn(cluster.calls().timeout(), this::detach);
+  }
+
+  private CompletableFuture<Boolean> detach(HoldLeases leases) {
+    Duration left = Duration.ofNanos(endNanos - cluster.context().time().nanos());
+    if (left.isNegative() || left.isZero()) {
+      return completedFuture(false);
+    }
+    return read(leases)
+        .thenCompose(
+            found -> {
+              Optional<Minimum> hold = found.flatMap(entry -> entry.text().minimum());
+              if (found.isEmpty() || hold.isEmpty()) {
+                return completedFuture(false);
+              }
+              QueueEntry entry = found.get();
+              if (entry.owner() == 0) {
+                return detached(leases, left);
+              }
+              EntryText text = entry.text().holdOnly(created, hold.get().endsMillis());
+              CompletableFuture<Boolean> move =
+                  entry.session() == store.session()
+                      ? leases.withLease(left, lease -> leases.move(entry, text, lease))
+                      : leases.move(entry, text, entry.session());
+              return move.thenCompose(moved -> moved ? detached(leases, left) : detach(leases));
+            });
+  }
+
+  /** The key stays reserved until the entry is surely gone. */
+  private CompletableFuture<Boolean> detached(HoldLeases leases, Duration left) {
+    session.forget(id);
+    store.slots().rename(id, holdId());
+    leases.after(
+        left,
+        later ->
+            later
+                .call(Rpcs.onlyIf(Compare.createdAt(key, created), Op.delete(key)))
+                .thenRun(() -> store.slots().free(holdId())));
+    return completedFuture(true);
+  }
+
+  private RequestId holdId() {
+    return new RequestId("hold:" + id);
+  }
+
+  private CompletableFuture<Optional<QueueEntry>> read(HoldLeases leases) {
+    return leases
+        .call(Rpcs.read(Op.get(key)))
+        .thenApply(
+            answer ->
+                answer
+                    .steps()
+                    .get(0)
+                    .key()
+                    .filter(stored -> stored.createRevision() == created)
+                    .map(new QueueLayout(cluster.keys(), resource)::entry));
+  }
+
+  private CompletableFuture<Boolean> inTurn(
+      Duration limit, Function<HoldLeases, CompletableFuture<Boolean>> operation) {
+    HoldLeases leases = new HoldLeases(cluster, cluster.context().time().nanos() + limit.toNanos());
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    return last.getAndSet(done)
+        .thenCompose(before -> operation.apply(leases))
+        .whenComplete((result, failure) -> done.complete(true));
+  }
+}

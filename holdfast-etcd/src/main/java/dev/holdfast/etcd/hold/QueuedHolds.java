@@ -1,0 +1,101 @@
+package dev.holdfast.etcd.hold;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.OrderedSession;
+import dev.holdfast.store.ordered.QueueEntry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The minimum holds of a session in the shared layout. A key there is named after its lease and
+ * cannot move to another, so a hold is a second entry that queues behind its holder. It cannot
+ * overtake earlier waiters; if there are any, the engine has to delay the release too.
+ *
+ * <p>Calls about one request come one at a time, and only they touch its list.
+ */
+public final class QueuedHolds {
+
+  private final Cluster cluster;
+  private final OrderedSession session;
+  // The leases under which a request may have a hold, also where the write had no answer.
+  private final Map<RequestId, List<Long>> written = new ConcurrentHashMap<>();
+
+  /** Starts without holds. */
+  public QueuedHolds(Cluster cluster, OrderedSession session) {
+    this.cluster = cluster;
+    this.session = session;
+  }
+
+  /** Replaces the minimum of a granted request. */
+  public CompletableFuture<HoldAnswer> set(ResourceId resource, RequestId id, Duration minimum) {
+    HoldLeases leases = new HoldLeases(cluster, cluster.calls().deadline());
+    List<Long> own = written.computeIfAbsent(id, first -> new ArrayList<>());
+    List<Long> replaced = List.copyOf(own);
+    CompletableFuture<HoldAnswer> stored =
+        minimum.isZero()
+            ? CompletableFuture.completedFuture(HoldAnswer.STORED)
+            : session
+                .readHeld(resource, id, cluster.calls().deadline())
+                .thenCompose(
+                    holder ->
+                        holder.isEmpty()
+                            ? CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING)
+                            : leases.withLease(
+                                minimum,
+                                lease -> {
+                                  own.add(lease);
+                                  return enqueue(leases, resource, holder.get(), lease, minimum);
+                                }));
+    for (Long lease : replaced) {
+      stored =
+          stored.thenCompose(
+              answer -> leases.revoke(lease).thenAccept(own::remove).thenApply(revoked -> answer));
+    }
+    return stored;
+  }
+
+  private CompletableFuture<HoldAnswer> enqueue(
+      HoldLeases leases, ResourceId resource, QueueEntry holder, long lease, Duration minimum) {
+    leases.after(minimum, later -> later.revoke(lease));
+    QueueLayout layout = new QueueLayout(cluster.keys(), resource);
+    EntryText text =
+        holder
+            .text()
+            .holdOnly(
+                holder.sequence(), cluster.context().time().wallMillis() + minimum.toMillis());
+    Op put = Op.put(cluster.keys().request(resource, lease, 0), text.format(), lease);
+    return leases
+        .call(
+            Rpcs.txn(
+                List.of(Compare.createdAt(holder.key(), holder.sequence())),
+                layout.whole(put),
+                List.of()))
+        .thenApply(
+            answer -> {
+              if (!answer.held()) {
+                return HoldAnswer.NOT_HOLDING;
+              }
+              boolean next =
+                  layout.snapshot(answer.steps(), 1).waiters().stream()
+                      .allMatch(entry -> entry.owner() == 0);
+              return next ? HoldAnswer.STORED : HoldAnswer.UNSUPPORTED;
+            });
+  }
+
+  /** Stops tracking a finished request; its hold remains. */
+  public void forget(RequestId id) {
+    written.remove(id);
+  }
+}

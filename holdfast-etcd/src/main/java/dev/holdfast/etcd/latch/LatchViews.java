@@ -1,0 +1,99 @@
+package dev.holdfast.etcd.latch;
+
+import dev.holdfast.LockKind;
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.LatchText;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Inspects and lists open latches. */
+public final class LatchViews {
+
+  /** Each key may be a latch, and a transaction has at most 128 operations by default. */
+  private static final int KEYS_PER_PAGE = 100;
+
+  private final Cluster cluster;
+  private final long deadlineNanos;
+
+  /** Prepares one query. */
+  public LatchViews(Cluster cluster) {
+    this.cluster = cluster;
+    this.deadlineNanos = cluster.calls().deadline();
+  }
+
+  /** Inspects one latch. */
+  public CompletableFuture<LockView> view(ResourceId latch) {
+    return cluster
+        .calls()
+        .repeat(Rpcs.read(LatchSnapshot.steps(cluster.keys().latch(latch))), deadlineNanos)
+        .thenApply(answer -> view(latch, LatchSnapshot.of(answer.steps(), 0).state().count()));
+  }
+
+  private static LockView view(ResourceId latch, long count) {
+    return new LockView(latch.name(), LockKind.LATCH, count, List.of(), List.of());
+  }
+
+  /** A page of open latches, from a key on. */
+  public CompletableFuture<ListPage> page(NamePattern pattern, String cursor) {
+    KeyRange all = cluster.keys().requests(ResourceKind.LATCH);
+    return cluster
+        .calls()
+        .repeat(
+            Rpcs.read(Op.inOrder(new KeyRange(cursor, all.end()), KEYS_PER_PAGE)), deadlineNanos)
+        .thenCompose(answer -> page(pattern, answer.steps().get(0)));
+  }
+
+  private CompletableFuture<ListPage> page(NamePattern pattern, Found found) {
+    Map<ResourceId, LatchText> open = new LinkedHashMap<>();
+    ResourceId last = null;
+    for (KeyValue stored : found.keys()) {
+      last = cluster.keys().resourceOf(ResourceKind.LATCH, stored.key());
+      // The record is the first key of a latch, so that the first page that reaches it has it.
+      if (stored.key().equals(cluster.keys().latch(last).record())
+          && pattern.matches(last.name())) {
+        open.put(last, LatchText.parse(stored.value()));
+      }
+    }
+    Optional<String> next =
+        last == null || found.count() <= found.keys().size()
+            ? Optional.empty()
+            : Optional.of(cluster.keys().requests(last).end());
+    if (open.isEmpty()) {
+      return CompletableFuture.completedFuture(new ListPage(List.of(), next));
+    }
+    List<Op> counts = new ArrayList<>();
+    open.keySet().forEach(latch -> counts.add(Op.count(cluster.keys().latch(latch).tallies())));
+    return cluster
+        .calls()
+        .readEach(counts, deadlineNanos)
+        .thenApply(answer -> new ListPage(summaries(open, answer), next));
+  }
+
+  private static List<LockSummary> summaries(Map<ResourceId, LatchText> open, List<Found> tallies) {
+    List<LockSummary> summaries = new ArrayList<>();
+    int at = 0;
+    for (Map.Entry<ResourceId, LatchText> latch : open.entrySet()) {
+      LockView view = view(latch.getKey(), latch.getValue().count() - tallies.get(at).count());
+      if (view.inUse()) {
+        summaries.add(LockSummary.of(view));
+      }
+      at++;
+    }
+    return summaries;
+  }
+}

@@ -1,0 +1,49 @@
+package dev.holdfast.etcd.latch;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.latch.LatchWatch.Await;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A client's latch state: one watch per awaited latch, and the retention lease. Thread-safe. */
+public final class Latches {
+
+  private final Cluster cluster;
+  private final RetentionLease retention;
+  private final Map<ResourceId, LatchWatch> watches = new ConcurrentHashMap<>();
+
+  /** Starts without watches. */
+  public Latches(Cluster cluster) {
+    this.cluster = cluster;
+    this.retention = new RetentionLease(cluster);
+  }
+
+  CompletableFuture<Boolean> completeRound(
+      ResourceId latch, LatchSnapshot snapshot, long deadlineNanos) {
+    return new RoundCompletion(cluster, retention, latch, deadlineNanos).write(snapshot);
+  }
+
+  /** Adds a waiter; idempotent. */
+  void enter(ResourceId latch, Await await) {
+    watches.computeIfAbsent(latch, named -> new LatchWatch(cluster, this, named)).enter(await);
+  }
+
+  void leave(ResourceId latch, RequestId id) {
+    LatchWatch watch = watches.get(latch);
+    if (watch != null) {
+      watch.leave(await -> await.id().equals(id));
+    }
+  }
+
+  /** Removes the waiters of a session. */
+  public void leaveAll(long session) {
+    watches.values().forEach(watch -> watch.leave(await -> await.session() == session));
+  }
+
+  void remove(ResourceId latch, LatchWatch watch) {
+    watches.remove(latch, watch);
+  }
+}

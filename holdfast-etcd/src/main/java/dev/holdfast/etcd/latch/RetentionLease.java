@@ -1,0 +1,54 @@
+package dev.holdfast.etcd.latch;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.wire.Rpcs;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** The lease that lets the records of completed rounds expire. It outlives the client. */
+final class RetentionLease {
+
+  /** The minimum retention. */
+  private static final Duration KEPT = Duration.ofDays(1);
+
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private record Granted(long lease, long untilNanos) {}
+
+  private final Cluster cluster;
+  private final AtomicReference<@Nullable Granted> granted = new AtomicReference<>();
+
+  RetentionLease(Cluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** A lease with at least a day left. */
+  CompletableFuture<Long> lease(long deadlineNanos) {
+    Granted present = granted.get();
+    if (present != null && cluster.context().time().nanos() - present.untilNanos() < 0) {
+      return CompletableFuture.completedFuture(present.lease());
+    }
+    long lease = RANDOM.nextLong() >>> 1 | 1;
+    Granted fresh = new Granted(lease, cluster.context().time().nanos() + KEPT.toNanos());
+    return cluster
+        .calls()
+        // Used for one day; the last record is retained for another.
+        .once(Rpcs.grant(lease, KEPT.multipliedBy(2).toSeconds()), deadlineNanos)
+        .thenApply(
+            seconds -> {
+              granted.set(fresh);
+              return lease;
+            });
+  }
+
+  /** Discards a lease that was revoked. */
+  void forget(long lease) {
+    Granted present = granted.get();
+    if (present != null && present.lease() == lease) {
+      granted.compareAndSet(present, null);
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package dev.holdfast.etcd.latch;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.etcd.connection.CallFailedException;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.layout.LatchKeys;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.spi.ResourceId;
+import java.util.concurrent.CompletableFuture;
+
+/** Completes a round whose count has reached zero, which notifies its waiters. */
+final class RoundCompletion {
+
+  private final Cluster cluster;
+  private final RetentionLease retention;
+  private final ResourceId latch;
+  private final LatchKeys keys;
+  private final long deadlineNanos;
+
+  RoundCompletion(Cluster cluster, RetentionLease retention, ResourceId latch, long deadlineNanos) {
+    this.cluster = cluster;
+    this.retention = retention;
+    this.latch = latch;
+    this.keys = cluster.keys().latch(latch);
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  /** False if another client completed it first, or the latch was deleted. */
+  CompletableFuture<Boolean> write(LatchSnapshot snapshot) {
+    return write(snapshot, true);
+  }
+
+  private CompletableFuture<Boolean> write(LatchSnapshot snapshot, boolean again) {
+    return retention.lease(deadlineNanos).thenCompose(lease -> write(snapshot, lease, again));
+  }
+
+  private CompletableFuture<Boolean> write(LatchSnapshot snapshot, long lease, boolean again) {
+    Rpc<TxnAnswer> txn =
+        Rpcs.onlyIf(
+            Compare.createdAt(keys.record(), snapshot.open()),
+            Op.put(keys.ended(), snapshot.end().format(), lease),
+            Op.delete(keys.record()),
+            Op.delete(keys.awaits()),
+            Op.delete(keys.tallies()));
+    return cluster
+        .calls()
+        .repeat(txn, deadlineNanos)
+        .thenApply(TxnAnswer::held)
+        .exceptionallyCompose(
+            failure -> {
+              if (!CallFailedException.saysNoLease(failure)) {
+                return failedFuture(failure);
+              }
+              // The retention lease was revoked, not the session's.
+              retention.forget(lease);
+              String what = "lost the lease for the result of latch '" + latch.name() + "'; retry";
+              return again
+                  ? write(snapshot, false)
+                  : failedFuture(cluster.errors().unavailable(what, latch.name(), failure));
+            });
+  }
+}

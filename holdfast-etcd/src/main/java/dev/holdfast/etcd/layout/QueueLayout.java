@@ -1,0 +1,133 @@
+package dev.holdfast.etcd.layout;
+
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the reads of one resource's queue, and decodes their results.
+ *
+ * @param keys the key layout
+ * @param resource the lock or semaphore
+ * @param range its keys
+ */
+public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
+  /** An acquire reads at most so many entries; only the watch reads a longer queue. */
+  public static final int READ_LIMIT = 32;
+
+  /** The layout of a resource. */
+  public QueueLayout(Keys keys, ResourceId resource) {
+    this(keys, resource, keys.requests(resource));
+  }
+
+  /** Whether the resource has a permits key. */
+  public boolean isSemaphore() {
+    return resource.kind() == ResourceKind.SEMAPHORE;
+  }
+
+  /** The key of the number of permits. */
+  public String permitsKey() {
+    return range.first();
+  }
+
+  /** Whether a key is the permits key. */
+  public boolean isPermits(String key) {
+    return isSemaphore() && key.equals(permitsKey());
+  }
+
+  /** Whether a key is an entry. In the shared layout, the range may contain other keys. */
+  public boolean isEntry(KeyValue stored) {
+    return !isPermits(stored.key()) && keys.isRequest(range, stored);
+  }
+
+  /** Appends the read of a short queue. It is unsorted, since sorting makes etcd read all keys. */
+  public List<Op> limited(Op... before) {
+    return with(Op.inOrder(range, READ_LIMIT), before);
+  }
+
+  /** Appends the read of the whole queue. */
+  public List<Op> whole(Op... before) {
+    return with(Op.inOrder(range, 0), before);
+  }
+
+  private static List<Op> with(Op entries, Op... before) {
+    List<Op> steps = new ArrayList<>(List.of(before));
+    steps.add(entries);
+
+    return steps;
+  }
+
+  /** Finds any one entry, skipping the permits key. If there is an entry, there is a holder. */
+  public Op anyEntry() {
+    return Op.any(new KeyRange(range.first() + '!', range.end()));
+  }
+
+  /** Decodes the result of {@link #limited} or {@link #whole}, which starts at an index. */
+  public QueueSnapshot snapshot(List<Found> steps, int at) {
+    Found found = steps.get(at);
+    // The permits key sorts first, so a limited read includes it.
+    return found.isAll() ? snapshot(found.keys()) : unread(found.keys());
+  }
+
+  /** Decodes all keys of the resource. */
+  public QueueSnapshot snapshot(List<KeyValue> stored) {
+    return QueueSnapshot.of(
+        resource,
+        permits(stored),
+        stored.stream()
+            .filter(this::isEntry)
+            .map(this::entry)
+            .sorted(Comparator.comparingLong(QueueEntry::sequence))
+            .toList());
+  }
+
+  /** Decodes only the permits. */
+  public QueueSnapshot unread(List<KeyValue> stored) {
+    return QueueSnapshot.unread(resource, permits(stored));
+  }
+
+  private Optional<PermitsText> permits(List<KeyValue> stored) {
+    return stored.stream()
+        .filter(each -> isPermits(each.key()))
+        .findFirst()
+        .map(each -> PermitsText.parse(each.value()));
+  }
+
+  /** Decodes an entry. Another program's has no request id, so one is derived from its key. */
+  public QueueEntry entry(KeyValue stored) {
+    EntryText text = EntryText.parse(stored.value());
+    long created = stored.createRevision();
+    String id =
+        text.request().isEmpty()
+            ? Keys.requestOf(range, stored.key()).value() + "@" + created
+            : text.request();
+    return new QueueEntry(
+        new RequestId(id), stored.key(), stored.lease(), created, stored.modRevision(), text);
+  }
+
+  /** The reads that check whether entries exist. */
+  public static List<Op> lookUp(List<QueueEntry> entries) {
+    return entries.stream().map(entry -> Op.look(entry.key())).toList();
+  }
+
+  /** The entries that {@link #lookUp} did not find. */
+  public static List<QueueEntry> missing(List<QueueEntry> entries, List<Found> found) {
+    return IntStream.range(0, entries.size())
+        .filter(i -> !found.get(i).isCreatedAt(entries.get(i).sequence()))
+        .mapToObj(entries::get)
+        .toList();
+  }
+}

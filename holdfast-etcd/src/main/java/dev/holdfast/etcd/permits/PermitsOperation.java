@@ -1,0 +1,91 @@
+package dev.holdfast.etcd.permits;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.permits.PermitsWrite.Result;
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.store.codec.PermitsText;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Changes a semaphore's permits: reads the queue, writes if it is unchanged, and otherwise retries.
+ */
+public final class PermitsOperation {
+  private static final int TRIES = 50;
+
+  private final Cluster cluster;
+  private final EtcdEntryStore store;
+  private final PermitsChange change;
+  private final QueueLayout layout;
+  private final long deadlineNanos;
+
+  /** Prepares one call. */
+  public PermitsOperation(Cluster cluster, EtcdEntryStore store, PermitsChange change) {
+    this.cluster = cluster;
+    this.store = store;
+    this.change = change;
+    this.layout = new QueueLayout(cluster.keys(), change.semaphore());
+    this.deadlineNanos = store.deadline();
+  }
+
+  /** Runs the call. */
+  public CompletableFuture<PermitsAnswer> run() {
+    return attempt(TRIES);
+  }
+
+  private CompletableFuture<PermitsWrite> read() {
+    return store
+        .readWithSession(layout, deadlineNanos)
+        .thenApply(seen -> new PermitsWrite(cluster, store.session(), change, seen, deadlineNanos));
+  }
+
+  private CompletableFuture<PermitsAnswer> attempt(int tries) {
+    return read().thenCompose(write -> apply(write, tries));
+  }
+
+  private CompletableFuture<PermitsAnswer> apply(PermitsWrite write, int tries) {
+    Optional<PermitsAnswer> known = write.update.answerWithoutWrite();
+    if (known.isPresent()) {
+      return completedFuture(known.get());
+    }
+    var changed = new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, write.update.permits());
+    return write
+        .run()
+        .thenCompose(
+            result ->
+                switch (result) {
+                  case WRITTEN -> completedFuture(changed);
+                  case TOMBSTONE -> removeTombstone(TRIES).thenApply(removed -> changed);
+                  case CONFLICT ->
+                      mayRetry(tries)
+                          ? attempt(tries - 1)
+                          : failedFuture(store.contended(change.semaphore()));
+                });
+  }
+
+  /** Best effort: a tombstone that remains counts as "not set". */
+  private CompletableFuture<Void> removeTombstone(int tries) {
+    return read()
+        .thenCompose(
+            write ->
+                write.update.queue().permits().filter(PermitsText::deleted).isPresent()
+                    ? write.run()
+                    : completedFuture(Result.WRITTEN))
+        .thenCompose(
+            result ->
+                result != Result.WRITTEN && mayRetry(tries)
+                    ? removeTombstone(tries - 1)
+                    : completedFuture(null))
+        .exceptionally(failure -> null);
+  }
+
+  private boolean mayRetry(int tries) {
+    return tries > 1 && cluster.calls().leavesTime(deadlineNanos);
+  }
+}

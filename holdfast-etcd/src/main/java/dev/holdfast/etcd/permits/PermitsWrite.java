@@ -1,0 +1,169 @@
+package dev.holdfast.etcd.permits;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.PermitsChange.Action;
+import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.ordered.PermitsUpdate;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * One attempt to write a semaphore's permits, and to remove the waiters that can no longer be
+ * served.
+ *
+ * <p>A holder that leaves after the queue was read can promote a waiter, whose entry must then
+ * stay. Range comparisons do not see deletions, so a reduction compares each holder. If they do not
+ * fit into one transaction, it writes the number and reads the queue atomically, and then records
+ * who held at that moment. In between, a promoted waiter may appear to wait, which is safe because
+ * nobody overtakes it and {@link PermitsText#unsettled} protects its entry.
+ */
+final class PermitsWrite {
+
+  enum Result {
+    WRITTEN,
+    /** Deleted, but the key remains: without it, every remaining entry would count as a holder. */
+    TOMBSTONE,
+    /** Nothing was written, because the queue or the session has changed. */
+    CONFLICT
+  }
+
+  /** Waiters that one transaction removes, if the server allows as many. */
+  private static final int BATCH = 100;
+
+  private final Cluster cluster;
+  private final PermitsChange change;
+  private final long deadlineNanos;
+  private final QueueLayout layout;
+  private final long revision;
+  private final QueueSnapshot queue;
+  final PermitsUpdate update;
+  private final List<Compare> unchanged;
+  private final boolean deletes;
+
+  /** Starts from the answer of {@link EtcdEntryStore#readWithSession}. */
+  PermitsWrite(
+      Cluster cluster, long session, PermitsChange change, TxnAnswer seen, long deadlineNanos) {
+    this.cluster = cluster;
+    this.change = change;
+    this.deadlineNanos = deadlineNanos;
+    this.layout = new QueueLayout(cluster.keys(), change.semaphore());
+    this.revision = seen.revision();
+    this.queue = layout.snapshot(seen.steps(), 1);
+    this.update = new PermitsUpdate(change, queue);
+    this.deletes = change.action() == Action.DELETE;
+    this.unchanged =
+        List.of(
+            Compare.writtenAt(cluster.keys().session(session), seen.steps().get(0).modRevision()),
+            Compare.unchangedSince(layout.range(), revision),
+            queue.permits().isPresent()
+                ? Compare.present(layout.permitsKey())
+                : Compare.absent(layout.permitsKey()));
+  }
+
+  CompletableFuture<Result> run() {
+    List<Compare> conditions = new ArrayList<>(unchanged);
+    if (update.permits() < queue.capacity() && !queue.waiters().isEmpty()) {
+      queue.holders().forEach(holder -> conditions.add(exists(holder)));
+    }
+    return cluster
+        .calls()
+        .txnLimit()
+        .fit(limit -> conditions.size() <= limit ? inOneStep(conditions, limit) : inTwoSteps());
+  }
+
+  private CompletableFuture<Result> inOneStep(List<Compare> conditions, int limit) {
+    List<QueueEntry> refused = update.refused();
+    int batch = batch(refused, limit);
+    boolean removesKey = deletes && batch == queue.waiters().size();
+    List<Op> ops = new ArrayList<>();
+    ops.add(removesKey ? Op.delete(layout.permitsKey()) : put(update.after()));
+    refused.subList(0, batch).forEach(waiter -> ops.add(Op.delete(waiter.key())));
+    return commit(
+        conditions,
+        ops,
+        deletes && !removesKey,
+        answer -> remove(refused.subList(batch, refused.size()), answer.revision()));
+  }
+
+  private CompletableFuture<Result> inTwoSteps() {
+    List<Op> ops = new ArrayList<>(layout.whole());
+    ops.add(put(update.after().unsettledUpTo(revision)));
+    return commit(unchanged, ops, deletes, this::settle);
+  }
+
+  private CompletableFuture<Result> commit(
+      List<Compare> conditions,
+      List<Op> ops,
+      boolean tombstone,
+      Function<TxnAnswer, CompletableFuture<Void>> followUp) {
+    return cluster
+        .calls()
+        .once(Rpcs.txn(conditions, ops, List.of()), deadlineNanos)
+        .thenCompose(
+            answer ->
+                answer.held()
+                    ? followUp
+                        .apply(answer)
+                        .thenApply(done -> tombstone ? Result.TOMBSTONE : Result.WRITTEN)
+                    : CompletableFuture.completedFuture(Result.CONFLICT));
+  }
+
+  /** If another change comes first, refused waiters remove themselves at their next check. */
+  private CompletableFuture<Void> settle(TxnAnswer first) {
+    PermitsUpdate exact = new PermitsUpdate(change, layout.snapshot(first.steps(), 0));
+    return ifStillAt(first.revision(), List.of(put(exact.after())))
+        .thenCompose(
+            answer -> remove(answer.held() ? exact.refused() : List.of(), answer.revision()));
+  }
+
+  /** Each is compared separately: it may have left, and a newer request may have its key. */
+  private CompletableFuture<Void> remove(List<QueueEntry> waiters, long written) {
+    if (waiters.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return cluster
+        .calls()
+        .txnLimit()
+        .fit(
+            limit -> {
+              int batch = batch(waiters, limit);
+              List<Op> deletions =
+                  waiters.stream()
+                      .limit(batch)
+                      .map(waiter -> Op.onlyIf(exists(waiter), Op.delete(waiter.key())))
+                      .toList();
+              return ifStillAt(written, deletions)
+                  .thenCompose(answer -> remove(waiters.subList(batch, waiters.size()), written));
+            });
+  }
+
+  /** Applies operations unless the permits were changed again. */
+  private CompletableFuture<TxnAnswer> ifStillAt(long written, List<Op> ops) {
+    List<Compare> conditions = List.of(Compare.writtenAt(layout.permitsKey(), written));
+    return cluster.calls().repeat(Rpcs.txn(conditions, ops, List.of()), deadlineNanos);
+  }
+
+  private Op put(PermitsText text) {
+    return Op.put(layout.permitsKey(), text.format());
+  }
+
+  /** Leaves room for the permits key, or for one level of nesting. */
+  private static int batch(List<QueueEntry> waiters, int limit) {
+    return Math.min(waiters.size(), Math.min(BATCH, limit - 1));
+  }
+
+  private static Compare exists(QueueEntry entry) {
+    return Compare.createdAt(entry.key(), entry.sequence());
+  }
+}

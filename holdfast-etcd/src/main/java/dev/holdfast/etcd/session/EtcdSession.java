@@ -1,0 +1,289 @@
+package dev.holdfast.etcd.session;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.etcd.connection.CallFailedException;
+import dev.holdfast.etcd.connection.Calls;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.KeepAlive;
+import dev.holdfast.etcd.connection.Watches;
+import dev.holdfast.etcd.entry.BatchAcquire;
+import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.hold.MinimumHold;
+import dev.holdfast.etcd.latch.LatchOperation;
+import dev.holdfast.etcd.latch.Latches;
+import dev.holdfast.etcd.layout.Keys;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.permits.PermitsOperation;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.LatchAnswer;
+import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.ordered.OrderedSession;
+import dev.holdfast.store.ordered.PendingReleases;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.SessionGoneException;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SessionEventDispatcher;
+import java.lang.System.Logger;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A session in etcd: a lease and the keys attached to it. Thread-safe. */
+final class EtcdSession extends OrderedSession implements EntrySession {
+  private static final Logger LOGGER = System.getLogger(EtcdSession.class.getName());
+  private static final int RENEWALS_PER_TTL = 6;
+
+  private final Cluster cluster;
+  private final Calls calls;
+  private final EtcdEntryStore entries;
+  private final Latches latches;
+  private final PendingReleases releases;
+  private final Duration ttl;
+  private final Map<RequestId, MinimumHold> holds = new ConcurrentHashMap<>();
+  private final CompletableFuture<Watches.Watch> watch = new CompletableFuture<>();
+
+  EtcdSession(
+      Cluster cluster,
+      EtcdEntryStore entries,
+      Latches latches,
+      PendingReleases releases,
+      Duration ttl,
+      SessionListener listener) {
+    super(entries, cluster.context(), releases, new SessionEventDispatcher(listener));
+    this.cluster = cluster;
+    this.calls = cluster.calls();
+    this.entries = entries;
+    this.latches = latches;
+    this.releases = releases;
+    this.ttl = ttl;
+  }
+
+  void startWatching() {
+    KeyRange keys = cluster.keys().aboutSession(lease());
+    watch.complete(cluster.watches().watch(keys, new SessionWatcher(cluster, this)));
+  }
+
+  long lease() {
+    return entries.session();
+  }
+
+  EtcdEntryStore entries() {
+    return entries;
+  }
+
+  @Override
+  public String id() {
+    return Keys.sessionId(lease());
+  }
+
+  @Override
+  public Duration ttl() {
+    return ttl;
+  }
+
+  @Override
+  public String keyOf(ResourceId resource, RequestId id) {
+    // A finished request has no entry, so any key fails the comparison.
+    return entries.slots().find(id).orElseGet(() -> cluster.keys().request(resource, lease(), 0));
+  }
+
+  @Override
+  public CompletionStage<RenewAnswer> renew(List<Known> held) {
+    return call("", RenewAnswer.GONE, () -> keepAlive(held));
+  }
+
+  private CompletionStage<RenewAnswer> keepAlive(List<Known> held) {
+    Duration limit = Collections.min(List.of(ttl.dividedBy(RENEWALS_PER_TTL), calls.timeout()));
+    long validUntilNanos = cluster.context().time().nanos() + ttl.toNanos();
+    CompletableFuture<Void> checked = checkHeld(held, granted -> findMissing(granted, limit));
+    return new KeepAlive(cluster, lease())
+        .secondsLeft(limit)
+        .thenCombine(checked, (seconds, done) -> seconds)
+        .thenCompose(
+            seconds -> {
+              if (seconds <= 0) {
+                throw new SessionGoneException();
+              }
+              revocations().redeliver();
+              return Futures.forEach(holds.values(), hold -> hold.renewed(validUntilNanos, limit));
+            })
+        .thenApply(covered -> RenewAnswer.RENEWED);
+  }
+
+  /** A failure does not fail the renewal; the next one checks again. */
+  private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> held, Duration limit) {
+    return calls
+        .txnLimit()
+        .read(QueueLayout.lookUp(held), rpc -> calls.inTurn(rpc, limit))
+        .thenApply(found -> QueueLayout.missing(held, found))
+        .exceptionally(
+            failure -> {
+              if (cluster.errors().of(failure, "") instanceof StoreRefusedException refused) {
+                LOGGER.log(
+                    Logger.Level.WARNING,
+                    "Cannot check whether held locks were deleted: {0}",
+                    refused.getMessage());
+              }
+              return List.of();
+            });
+  }
+
+  @Override
+  public CompletionStage<List<RequestAnswer>> requestTogether(
+      List<Request> requests, boolean allOrNone) {
+    List<ResourceId> locks = requests.stream().map(Request::resource).toList();
+    return call(
+        locks.get(0).name(),
+        List.of(new RequestAnswer.Gone()),
+        () ->
+            releases
+                .done(locks::contains)
+                .thenCompose(
+                    done -> new BatchAcquire(cluster, this, entries, requests, allOrNone).run()));
+  }
+
+  @Override
+  public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
+    return resource.kind() == ResourceKind.LATCH
+        ? call(
+            resource.name(),
+            new ReleaseAnswer(Outcome.GONE, false),
+            () -> onLatch(resource).leave(id))
+        : super.release(resource, id);
+  }
+
+  @Override
+  protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
+    MinimumHold hold = holds.get(id);
+    if (hold == null) {
+      return super.remove(resource, id);
+    }
+    ReleaseAnswer released = new ReleaseAnswer(Outcome.RELEASED, false);
+    return entries
+        .epoch()
+        .current(calls.deadline())
+        .thenCompose(fenced -> hold.detach())
+        .thenCompose(detached -> detached ? completedFuture(released) : super.remove(resource, id));
+  }
+
+  @Override
+  public void forget(RequestId id) {
+    holds.remove(id);
+    super.forget(id);
+  }
+
+  @Override
+  protected CompletableFuture<Boolean> isHeld(ResourceId resource) {
+    return calls
+        .repeat(Rpcs.read(new QueueLayout(cluster.keys(), resource).anyEntry()), calls.deadline())
+        .thenApply(answer -> !answer.steps().get(0).keys().isEmpty());
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    return withGrant(
+        resource,
+        id,
+        entry ->
+            holds
+                .computeIfAbsent(
+                    id, same -> new MinimumHold(cluster, this, entries, resource, entry))
+                .set(minimum));
+  }
+
+  /** Stores a minimum hold, if the request was granted. */
+  CompletionStage<HoldAnswer> withGrant(
+      ResourceId resource, RequestId id, Function<QueueEntry, CompletionStage<HoldAnswer>> write) {
+    HoldAnswer none = HoldAnswer.NOT_HOLDING;
+    return call(resource.name(), none, () -> held(id).map(write).orElse(completedFuture(none)));
+  }
+
+  @Override
+  public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
+    return call(
+        change.semaphore().name(),
+        new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0),
+        () -> new PermitsOperation(cluster, entries, change).run());
+  }
+
+  @Override
+  public CompletionStage<Void> acknowledge(RequestId id) {
+    Op delete = Op.delete(cluster.keys().revocation(lease(), id));
+    return call(
+            "",
+            0L,
+            () -> calls.repeat(Rpcs.read(delete), calls.deadline()).thenApply(TxnAnswer::revision))
+        .thenAccept(revision -> revocations().deleted(id, revision));
+  }
+
+  @Override
+  public CompletionStage<LatchAnswer> latch(LatchRequest request) {
+    return call(
+        request.latch().name(),
+        new LatchAnswer.Gone(),
+        () -> onLatch(request.latch()).run(request));
+  }
+
+  private LatchOperation onLatch(ResourceId latch) {
+    return new LatchOperation(cluster, latches, entries, events(), latch);
+  }
+
+  @Override
+  public CompletionStage<Void> close() {
+    return closeWith(
+        () ->
+            Futures.forEach(holds.values(), MinimumHold::detach)
+                .thenCompose(done -> calls.repeat(Rpcs.revoke(lease()), calls.deadline()))
+                .thenAccept(revoked -> {}));
+  }
+
+  @Override
+  protected void onEnd() {
+    var unused = watch.thenAccept(Watches.Watch::end);
+    latches.leaveAll(lease());
+  }
+
+  @Override
+  protected <T extends @Nullable Object> CompletableFuture<T> callOrElse(
+      String lockName,
+      Supplier<CompletionStage<T>> ifGone,
+      Supplier<CompletionStage<T>> operation) {
+    return cluster.closed()
+        ? failedFuture(cluster.errors().unavailable("was closed", lockName, null))
+        : super.callOrElse(lockName, ifGone, operation);
+  }
+
+  @Override
+  protected RuntimeException translate(Throwable failure, String lockName) {
+    return CallFailedException.saysNoLease(failure)
+        ? new SessionGoneException()
+        : cluster.errors().of(failure, lockName);
+  }
+}

@@ -1,0 +1,84 @@
+package dev.holdfast.etcd.session;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.etcd.connection.CallFailedException;
+import dev.holdfast.etcd.connection.Calls;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.entry.SessionEpoch;
+import dev.holdfast.etcd.latch.Latches;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.ordered.PendingReleases;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Opens a client's sessions: grants a lease and writes the session's key. After an unknown outcome
+ * it tries a new lease and lets the first expire. Thread-safe.
+ */
+public final class SessionOpener {
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final Cluster cluster;
+  private final Calls calls;
+  private final PendingReleases releases;
+  private final Latches latches;
+
+  /** The sessions record their releases in {@code releases}. */
+  public SessionOpener(Cluster cluster, PendingReleases releases) {
+    this.cluster = cluster;
+    this.calls = cluster.calls();
+    this.releases = releases;
+    this.latches = new Latches(cluster);
+  }
+
+  /** Opens a session. Its TTL is rounded up to whole seconds. */
+  public CompletionStage<StoreSession> open(Duration ttl, SessionListener listener) {
+    long seconds = Math.max(1, ttl.plusNanos(999_999_999).toSeconds());
+    return open(seconds, listener, calls.deadline(), calls.attempts());
+  }
+
+  private CompletableFuture<StoreSession> open(
+      long seconds, SessionListener listener, long deadlineNanos, int attempts) {
+    long lease = RANDOM.nextLong() >>> 1 | 1;
+    return calls
+        .once(Rpcs.grant(lease, seconds), deadlineNanos)
+        .thenCompose(
+            granted -> register(lease, Duration.ofSeconds(granted), listener, deadlineNanos))
+        .exceptionallyCompose(
+            failure ->
+                attempts > 1
+                        && CallFailedException.passes(failure)
+                        && calls.leavesTime(deadlineNanos)
+                    ? open(seconds, listener, deadlineNanos, attempts - 1)
+                    : failedFuture(failure));
+  }
+
+  private CompletableFuture<StoreSession> register(
+      long lease, Duration ttl, SessionListener listener, long deadlineNanos) {
+    String key = cluster.keys().session(lease);
+    Op put = Op.put(key, SessionEpoch.sessionRecord(cluster.context()), lease);
+    Rpc<TxnAnswer> txn =
+        Rpcs.txn(List.of(Compare.absent(key)), List.of(put), List.of(Op.look(key)));
+    return calls
+        .repeat(txn, deadlineNanos)
+        .thenApply(
+            answer -> {
+              long epoch = answer.held() ? answer.revision() : answer.steps().get(0).modRevision();
+              var entries = new EtcdEntryStore(cluster, lease, epoch);
+              var session = new EtcdSession(cluster, entries, latches, releases, ttl, listener);
+              session.startWatching();
+              return cluster.keys().isShared() ? new ConcurrencySession(cluster, session) : session;
+            });
+  }
+}

@@ -1,0 +1,76 @@
+package dev.holdfast.etcd.session;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.Watches;
+import dev.holdfast.etcd.layout.Keys;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.WatchMessage.Event;
+import dev.holdfast.spi.RequestId;
+import java.util.List;
+
+/** Watches a session's keys for its expiry, for new waiters and for revocations. */
+final class SessionWatcher implements Watches.Watcher {
+
+  private final Cluster cluster;
+  private final EtcdSession session;
+  private final String record;
+  private final String wait;
+  private final KeyRange revocations;
+
+  SessionWatcher(Cluster cluster, EtcdSession session) {
+    this.cluster = cluster;
+    this.session = session;
+    this.record = cluster.keys().session(session.lease());
+    this.wait = cluster.keys().waitOf(session.lease());
+    this.revocations = cluster.keys().revocations(session.lease());
+  }
+
+  @Override
+  public void onBegun(long revision) {
+    cluster
+        .calls()
+        .repeat(Rpcs.read(Op.look(record), Op.inOrder(revocations, 0)), cluster.calls().deadline())
+        .thenAccept(
+            answer -> {
+              if (answer.steps().get(0).keys().isEmpty()) {
+                session.expire();
+              }
+              answer.steps().get(1).keys().forEach(this::revoked);
+            })
+        // The next renewal also detects an expired session.
+        .exceptionally(failure -> null);
+  }
+
+  @Override
+  public void onEvents(long revision, List<Event> events) {
+    for (Event event : events) {
+      if (event.deleted() && event.key().key().equals(record)) {
+        session.expire();
+      } else if (!event.deleted() && event.key().key().equals(wait)) {
+        session.othersWait(new RequestId(event.key().value()));
+      } else if (event.key().key().startsWith(revocations.first())) {
+        if (event.deleted()) {
+          session.revocations().deleted(requestOf(event.key()), event.key().modRevision());
+        } else {
+          revoked(event.key());
+        }
+      }
+    }
+  }
+
+  private void revoked(KeyValue notice) {
+    session.revocations().written(requestOf(notice), notice.value(), notice.modRevision());
+  }
+
+  private RequestId requestOf(KeyValue notice) {
+    return Keys.requestOf(revocations, notice.key());
+  }
+
+  @Override
+  public void onBroken() {
+    session.othersMayWait();
+  }
+}

@@ -1,0 +1,109 @@
+package dev.holdfast.etcd.watch;
+
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.WatchMessage.Event;
+import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * A local copy of one resource's queue, updated from watch events. Confined to the watch's serial.
+ */
+final class QueueMirror {
+
+  private final QueueLayout layout;
+  private final Map<String, QueueEntry> entries = new HashMap<>();
+
+  /** The entries by create revision. */
+  private final TreeMap<Long, QueueEntry> inOrder = new TreeMap<>();
+
+  private Optional<PermitsText> permits = Optional.empty();
+  private long revision;
+
+  /** Events up to this revision are part of what was read. */
+  private long begun;
+
+  QueueMirror(QueueLayout layout) {
+    this.layout = layout;
+  }
+
+  /** Replaces the content with the result of a read. */
+  void begin(long at, List<KeyValue> stored) {
+    entries.clear();
+    inOrder.clear();
+    permits = Optional.empty();
+    stored.forEach(this::write);
+    revision = at;
+    begun = at;
+  }
+
+  /** Applies an event, and returns the entry that it deleted, if any. */
+  Optional<QueueEntry> apply(Event event) {
+    if (event.key().modRevision() <= begun) {
+      return Optional.empty();
+    }
+    revision = Math.max(revision, event.key().modRevision());
+    if (event.deleted()) {
+      return delete(event.key().key());
+    }
+    write(event.key());
+    return Optional.empty();
+  }
+
+  private void write(KeyValue stored) {
+    if (layout.isPermits(stored.key())) {
+      permits = Optional.of(PermitsText.parse(stored.value()));
+      return;
+    }
+    if (!layout.isEntry(stored)) {
+      return;
+    }
+    delete(stored.key());
+    QueueEntry entry = layout.entry(stored);
+    entries.put(entry.key(), entry);
+    inOrder.put(entry.sequence(), entry);
+  }
+
+  private Optional<QueueEntry> delete(String key) {
+    if (layout.isPermits(key)) {
+      permits = Optional.empty();
+      return Optional.empty();
+    }
+    QueueEntry deleted = entries.remove(key);
+    if (deleted != null) {
+      inOrder.remove(deleted.sequence());
+    }
+    return Optional.ofNullable(deleted);
+  }
+
+  /** Whether an entry that was created at a revision has been deleted since. */
+  boolean lacks(String key, long created) {
+    return revision >= created && !has(key, created);
+  }
+
+  int size() {
+    return entries.size();
+  }
+
+  /** The revision of the last change that is known. */
+  long revision() {
+    return revision;
+  }
+
+  /** Whether the key still belongs to the entry created at this revision. */
+  boolean has(String key, long created) {
+    QueueEntry entry = entries.get(key);
+    return entry != null && entry.sequence() == created;
+  }
+
+  /** The holders and the first waiters. */
+  QueueSnapshot front() {
+    return QueueSnapshot.front(layout.resource(), permits, inOrder.values());
+  }
+}

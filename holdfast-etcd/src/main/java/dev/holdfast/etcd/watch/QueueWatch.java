@@ -1,0 +1,165 @@
+package dev.holdfast.etcd.watch;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.Watches;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.WatchMessage.Event;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.store.ordered.EntryStore.Observer;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Mirrors the queue of a resource while a session waits for it. The watch starts at the present
+ * revision and is followed by one read, again after every reconnect. Confined to the serial of
+ * {@link QueueWatches}.
+ */
+final class QueueWatch implements Watches.Watcher {
+  private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
+
+  private final Cluster cluster;
+  private final QueueLayout layout;
+  private final Serial serial;
+  private final Map<RequestId, QueueEntry> waiters = new HashMap<>();
+  private final QueueMirror mirror;
+  private final List<Event> buffered = new ArrayList<>();
+  private final WatchStallDetector stallDetector;
+  private Observer observer;
+  private Watches.@Nullable Watch watch;
+  private boolean loaded;
+
+  // Identifies the read that may load the mirror.
+  private int generation;
+
+  // Read by any thread; a stale value only changes the size of a read.
+  private volatile boolean isLong;
+
+  QueueWatch(Cluster cluster, QueueLayout layout, Serial serial, Observer observer) {
+    this.cluster = cluster;
+    this.layout = layout;
+    this.serial = serial;
+    this.observer = observer;
+    this.mirror = new QueueMirror(layout);
+    this.stallDetector =
+        new WatchStallDetector(cluster, serial, mirror, () -> !isIdle(), this::reload);
+  }
+
+  void add(QueueEntry waiter, Observer current) {
+    observer = current;
+    waiters.put(waiter.id(), waiter);
+    if (watch == null) {
+      watch = cluster.watches().watch(layout.range(), this);
+    }
+    stallDetector.start();
+    if (loaded) {
+      report(List.of(waiter));
+    }
+  }
+
+  void remove(RequestId id) {
+    waiters.remove(id);
+  }
+
+  boolean isIdle() {
+    return waiters.isEmpty();
+  }
+
+  boolean isLong() {
+    return isLong;
+  }
+
+  void close() {
+    generation++;
+    if (watch != null) {
+      watch.end();
+      watch = null;
+    }
+  }
+
+  @Override
+  public void onBegun(long revision) {
+    serial.run(this::reload);
+  }
+
+  @Override
+  public void onBroken() {
+    serial.run(this::invalidate);
+  }
+
+  @Override
+  public void onEvents(long revision, List<Event> events) {
+    serial.run(
+        () -> {
+          buffered.addAll(events);
+          if (loaded) {
+            report(applyBuffered());
+          }
+        });
+  }
+
+  private List<QueueEntry> applyBuffered() {
+    List<QueueEntry> deleted = new ArrayList<>();
+    buffered.forEach(event -> mirror.apply(event).ifPresent(deleted::add));
+    buffered.clear();
+    return deleted;
+  }
+
+  private void invalidate() {
+    generation++;
+    loaded = false;
+    buffered.clear();
+  }
+
+  private void reload() {
+    invalidate();
+    read(generation);
+  }
+
+  private void read(int forGeneration) {
+    if (forGeneration == generation && watch != null) {
+      var unused =
+          cluster
+              .calls()
+              .repeat(Rpcs.read(layout.whole()), cluster.calls().deadline())
+              .whenComplete((answer, failure) -> serial.run(() -> load(forGeneration, answer)));
+    }
+  }
+
+  private void load(int forGeneration, @Nullable TxnAnswer answer) {
+    if (answer == null) {
+      var unused =
+          cluster
+              .context()
+              .scheduler()
+              .schedule(() -> serial.run(() -> read(forGeneration)), RETRY_NANOS);
+    } else if (forGeneration == generation) {
+      mirror.begin(answer.revision(), answer.steps().get(0).keys());
+      applyBuffered();
+      loaded = true;
+      report(List.copyOf(waiters.values()));
+    }
+  }
+
+  private void report(List<QueueEntry> possiblyDeleted) {
+    isLong = mirror.size() > QueueLayout.READ_LIMIT;
+    if (isIdle()) {
+      return;
+    }
+    QueueSnapshot front = mirror.front();
+    for (QueueEntry entry : possiblyDeleted) {
+      if (waiters.containsKey(entry.id()) && mirror.lacks(entry.key(), entry.sequence())) {
+        observer.onDeleted(entry, front);
+      }
+    }
+    observer.onQueue(front, false);
+  }
+}

@@ -1,0 +1,76 @@
+package dev.holdfast.etcd.watch;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.store.ordered.EntryStore;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The queue watches of one session. An idle watch lingers, so that the next waiter need not start
+ * it. Any thread may call; state changes only in tasks of the serial.
+ */
+public final class QueueWatches {
+  private static final long LINGER_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final Cluster cluster;
+  private final Serial serial = new Serial();
+  private final Map<ResourceId, QueueWatch> watches = new ConcurrentHashMap<>();
+  private final Set<ResourceId> recentlyUsed = new HashSet<>();
+
+  /** Starts without watches. */
+  public QueueWatches(Cluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Adds a waiter; idempotent. */
+  public void add(
+      QueueLayout layout, QueueEntry waiter, QueueSnapshot seen, EntryStore.Observer observer) {
+    serial.run(
+        () -> {
+          QueueWatch watch = watches.get(layout.resource());
+          if (watch == null) {
+            watch = new QueueWatch(cluster, layout, serial, observer);
+            watches.put(layout.resource(), watch);
+            closeWhenIdle(layout.resource(), watch);
+          } else {
+            recentlyUsed.add(layout.resource());
+          }
+          watch.add(waiter, observer);
+        });
+  }
+
+  /** Removes a waiter. */
+  public void remove(ResourceId resource, RequestId id) {
+    serial.run(
+        () -> Optional.ofNullable(watches.get(resource)).ifPresent(watch -> watch.remove(id)));
+  }
+
+  /** Whether a queue is known to be too long to read with each poll. */
+  public boolean isLong(ResourceId resource) {
+    QueueWatch watch = watches.get(resource);
+    return watch != null && watch.isLong();
+  }
+
+  private void closeWhenIdle(ResourceId resource, QueueWatch watch) {
+    Runnable check =
+        () -> {
+          if (recentlyUsed.remove(resource) || !watch.isIdle()) {
+            closeWhenIdle(resource, watch);
+          } else {
+            watches.remove(resource);
+            watch.close();
+          }
+        };
+    var unused = cluster.context().scheduler().schedule(() -> serial.run(check), LINGER_NANOS);
+  }
+}

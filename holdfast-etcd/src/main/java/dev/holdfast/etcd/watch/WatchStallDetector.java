@@ -1,0 +1,84 @@
+package dev.holdfast.etcd.watch;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.store.ordered.QueueEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Detects a watch that has stopped delivering events. While none arrive, it periodically checks
+ * that the holders still exist, and reloads the mirror if one does not. Confined to the watch's
+ * serial.
+ */
+final class WatchStallDetector {
+
+  /** The interval, which is jittered up to twice this value. */
+  private static final long LIMIT_NANOS = Duration.ofSeconds(5).toNanos();
+
+  private static final int PROBE_LIMIT = 100;
+
+  private final Cluster cluster;
+  private final Serial serial;
+  private final QueueMirror mirror;
+  private final BooleanSupplier awaited;
+  private final Runnable reload;
+  private final Random random = new Random();
+  private boolean scheduled;
+
+  WatchStallDetector(
+      Cluster cluster,
+      Serial serial,
+      QueueMirror mirror,
+      BooleanSupplier awaited,
+      Runnable reload) {
+    this.cluster = cluster;
+    this.serial = serial;
+    this.mirror = mirror;
+    this.awaited = awaited;
+    this.reload = reload;
+  }
+
+  /** Checks periodically for as long as there are waiters. */
+  void start() {
+    if (scheduled) {
+      return;
+    }
+    scheduled = true;
+    long revision = mirror.revision();
+    long nanos = LIMIT_NANOS + (long) (random.nextDouble() * LIMIT_NANOS);
+    var unused =
+        cluster.context().scheduler().schedule(() -> serial.run(() -> check(revision)), nanos);
+  }
+
+  private void check(long revision) {
+    scheduled = false;
+    if (!awaited.getAsBoolean()) {
+      return;
+    }
+    start();
+    List<QueueEntry> holders = mirror.front().holders();
+    if (mirror.revision() != revision || holders.isEmpty()) {
+      return;
+    }
+    List<QueueEntry> probed = holders.subList(0, Math.min(holders.size(), PROBE_LIMIT));
+
+    cluster
+        .calls()
+        .readEach(QueueLayout.lookUp(probed), cluster.calls().deadline())
+        .thenAccept(answer -> serial.run(() -> compare(probed, answer)))
+        // The next check retries.
+        .exceptionally(failure -> null);
+  }
+
+  private void compare(List<QueueEntry> probed, List<Found> answer) {
+    if (QueueLayout.missing(probed, answer).stream()
+        .anyMatch(entry -> mirror.has(entry.key(), entry.sequence()))) {
+      reload.run();
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package dev.holdfast.etcd.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.EtcdErrors;
+import dev.holdfast.etcd.connection.EtcdOptions;
+import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.latch.Latches;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer.Gone;
+import dev.holdfast.spi.RequestAnswer.Granted;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.ordered.PendingReleases;
+import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.testing.server.EtcdServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What arrives late has no effect. */
+class SessionEpochTest {
+
+  private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "late");
+
+  private EtcdServer server;
+  private TimerThread timer;
+  private Cluster cluster;
+  private EtcdSession session;
+
+  @BeforeEach
+  void open() {
+    server = EtcdServer.start();
+    timer = new TimerThread("holdfast-fence");
+    EtcdOptions options = EtcdOptions.of(StoreAddress.parse(server.uri()));
+    EtcdErrors errors = new EtcdErrors(options);
+    StoreContext context = new StoreContext("fence", "host", 1, new SystemTime(), timer);
+    cluster = new Cluster(options, errors, context);
+    // The first call takes long on a busy machine.
+    Visitor.await(cluster.check("hf/"));
+    session =
+        (EtcdSession)
+            Visitor.await(
+                new SessionOpener(cluster, new PendingReleases())
+                    .open(Duration.ofSeconds(30), new SessionLog()));
+  }
+
+  @AfterEach
+  void close() {
+    Visitor.await(cluster.close());
+    timer.close();
+    server.close();
+  }
+
+  private long epoch() {
+    return Visitor.await(session.entries().epoch().current(cluster.calls().deadline()));
+  }
+
+  /** The transaction of a request, as it may still be on its way. */
+  private Rpc<TxnAnswer> late(RequestId id, long epoch) {
+    String key = session.entries().slots().take(LOCK, id);
+    return Rpcs.txn(
+        List.of(
+            Compare.writtenAt(cluster.keys().session(session.lease()), epoch), Compare.absent(key)),
+        List.of(Op.put(key, "late", session.lease())),
+        List.of());
+  }
+
+  private static Request request(RequestId id) {
+    return new Request(id, LOCK, true, false, Optional.empty(), "", "");
+  }
+
+  @Test
+  void requestWithoutAnswer_thatArrivesAfterItsRelease_makesNoEntry() {
+    RequestId id = new RequestId("r1");
+    long sentWith = epoch();
+    session.entries().epoch().doubt(sentWith);
+
+    assertThat(Visitor.await(session.release(LOCK, id)).outcome()).isEqualTo(Outcome.NOT_HOLDING);
+    TxnAnswer arrived =
+        Visitor.await(cluster.calls().once(late(id, sentWith), cluster.calls().deadline()));
+
+    assertThat(arrived.held()).isFalse();
+    assertThat(server.raw().keys("hf/lock/")).isEmpty();
+    assertThat(epoch()).isGreaterThan(sentWith);
+  }
+
+  @Test
+  void requestsAfterADoubt_goOnWithTheNewEpoch() {
+    session.entries().epoch().doubt(epoch());
+    assertThat(Visitor.await(session.request(request(new RequestId("r1")))))
+        .isInstanceOf(Granted.class);
+    session.entries().epoch().doubt(epoch());
+    assertThat(Visitor.await(session.release(LOCK, new RequestId("r1"))).outcome())
+        .isEqualTo(Outcome.RELEASED);
+  }
+
+  @Test
+  void doubtAboutAnOldEpoch_isSettledAlready() {
+    long first = epoch();
+    session.entries().epoch().doubt(first);
+    long second = epoch();
+    session.entries().epoch().doubt(first);
+    assertThat(epoch()).isEqualTo(second);
+  }
+
+  @Test
+  void endedSession_isFoundWhenTheEpochIsRaised() {
+    session.entries().epoch().doubt(epoch());
+    server.raw().revoke(session.lease());
+    assertThat(Visitor.await(session.request(request(new RequestId("r1"))))).isEqualTo(new Gone());
+  }
+
+  /** The answer to a request may come before the watch tells of the session's end. */
+  @Test
+  void endedSession_whoseEndNobodyHasSeen_isFoundByEachKindOfRequest() {
+    EtcdSession one = unwatched();
+    EtcdSession several = unwatched();
+    server.raw().revoke(session.lease());
+    Request request = request(new RequestId("r1"));
+    assertThat(Visitor.await(one.request(request))).isEqualTo(new Gone());
+    assertThat(Visitor.await(several.requestTogether(List.of(request), true)))
+        .containsExactly(new Gone());
+  }
+
+  private EtcdSession unwatched() {
+    return new EtcdSession(
+        cluster,
+        new EtcdEntryStore(cluster, session.lease(), epoch()),
+        new Latches(cluster),
+        new PendingReleases(),
+        session.ttl(),
+        new SessionLog());
+  }
+}

@@ -1,0 +1,98 @@
+package dev.holdfast.etcd.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.LockView.Party;
+import dev.holdfast.etcd.layout.Keys;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.WatchMessage.Event;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.PermitsText;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class QueueMirrorTest {
+
+  private static final Keys KEYS = new Keys("hf");
+  private static final ResourceId SEMAPHORE = new ResourceId(ResourceKind.SEMAPHORE, "n");
+  private static final KeyRange RANGE = KEYS.requests(SEMAPHORE);
+
+  private final QueueMirror mirror = new QueueMirror(new QueueLayout(KEYS, SEMAPHORE));
+
+  private static KeyValue entry(String id, long created, long written, int units) {
+    String text = new EntryText(new RequestId(id), units, 0, Party.UNKNOWN).format();
+    return new KeyValue(key(id), text, created, written, 1);
+  }
+
+  private static String key(String id) {
+    return RANGE.first() + id;
+  }
+
+  private static KeyValue permits(int permits, long written) {
+    PermitsText text = new PermitsText(permits, 0, List.of());
+    return new KeyValue(RANGE.first(), text.format(), 1, written, 0);
+  }
+
+  private void write(KeyValue written) {
+    mirror.apply(new Event(false, written));
+  }
+
+  private void delete(String key, long at) {
+    mirror.apply(new Event(true, new KeyValue(key, "", 0, at, 0)));
+  }
+
+  private List<String> holders() {
+    return mirror.front().holders().stream().map(entry -> entry.id().value()).toList();
+  }
+
+  private List<String> waiters() {
+    return mirror.front().waiters().stream().map(entry -> entry.id().value()).toList();
+  }
+
+  @Test
+  void changes_moveTheFront() {
+    mirror.begin(5, List.of(entry("b", 4, 4, 2), permits(3, 1), entry("a", 3, 3, 2)));
+    write(entry("c", 6, 6, 1));
+    assertThat(holders()).containsExactly("a");
+    assertThat(waiters()).containsExactly("b", "c");
+
+    delete(key("a"), 7);
+    assertThat(holders()).containsExactly("b", "c");
+    assertThat(waiters()).isEmpty();
+  }
+
+  @Test
+  void entryWrittenAnew_keepsItsPlace() {
+    mirror.begin(5, List.of(permits(2, 1), entry("a", 3, 3, 2), entry("b", 4, 4, 1)));
+    write(entry("a", 3, 6, 1));
+    assertThat(holders()).containsExactly("a", "b");
+  }
+
+  @Test
+  void permits_areSetAndDeleted() {
+    mirror.begin(5, List.of(permits(1, 1), entry("a", 3, 3, 2)));
+    assertThat(holders()).isEmpty();
+    write(permits(2, 6));
+    assertThat(holders()).containsExactly("a");
+    delete(RANGE.first(), 7);
+    assertThat(mirror.front().isSet()).isFalse();
+    assertThat(mirror.front().isUnsatisfiable(Request.ALL)).isTrue();
+  }
+
+  @Test
+  void entryIsMissed_onlyIfItWouldHaveBeenSeen() {
+    mirror.begin(5, List.of(permits(1, 1)));
+    assertThat(mirror.lacks(key("a"), 4)).isTrue();
+    assertThat(mirror.lacks(key("a"), 6)).as("the watch is behind").isFalse();
+    write(entry("a", 6, 6, 1));
+    assertThat(mirror.lacks(key("a"), 6)).isFalse();
+    delete(key("a"), 7);
+    assertThat(mirror.lacks(key("a"), 6)).isTrue();
+  }
+}

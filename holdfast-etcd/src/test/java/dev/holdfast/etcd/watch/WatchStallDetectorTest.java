@@ -1,0 +1,104 @@
+package dev.holdfast.etcd.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockView.Party;
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.EtcdErrors;
+import dev.holdfast.etcd.connection.EtcdOptions;
+import dev.holdfast.etcd.layout.Keys;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.testing.server.EtcdServer;
+import dev.holdfast.testing.server.RawEtcd;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A watch that tells nothing although the holder has gone is found out. */
+class WatchStallDetectorTest {
+
+  private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "silent");
+  private static final String KEY = new Keys("hf").request(LOCK, 0x4711, 0);
+
+  /** What the store has answered so far of what looks into it. */
+  private static final String ANSWERED =
+      "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Txn\","
+          + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
+
+  private final BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
+  private final AtomicInteger readAnew = new AtomicInteger();
+  private EtcdServer server;
+  private RawEtcd raw;
+  private Cluster cluster;
+  private QueueMirror mirror;
+
+  @BeforeEach
+  void mirrorOfOneHolder_whoseWatchTellsNothing() {
+    server = EtcdServer.start();
+    raw = server.raw();
+    EtcdOptions options = EtcdOptions.of(StoreAddress.parse(server.uri()));
+    EtcdErrors errors = new EtcdErrors(options);
+    StoreContext context =
+        new StoreContext(
+            "silence",
+            "host",
+            1,
+            new SystemTime(),
+            (task, nanos) -> {
+              timers.add(task);
+              return () -> timers.remove(task);
+            });
+    cluster = new Cluster(options, errors, context);
+    // The first call takes long on a busy machine.
+    Visitor.await(cluster.check("hf/"));
+    raw.put(KEY, "", 0);
+    long created = raw.keys(KEY).get(0).createRevision();
+    mirror = new QueueMirror(new QueueLayout(cluster.keys(), LOCK));
+    String text = new EntryText(new RequestId("r"), Request.ALL, 0, Party.UNKNOWN).format();
+    mirror.begin(created, List.of(new KeyValue(KEY, text, created, created, 0)));
+    WatchStallDetector silence =
+        new WatchStallDetector(
+            cluster, new Serial(), mirror, () -> true, readAnew::incrementAndGet);
+    silence.start();
+  }
+
+  @AfterEach
+  void close() {
+    Visitor.await(cluster.close());
+    server.close();
+  }
+
+  @Test
+  void holderIsGone_allIsReadAnew() throws Exception {
+    raw.delete(KEY);
+    timers.take().run();
+    await().until(() -> readAnew.get() == 1);
+    assertThat(timers).as("what looks again").hasSize(1);
+  }
+
+  @Test
+  void holderIsThere_nothingIsRead() throws Exception {
+    long before = raw.metric(ANSWERED);
+    timers.take().run();
+    await().until(() -> raw.metric(ANSWERED) > before);
+    raw.delete(KEY);
+    timers.take().run();
+    await().until(() -> readAnew.get() == 1);
+  }
+}
