@@ -144,7 +144,12 @@ final class GrantTracker {
             store
                 .missing(unconfirmed, store.deadline())
                 .whenComplete(
-                    (missing, failure) -> serial.run(() -> confirmed(unconfirmed, missing)));
+                    (missing, failure) ->
+                        serial.run(
+                            () ->
+                                confirmed(
+                                    unconfirmed,
+                                    SessionGoneException.causes(failure) ? unconfirmed : missing)));
       }
     }
 

@@ -76,7 +76,9 @@ final class LeaseExpiry {
               deletions.computeIfPresent(
                   entry.id(),
                   (id, known) ->
-                      known.entry().equals(entry) ? schedule(entry, RETRY_NANOS, delete) : known);
+                      known.entry().equals(entry) && !SessionGoneException.causes(failure)
+                          ? schedule(entry, RETRY_NANOS, delete)
+                          : known);
               return null;
             });
   }

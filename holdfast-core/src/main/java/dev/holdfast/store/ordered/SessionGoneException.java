@@ -1,5 +1,8 @@
 package dev.holdfast.store.ordered;
 
+import dev.holdfast.store.support.Futures;
+import org.jspecify.annotations.Nullable;
+
 /**
  * An operation found that its session has ended. {@link OrderedSession} turns it into an answer.
  */
@@ -9,5 +12,9 @@ public final class SessionGoneException extends RuntimeException {
   /** Records no stack trace. */
   public SessionGoneException() {
     super("The session has ended", null, false, false);
+  }
+
+  static boolean causes(@Nullable Throwable failure) {
+    return failure != null && Futures.cause(failure) instanceof SessionGoneException;
   }
 }

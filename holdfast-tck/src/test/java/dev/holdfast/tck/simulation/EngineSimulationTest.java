@@ -1,6 +1,7 @@
 package dev.holdfast.tck.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -58,20 +59,41 @@ class EngineSimulationTest {
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void everySeed_keepsThePromises() {
+    playAll(false, SEEDS);
+  }
+
+  @Test
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  void orderedLayer_keepsThePromises() {
+    playAll(true, Math.max(1, SEEDS / 10));
+  }
+
+  @Test
+  void orderedLayer_overAMisorderedStore_isCaught() {
+    World world = new World(1, true, false);
+    ((EntryServer) world.space()).misordered = true;
+    try {
+      assertThatThrownBy(world::run).hasMessageContaining("says that it is held");
+    } finally {
+      world.end();
+    }
+  }
+
+  private void playAll(boolean ordered, int seeds) {
     Long one = Long.getLong("seed");
     if (one != null) {
-      play(one, true);
+      play(one, ordered, true);
       return;
     }
     int valid = 0;
-    for (long seed = 1; seed <= SEEDS; seed++) {
-      valid += play(seed, false);
+    for (long seed = 1; seed <= seeds; seed++) {
+      valid += play(seed, ordered, false);
     }
-    assertThat(valid).as("leases that were valid").isGreaterThan(SEEDS);
+    assertThat(valid).as("leases that were valid").isGreaterThan(seeds);
   }
 
-  private int play(long seed, boolean talkative) {
-    World world = new World(seed, talkative);
+  private int play(long seed, boolean ordered, boolean talkative) {
+    World world = new World(seed, ordered, talkative);
     try {
       world.run();
       assertThat(errors).isEmpty();

@@ -1,7 +1,6 @@
 package dev.holdfast.tck.simulation;
 
 import dev.holdfast.LockView;
-import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Token;
@@ -22,7 +21,7 @@ final class Oracle {
 
   private static final long UNHEARD_NANOS_MAX = Player.TTL.dividedBy(3).plusMillis(200).toNanos();
 
-  private final MemorySpaceView store;
+  private final SimulatedStore store;
   private final VirtualTime time;
   private final List<Held> leases = new ArrayList<>();
   private final Map<ResourceId, Long> highest = new HashMap<>();
@@ -35,7 +34,7 @@ final class Oracle {
   private final Map<Long, Long> unheardSinceNanos = new HashMap<>();
   private int valid;
 
-  Oracle(MemorySpaceView store, VirtualTime time) {
+  Oracle(SimulatedStore store, VirtualTime time) {
     this.store = store;
     this.time = time;
   }

@@ -169,14 +169,18 @@ final class Player {
     if (kind < 5) {
       Duration down = world.upTo(world.happens(0.5) ? TTL.dividedBy(3) : TTL.multipliedBy(3));
       world.tell(() -> this + " is cut off for " + down);
-      network.store().disconnect(down);
+      if (world.space() instanceof EntryServer server) {
+        server.cutOff(name, down);
+      } else {
+        network.store().disconnect(down);
+      }
     } else if (kind < 7) {
       world.tell(() -> this + " loses its session");
       world.oracle().rob(this);
       for (StoreSession session : network.store().sessions()) {
         world.space().endSession(session.id());
       }
-    } else if (kind < 9) {
+    } else if (kind < 9 && world.space() instanceof SimulatedStore.Memory) {
       double share = world.below(3) / 2.0;
       world.tell(() -> this + " finds another store process, lost " + share);
       if (share > 0) {

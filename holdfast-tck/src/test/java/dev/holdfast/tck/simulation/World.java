@@ -39,7 +39,7 @@ final class World {
 
   private final Random random;
   private final VirtualTime time;
-  private final MemorySpaceView space;
+  private final SimulatedStore space;
   private final Oracle oracle;
   private final List<Player> players = new ArrayList<>();
   private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
@@ -58,34 +58,42 @@ final class World {
   private int permits = 2;
   private int permitChanges;
 
-  World(long seed, boolean talkative) {
+  World(long seed, boolean ordered, boolean talkative) {
     this.talkative = talkative;
     random = new Random(seed);
     time = new VirtualTime(seed);
     String name = "simulation-" + UUID.randomUUID();
-    space = MemorySpaceView.open(name, time);
+    space =
+        ordered
+            ? new EntryServer(name, time, seed)
+            : new SimulatedStore.Memory("memory://" + name, MemorySpaceView.open(name, time));
     oracle = new Oracle(space, time);
     locks = 1 + below(2);
     quiet = happens(0.2);
     int count = 2 + below(3);
     for (int i = 0; i < count; i++) {
       Faults faults = new Faults(random.nextLong());
-      if (happens(0.7)) {
+      if (!ordered && happens(0.7)) {
         faults.delay(upTo(Duration.ofMillis(quiet || happens(0.6) ? 20 : 900)));
       }
       if (quiet) {
         faults.spoilMessages(0.5, 0.2);
-      } else if (happens(0.5)) {
+      } else if (!ordered && happens(0.5)) {
         faults.loseCalls(0.03, 0.03).spoilMessages(0.1, 0.1).arriveLate(0.5);
       }
       SkewedTime clock = new SkewedTime(time, below(9) - 4, Duration.ofMinutes(below(7) - 3));
-      players.add(
-          new Player(this, "player-" + i, BadNetwork.before("memory://" + name, faults), clock));
+      players.add(new Player(this, "player-" + i, BadNetwork.before(space.uri(), faults), clock));
+    }
+    if (space instanceof EntryServer server) {
+      // These faults occur below the ordered layer, between the steps of its operations.
+      server.setFaults(
+          upTo(Duration.ofMillis(quiet || happens(0.5) ? 20 : 600)),
+          quiet || happens(0.4) ? 0 : 0.03);
     }
     sharing = happens(0.5);
     operator =
         sharing
-            ? new VirtualSession(time, "memory://" + name, "operator", WAR.plus(PEACE).plus(PEACE))
+            ? new VirtualSession(time, space.uri(), "operator", WAR.plus(PEACE).plus(PEACE))
             : null;
     changePermits(Action.SET, permits);
   }
@@ -118,6 +126,9 @@ final class World {
     }
     step(WAR);
     players.forEach(Player::calm);
+    if (space instanceof EntryServer server) {
+      server.setFaults(Duration.ZERO, 0);
+    }
     step(PEACE);
     judgeTheEnd();
   }
@@ -143,6 +154,9 @@ final class World {
     players.forEach(player -> assertThat(player.complaints()).isEmpty());
     futures.forEach((future, what) -> assertThat(future).as(what).isDone());
     assertThat(space.resources()).as("left in the store").isEmpty();
+    if (space instanceof EntryServer server) {
+      assertThat(server.sessions.values()).noneMatch(session -> session.entries.isWatching());
+    }
     List<Thread> closing =
         players.stream().map(player -> new Thread(player.client()::close)).toList();
     closing.forEach(Thread::start);
@@ -215,7 +229,7 @@ final class World {
     return time;
   }
 
-  MemorySpaceView space() {
+  SimulatedStore space() {
     return space;
   }
 

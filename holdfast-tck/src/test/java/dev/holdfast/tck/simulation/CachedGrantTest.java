@@ -1,0 +1,45 @@
+package dev.holdfast.tck.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.ordered.OrderedSession;
+import dev.holdfast.tck.VirtualSession;
+import dev.holdfast.tck.time.VirtualTime;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Grants that the ordered layer derives from a cached queue. */
+class CachedGrantTest {
+  private static final ResourceId LOCK = VirtualSession.resource("k");
+
+  private final VirtualTime time = new VirtualTime();
+  private final EntryServer server = new EntryServer("cached-grant", time, 0);
+
+  @AfterEach
+  void close() {
+    server.close();
+  }
+
+  @Test
+  void afterALongWait_aDeletedEntryIsNotGranted() {
+    new VirtualSession(time, server.uri(), "holder").ask("a");
+    VirtualSession waiter = new VirtualSession(time, server.uri(), "waiter");
+    waiter.ask("b");
+    waiter.ask("c");
+    OrderedSession session = (OrderedSession) waiter.session;
+    time.advance(Duration.ofSeconds(1));
+
+    // The cache learns that b is first, but not that it was deleted.
+    server.delete(LOCK, entry -> entry.id().value().equals("a"));
+    server.entries(LOCK).pollFirstEntry();
+    time.settle();
+    assertThat(session.held(new RequestId("b"))).isEmpty();
+
+    ((FakeOrderedSession) session).entries.publish(LOCK);
+    time.settle();
+    assertThat(session.held(new RequestId("c"))).isPresent();
+  }
+}

@@ -1,0 +1,212 @@
+package dev.holdfast.tck.simulation;
+
+import dev.holdfast.LockView;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.ordered.EntryStore;
+import dev.holdfast.store.ordered.LockViews;
+import dev.holdfast.store.ordered.PermitsUpdate;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.tck.time.VirtualTime;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** A server with ordered entries, and the network in front of it. Runs in virtual time. */
+final class EntryServer implements SimulatedStore {
+  static final Map<String, EntryServer> RUNNING = new ConcurrentHashMap<>();
+  static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  final VirtualTime time;
+  final Map<Long, FakeOrderedSession> sessions = new TreeMap<>();
+
+  /**
+   * Like etcd: conditional writes and cached queues. Otherwise like ZooKeeper: listings of names.
+   */
+  final boolean transactional;
+
+  /** A planted fault: an enqueue reads the queue newest first. */
+  boolean misordered;
+
+  private final String name;
+  private final Random random;
+  private final Map<ResourceId, NavigableMap<Long, QueueEntry>> queues = new LinkedHashMap<>();
+  private final Map<ResourceId, PermitsText> permits = new HashMap<>();
+  private final Map<ResourceId, Long> writtenAt = new HashMap<>();
+  private final Map<String, Long> cutOffUntilNanos = new HashMap<>();
+  // The oracle inspects after every event.
+  private final Map<ResourceId, LockView> views = new HashMap<>();
+  private long revision = 1;
+  private long maxDelayNanos;
+  private double loss;
+
+  EntryServer(String name, VirtualTime time, long seed) {
+    this.name = name;
+    this.time = time;
+    this.random = new Random(seed);
+    this.transactional = seed % 2 == 0;
+    RUNNING.put(name, this);
+  }
+
+  void setFaults(Duration maxDelay, double lossRate) {
+    maxDelayNanos = maxDelay.toNanos();
+    loss = lossRate;
+    cutOffUntilNanos.clear();
+  }
+
+  void cutOff(String client, Duration duration) {
+    cutOffUntilNanos.put(client, time.elapsedNanos() + duration.toNanos());
+  }
+
+  /** Delivers a message late, in any order, or not at all. */
+  void send(String client, Runnable message) {
+    if (client.equals("operator")) {
+      var unused = time.schedule(message, 0);
+    } else if (random.nextDouble() >= loss
+        && time.elapsedNanos() >= cutOffUntilNanos.getOrDefault(client, 0L)) {
+      var unused =
+          time.schedule(message, (long) (maxDelayNanos * Math.pow(random.nextDouble(), 3)));
+    }
+  }
+
+  /** A round trip. A request that arrives after its timeout is fenced off. */
+  <T> CompletableFuture<T> call(String client, long timeoutNanos, Supplier<T> operation) {
+    CompletableFuture<T> response = new CompletableFuture<>();
+    Scheduler.Timer timeout =
+        time.schedule(
+            () -> response.completeExceptionally(unavailable()), Math.max(0, timeoutNanos));
+    send(
+        client,
+        () -> {
+          if (!response.isDone()) {
+            CompletableFuture<T> result = CompletableFuture.supplyAsync(operation, Runnable::run);
+            send(client, () -> Futures.pass(() -> result, response));
+          }
+        });
+    return response.whenComplete((value, failure) -> timeout.cancel());
+  }
+
+  StoreUnavailableException unavailable() {
+    return new StoreUnavailableException("No response", "", uri(), null);
+  }
+
+  long nextRevision() {
+    return ++revision;
+  }
+
+  NavigableMap<Long, QueueEntry> entries(ResourceId resource) {
+    return queues.computeIfAbsent(resource, first -> new TreeMap<>());
+  }
+
+  QueueSnapshot queue(ResourceId resource) {
+    return queue(resource, entries(resource).values());
+  }
+
+  QueueSnapshot queue(ResourceId resource, Collection<QueueEntry> entries) {
+    return QueueSnapshot.of(resource, Optional.ofNullable(permits.get(resource)), entries)
+        .at(revision);
+  }
+
+  boolean satisfies(ResourceId resource, long condition) {
+    return condition == EntryStore.IF_EMPTY
+        ? entries(resource).isEmpty()
+        : condition == EntryStore.ALWAYS || writtenAt.getOrDefault(resource, 0L) <= condition;
+  }
+
+  Optional<ResourceId> resourceOf(QueueEntry entry) {
+    return queues.keySet().stream()
+        .filter(resource -> entries(resource).containsKey(entry.sequence()))
+        .findFirst();
+  }
+
+  void put(ResourceId resource, QueueEntry entry) {
+    entries(resource).put(entry.sequence(), entry);
+    writtenAt.put(resource, revision);
+    changed(resource);
+  }
+
+  boolean delete(ResourceId resource, Predicate<QueueEntry> which) {
+    boolean deleted = entries(resource).values().removeIf(which);
+    if (deleted) {
+      changed(resource);
+    }
+    return deleted;
+  }
+
+  PermitsAnswer changePermits(PermitsChange change) {
+    ResourceId semaphore = change.semaphore();
+    PermitsUpdate update = new PermitsUpdate(change, queue(semaphore));
+    return update
+        .answerWithoutWrite()
+        .orElseGet(
+            () -> {
+              permits.put(semaphore, update.after());
+              writtenAt.put(semaphore, nextRevision());
+              entries(semaphore).values().removeAll(update.refused());
+              changed(semaphore);
+              return new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits());
+            });
+  }
+
+  private void changed(ResourceId resource) {
+    views.remove(resource);
+    sessions.values().forEach(session -> session.entries.publish(resource));
+  }
+
+  @Override
+  public String uri() {
+    return "entries://" + name;
+  }
+
+  @Override
+  public List<String> sessions() {
+    return sessions.values().stream().map(StoreSession::id).toList();
+  }
+
+  @Override
+  public List<ResourceId> resources() {
+    return queues.keySet().stream().filter(resource -> !entries(resource).isEmpty()).toList();
+  }
+
+  @Override
+  public LockView inspect(ResourceId resource) {
+    return views.computeIfAbsent(
+        resource,
+        same ->
+            LockViews.of(
+                resource, queue(resource), session -> Optional.of(Player.TTL), time.wallMillis()));
+  }
+
+  @Override
+  public void endSession(String id) {
+    long number = Long.parseLong(id);
+    FakeOrderedSession session = sessions.remove(number);
+    if (session != null) {
+      session.endedInServer();
+      resources().forEach(resource -> delete(resource, entry -> entry.session() == number));
+    }
+  }
+
+  @Override
+  public void close() {
+    RUNNING.remove(name);
+  }
+}

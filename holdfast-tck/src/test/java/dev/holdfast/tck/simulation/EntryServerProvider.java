@@ -1,0 +1,129 @@
+package dev.holdfast.tck.simulation;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.LockView;
+import dev.holdfast.LockView.Party;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.LockStoreProvider;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.ordered.LockViews;
+import dev.holdfast.store.ordered.QueueEntry;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** Connects {@code entries://NAME} to a running {@link EntryServer}. */
+public final class EntryServerProvider implements LockStoreProvider {
+  @Override
+  public Set<String> schemes() {
+    return Set.of("entries");
+  }
+
+  @Override
+  public LockStore create(StoreAddress address, StoreContext context) {
+    return new Store(Objects.requireNonNull(EntryServer.RUNNING.get(address.hosts())), context);
+  }
+
+  private record Store(EntryServer server, StoreContext context) implements LockStore {
+    private <T> CompletionStage<T> call(Supplier<T> operation) {
+      return server.call(context.clientName(), EntryServer.TIMEOUT.toNanos(), operation);
+    }
+
+    @Override
+    public String kind() {
+      return "entries";
+    }
+
+    @Override
+    public String address() {
+      return server.uri();
+    }
+
+    @Override
+    public Duration commandTimeout() {
+      // An acquire with a lease time has two deadlines.
+      return EntryServer.TIMEOUT.multipliedBy(3);
+    }
+
+    @Override
+    public Optional<Duration> recordTtl() {
+      return Optional.empty();
+    }
+
+    @Override
+    public boolean sharesUnits() {
+      return true;
+    }
+
+    @Override
+    public CompletionStage<Void> connect() {
+      return completedFuture(null);
+    }
+
+    @Override
+    public CompletionStage<StoreSession> openSession(
+        int shard, Duration ttl, SessionListener listener) {
+      return call(
+          () -> {
+            var entries = new FakeEntryStore(server, context.clientName());
+            var session = new FakeOrderedSession(server, entries, context, ttl, listener);
+            server.sessions.put(entries.session(), session);
+            session.extendInServer();
+            return session;
+          });
+    }
+
+    @Override
+    public CompletionStage<LockView> inspect(ResourceId resource) {
+      return call(() -> server.inspect(resource));
+    }
+
+    @Override
+    public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
+      return call(() -> LockViews.permits(server.queue(semaphore)));
+    }
+
+    @Override
+    public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
+      throw new UnsupportedOperationException("No player lists locks");
+    }
+
+    @Override
+    public CompletionStage<RevokeAnswer> revoke(
+        ResourceId resource, long sequence, OptionalLong token, boolean force) {
+      String notice = new RevocationText(resource, token, force, Party.UNKNOWN).format();
+      return call(
+          () ->
+              server
+                  .queue(resource)
+                  .revocable(sequence)
+                  .map(holder -> notifyHolder(holder, notice))
+                  .orElse(new RevokeAnswer.NotHeld()));
+    }
+
+    private RevokeAnswer notifyHolder(QueueEntry holder, String notice) {
+      FakeOrderedSession session = Objects.requireNonNull(server.sessions.get(holder.session()));
+      session.entries.push(() -> session.revocations().written(holder.id(), notice, 1));
+      return new RevokeAnswer.Noted(holder.id(), false);
+    }
+
+    @Override
+    public CompletionStage<Void> close() {
+      return completedFuture(null);
+    }
+  }
+}

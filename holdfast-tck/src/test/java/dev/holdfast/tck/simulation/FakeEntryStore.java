@@ -1,0 +1,207 @@
+package dev.holdfast.tck.simulation;
+
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.EntryStore;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.store.ordered.SessionGoneException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** One session's connection to an {@link EntryServer}. */
+final class FakeEntryStore implements EntryStore {
+  private record Watch(ResourceId resource, QueueEntry waiter, Observer observer) {}
+
+  private final EntryServer server;
+  private final String client;
+  private final long session;
+  // Clients close on threads of their own.
+  private final List<Watch> watches = new CopyOnWriteArrayList<>();
+
+  FakeEntryStore(EntryServer server, String client) {
+    this.server = server;
+    this.client = client;
+    this.session = server.nextRevision();
+  }
+
+  <T> CompletableFuture<T> call(long deadlineNanos, Supplier<T> operation) {
+    return server.call(
+        client,
+        deadlineNanos - server.time.nanos(),
+        () -> {
+          if (!server.sessions.containsKey(session)) {
+            throw new SessionGoneException();
+          }
+          return operation.get();
+        });
+  }
+
+  void push(Runnable event) {
+    server.send(client, event);
+  }
+
+  @Override
+  public long session() {
+    return session;
+  }
+
+  @Override
+  public long deadline() {
+    return server.time.nanos() + EntryServer.TIMEOUT.toNanos();
+  }
+
+  @Override
+  public CompletableFuture<Position> enqueue(
+      ResourceId resource, EntryText text, long condition, long deadlineNanos) {
+    RequestId id = new RequestId(text.request());
+    return call(
+        deadlineNanos,
+        () -> {
+          QueueSnapshot before = server.queue(resource);
+          if (before.isSet()
+              && before.find(id).isEmpty()
+              && (!server.transactional || server.satisfies(resource, condition))) {
+            long revision = server.nextRevision();
+            server.put(
+                resource,
+                new QueueEntry(id, "entry-" + revision, session, revision, revision, text));
+          }
+          QueueSnapshot queue =
+              server.misordered
+                  ? server.queue(resource, server.entries(resource).descendingMap().values())
+                  : listing(resource);
+          return new Position(server.queue(resource).find(id), queue);
+        });
+  }
+
+  /** Without transactions, a lock's entries are loaded only if they have a lease time. */
+  private QueueSnapshot listing(ResourceId resource) {
+    if (server.transactional || resource.kind() == ResourceKind.SEMAPHORE) {
+      return server.queue(resource);
+    }
+    return server.queue(
+        resource,
+        server.entries(resource).values().stream()
+            .map(
+                e ->
+                    e.text().bound().isPresent()
+                        ? e
+                        : QueueEntry.unloaded(e.id(), e.key(), e.session(), e.units()))
+            .toList());
+  }
+
+  @Override
+  public CompletableFuture<QueueSnapshot> read(
+      ResourceId resource, RequestId id, long deadlineNanos) {
+    return call(deadlineNanos, () -> server.queue(resource));
+  }
+
+  @Override
+  public CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos) {
+    return call(
+        deadlineNanos,
+        () -> entries.stream().filter(entry -> server.resourceOf(entry).isEmpty()).toList());
+  }
+
+  @Override
+  public CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos) {
+    return ifUnchanged(
+        entry,
+        deadlineNanos,
+        resource ->
+            server.put(
+                resource,
+                new QueueEntry(
+                    entry.id(),
+                    entry.key(),
+                    entry.session(),
+                    entry.sequence(),
+                    server.nextRevision(),
+                    text)));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos) {
+    return ifUnchanged(entry, deadlineNanos, resource -> server.delete(resource, entry::isSame));
+  }
+
+  private CompletableFuture<Boolean> ifUnchanged(
+      QueueEntry entry, long deadlineNanos, Consumer<ResourceId> change) {
+    return call(
+        deadlineNanos,
+        () -> {
+          Optional<ResourceId> found =
+              server
+                  .resourceOf(entry)
+                  .filter(resource -> server.entries(resource).containsValue(entry));
+          found.ifPresent(change);
+          return found.isPresent();
+        });
+  }
+
+  @Override
+  public CompletableFuture<ReleaseAnswer> delete(
+      ResourceId resource, QueueEntry entry, long deadlineNanos) {
+    return call(
+        deadlineNanos,
+        () ->
+            new ReleaseAnswer(
+                server.delete(resource, entry::isSame) ? Outcome.RELEASED : Outcome.NOT_HOLDING,
+                !server.entries(resource).isEmpty()));
+  }
+
+  @Override
+  public void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer) {
+    unwatch(resource, waiter);
+    watches.add(new Watch(resource, waiter, observer));
+    push(() -> publish(resource));
+  }
+
+  @Override
+  public void unwatch(ResourceId resource, QueueEntry waiter) {
+    watches.removeIf(watch -> watch.waiter().isSame(waiter));
+  }
+
+  boolean isWatching() {
+    return !watches.isEmpty();
+  }
+
+  void publish(ResourceId resource) {
+    for (Watch watch : watches) {
+      if (watch.resource().equals(resource)) {
+        QueueSnapshot queue = listing(resource);
+        push(
+            server.resourceOf(watch.waiter()).isPresent()
+                ? () -> watch.observer().onQueue(queue, !server.transactional)
+                : () -> watch.observer().onDeleted(watch.waiter(), queue));
+      }
+    }
+  }
+
+  @Override
+  public boolean notifiesHolders() {
+    return server.transactional;
+  }
+
+  @Override
+  public void notifyHolder(ResourceId resource, QueueEntry holder) {
+    FakeOrderedSession target = server.sessions.get(holder.session());
+    if (target != null) {
+      push(() -> target.othersWait(holder.id()));
+    }
+  }
+
+  @Override
+  public RuntimeException contended(ResourceId resource) {
+    return server.unavailable();
+  }
+}

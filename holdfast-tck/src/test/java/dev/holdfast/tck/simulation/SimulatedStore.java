@@ -1,0 +1,49 @@
+package dev.holdfast.tck.simulation;
+
+import dev.holdfast.LockView;
+import dev.holdfast.memory.MemorySpaceView;
+import dev.holdfast.spi.ResourceId;
+import java.util.List;
+
+/** The store of a simulated world, as the oracle sees it. */
+interface SimulatedStore {
+  String uri();
+
+  List<String> sessions();
+
+  List<ResourceId> resources();
+
+  LockView inspect(ResourceId resource);
+
+  void endSession(String id);
+
+  void close();
+
+  /** The in-process store. */
+  record Memory(String uri, MemorySpaceView view) implements SimulatedStore {
+    @Override
+    public List<String> sessions() {
+      return view.sessions();
+    }
+
+    @Override
+    public List<ResourceId> resources() {
+      return view.resources();
+    }
+
+    @Override
+    public LockView inspect(ResourceId resource) {
+      return view.inspect(resource);
+    }
+
+    @Override
+    public void endSession(String id) {
+      view.endSession(id);
+    }
+
+    @Override
+    public void close() {
+      view.close();
+    }
+  }
+}
