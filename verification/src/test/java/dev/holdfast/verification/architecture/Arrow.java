@@ -21,7 +21,9 @@ import dev.holdfast.engine.fixture.EngineThatKnowsAStore;
 import dev.holdfast.engine.fixture.FeatureThatKnowsTheClient;
 import dev.holdfast.engine.fixture.OneHalf;
 import dev.holdfast.engine.fixtureother.OtherHalf;
+import dev.holdfast.etcd.fixture.EtcdHalf;
 import dev.holdfast.etcd.fixture.StoreThatKnowsGrpc;
+import dev.holdfast.etcd.fixtureother.OtherEtcdHalf;
 import dev.holdfast.guard.fixture.GuardThatKnowsAStore;
 import dev.holdfast.memory.fixture.MemoryClass;
 import dev.holdfast.memory.fixture.StoreWithLock;
@@ -216,6 +218,11 @@ enum Arrow {
           .dependOnClassesThat()
           .resideInAPackage("dev.holdfast.engine"),
       FeatureThatKnowsTheClient.class),
+
+  ETCD_HAS_NO_CYCLES(
+      slices().matching("dev.holdfast.etcd.(*)..").should().beFreeOfCycles(),
+      EtcdHalf.class,
+      OtherEtcdHalf.class),
 
   ENGINE_HAS_NO_CYCLES(
       slices().matching("dev.holdfast.engine.(*)..").should().beFreeOfCycles(),
