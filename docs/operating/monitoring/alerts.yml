@@ -1,4 +1,4 @@
-# Alert rules for Prometheus over the meters of holdfast-micrometer; see docs/operating/metrics.md.
+# Prometheus alert rules for holdfast-micrometer; see docs/operating/metrics.md.
 # The limits in seconds are for the default session TTL of 30 s and for jobs of less than an hour.
 groups:
   - name: holdfast
@@ -9,16 +9,16 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} lost its session in {{ $labels.store }}, and all its locks"
-          description: "Reason: {{ $labels.reason }}. Work that was under way went on unprotected."
+          description: "Reason: {{ $labels.reason }}. Work may have continued without its lock."
 
       - alert: HoldfastRenewalsFail
-        # Renewed every 10 s, it is 20 s or more.
+        # A third of the TTL. With a renewal every 10 s, validity stays above about 19 s.
         expr: holdfast_session_validity_seconds < 10
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} can't renew its session in {{ $labels.store }}"
-          description: "All its locks are lost in {{ $value | humanizeDuration }} unless the store answers."
+          description: "All its locks will be lost in {{ $value | humanizeDuration }} unless the store responds."
 
       - alert: HoldfastLockHeldLong
         expr: holdfast_lock_held_oldest_seconds > 3600
@@ -26,7 +26,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has held a lock for {{ $value | humanizeDuration }}"
-          description: "List it with: holdfast ls"
+          description: "Check for a leaked lease or a hung holder with: holdfast ls"
 
       - alert: HoldfastWaitersGrow
         expr: min_over_time(holdfast_lock_waiting[5m]) > 0 and deriv(holdfast_lock_waiting[5m]) > 0
@@ -34,5 +34,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "More and more threads of {{ $labels.instance }} wait for locks"
-          description: "{{ $value }} wait. Whoever holds the lock is too slow, or does not give it back."
+          summary: "The number of lock waiters on {{ $labels.instance }} is growing"
+          description: "{{ $value }} waiting. Check for contention or a stuck lock."

@@ -19,7 +19,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, store: redis, reason: expired}
             exp_annotations:
               summary: a lost its session in redis, and all its locks
-              description: "Reason: expired. Work that was under way went on unprotected."
+              description: "Reason: expired. Work may have continued without its lock."
       - alertname: HoldfastSessionLost
         eval_time: 15m
         exp_alerts: []
@@ -40,7 +40,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, store: redis}
             exp_annotations:
               summary: a can't renew its session in redis
-              description: All its locks are lost in 9s unless the store answers.
+              description: All its locks will be lost in 9s unless the store responds.
 
   - interval: 1m
     input_series:
@@ -56,7 +56,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, store: redis}
             exp_annotations:
               summary: a has held a lock for 1h 1m 0s
-              description: "List it with: holdfast ls"
+              description: "Check for a leaked lease or a hung holder with: holdfast ls"
 
   - interval: 15s
     input_series:
@@ -75,5 +75,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: growing, store: redis, kind: lock}
             exp_annotations:
-              summary: More and more threads of growing wait for locks
-              description: 40 wait. Whoever holds the lock is too slow, or does not give it back.
+              summary: The number of lock waiters on growing is growing
+              description: 40 waiting. Check for contention or a stuck lock.
