@@ -1,0 +1,153 @@
+package dev.holdfast.zookeeper;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.LockView;
+import dev.holdfast.StoreFinding;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.ordered.LockViews;
+import dev.holdfast.zookeeper.admin.Inspector;
+import dev.holdfast.zookeeper.admin.Lister;
+import dev.holdfast.zookeeper.admin.Revoker;
+import dev.holdfast.zookeeper.admin.Sweeper;
+import dev.holdfast.zookeeper.connection.Connector;
+import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import dev.holdfast.zookeeper.queue.QueueReader;
+import dev.holdfast.zookeeper.session.Sessions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+
+/** A ZooKeeper server or ensemble as a lock store. Thread-safe. */
+final class ZooKeeperStore implements LockStore {
+  private final ZooKeeperOptions options;
+  private final StoreContext context;
+  private final NodePaths paths;
+  private final Connector connector;
+  private final Sessions sessions;
+  private final Sweeper sweeper;
+
+  ZooKeeperStore(ZooKeeperOptions options, StoreContext context) {
+    this.options = options;
+    this.context = context;
+    this.paths =
+        new NodePaths(
+            options.prefix().isEmpty() ? "" : "/" + options.prefix(), options.curatorLayout());
+    this.connector = new Connector(options, context);
+    this.sessions = new Sessions(connector, options, paths, context);
+    this.sweeper = new Sweeper(context.scheduler(), sessions::any);
+  }
+
+  @Override
+  public String kind() {
+    return "zookeeper";
+  }
+
+  @Override
+  public String address() {
+    return options.address();
+  }
+
+  @Override
+  public String description() {
+    return options.description();
+  }
+
+  @Override
+  public void checkName(String name) {
+    paths.checkName(name);
+  }
+
+  @Override
+  public Duration commandTimeout() {
+    return options.timeout();
+  }
+
+  @Override
+  public Optional<Duration> recordTtl() {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean sharesUnits() {
+    return !paths.curator();
+  }
+
+  @Override
+  public String elsewhere() {
+    return paths.curator() ? "an address without layout=curator has them" : "";
+  }
+
+  @Override
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return connector.diagnose(ttl);
+  }
+
+  @Override
+  public CompletionStage<Void> connect() {
+    return sessions.query("", calls -> completedFuture(null));
+  }
+
+  @Override
+  public CompletionStage<StoreSession> openSession(
+      int shard, Duration ttl, SessionListener listener) {
+    if (!paths.curator()) {
+      sweeper.start();
+    }
+    return sessions.open(ttl, listener);
+  }
+
+  @Override
+  public CompletionStage<LockView> inspect(ResourceId resource) {
+    return sessions.query(resource.name(), calls -> new Inspector(calls).inspect(resource));
+  }
+
+  @Override
+  public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
+    return paths.curator()
+        ? failedFuture(
+            connector
+                .errors()
+                .refused(
+                    "layout=curator has no semaphores; use the default layout", semaphore.name()))
+        : sessions.query(
+            semaphore.name(),
+            calls ->
+                new QueueReader(calls, semaphore, calls.deadline())
+                    .readAll()
+                    .thenApply(LockViews::permits));
+  }
+
+  @Override
+  public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
+    return sessions.query("", calls -> new Lister(calls, pattern, cursor).page());
+  }
+
+  @Override
+  public CompletionStage<RevokeAnswer> revoke(
+      ResourceId resource, long sequence, OptionalLong token, boolean force) {
+    RevocationText text =
+        new RevocationText(resource, token, force, EntryText.partyOf(context, "", ""));
+    return sessions.query(resource.name(), calls -> new Revoker(calls, text, sequence).run());
+  }
+
+  @Override
+  public CompletionStage<Void> close() {
+    sweeper.close();
+    return sessions.close();
+  }
+}

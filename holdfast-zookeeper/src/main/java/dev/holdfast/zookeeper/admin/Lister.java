@@ -1,0 +1,142 @@
+package dev.holdfast.zookeeper.admin;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.LockView;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.ordered.LockViews;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.layout.EntryName;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Reads one page of the resources in use, by a depth-first walk in name order. The cursor is the
+ * last path visited. The steps run one after the other.
+ */
+public final class Lister {
+  private static final int NODES_PER_PAGE = 200;
+
+  private final Calls calls;
+  private final NodePaths paths;
+  private final NamePattern pattern;
+  private final List<String> cursor;
+  private final long pageEndNanos;
+  private final List<ResourceId> found = new ArrayList<>();
+  private int visited;
+  private Optional<String> next = Optional.empty();
+
+  /** Prepares the page after a cursor, which is empty for the first. */
+  public Lister(Calls calls, NamePattern pattern, String cursor) {
+    this.calls = calls;
+    this.paths = calls.paths();
+    this.pattern = pattern;
+    this.cursor = cursor.isEmpty() ? List.of() : List.of(cursor.split("/", -1));
+    this.pageEndNanos = calls.context().time().nanos() + calls.options().timeout().toNanos() / 4;
+  }
+
+  /** Reads it. */
+  public CompletableFuture<ListPage> page() {
+    return walk(List.of())
+        .thenCompose(
+            done -> {
+              List<CompletableFuture<LockView>> views =
+                  found.stream().map(new Inspector(calls)::inspect).toList();
+              return Futures.forEach(views, view -> view)
+                  .thenApply(
+                      all ->
+                          LockViews.page(
+                              views.stream().map(CompletableFuture::join).toList(), next));
+            });
+  }
+
+  private CompletableFuture<Void> walk(List<String> at) {
+    if (!paths.curator() && at.size() == 3) {
+      visit(at, kindOf(at.get(0)).map(kind -> new ResourceId(kind, Words.plain(at.get(2)))));
+      return completedFuture(null);
+    }
+    return children(at)
+        .thenCompose(
+            names -> {
+              boolean resumes =
+                  at.size() <= cursor.size() && cursor.subList(0, at.size()).equals(at);
+              if (!resumes) {
+                visit(at, curatorLock(at, names));
+              }
+              String from = resumes && at.size() < cursor.size() ? cursor.get(at.size()) : "";
+              CompletableFuture<Void> done = completedFuture(null);
+              for (String name :
+                  names.stream()
+                      .filter(child -> child.compareTo(from) >= 0 && mayContainResources(at, child))
+                      .sorted()
+                      .limit(NODES_PER_PAGE + 1)
+                      .toList()) {
+                done =
+                    done.thenCompose(
+                        previous ->
+                            next.isPresent()
+                                ? completedFuture(null)
+                                : walk(Stream.concat(at.stream(), Stream.of(name)).toList()));
+              }
+              return done;
+            });
+  }
+
+  private CompletableFuture<List<String>> children(List<String> at) {
+    String path =
+        at.isEmpty() && !paths.root().isEmpty()
+            ? paths.root()
+            : paths.root() + "/" + String.join("/", at);
+    // Curator's locks share the tree with other applications, whose nodes may be unreadable.
+    return calls
+        .children(path, calls.deadline())
+        .exceptionallyCompose(
+            failure ->
+                paths.curator() && !at.isEmpty() && CallException.isDenied(failure)
+                    ? completedFuture(List.of())
+                    : failedFuture(failure));
+  }
+
+  private boolean mayContainResources(List<String> parent, String child) {
+    return paths.curator()
+        ? EntryName.parse(child).isEmpty()
+        : !parent.isEmpty() || kindOf(child).isPresent();
+  }
+
+  private Optional<ResourceKind> kindOf(String folder) {
+    return Stream.of(ResourceKind.values())
+        .filter(kind -> NodePaths.name(paths.of(kind)).equals(folder))
+        .findFirst();
+  }
+
+  /** The leading slash is optional, so the name takes the form that the pattern asks for. */
+  private Optional<ResourceId> curatorLock(List<String> at, List<String> children) {
+    String name = String.join("/", at);
+    return paths.curator()
+            && children.stream().anyMatch(child -> EntryName.parse(child).isPresent())
+        ? Optional.of(new ResourceId(ResourceKind.LOCK, pattern.matches(name) ? name : "/" + name))
+        : Optional.empty();
+  }
+
+  private void visit(List<String> at, Optional<ResourceId> resource) {
+    if (at.equals(cursor)) {
+      return;
+    }
+    resource.filter(id -> pattern.matches(id.name())).ifPresent(found::add);
+    visited++;
+    if (visited >= NODES_PER_PAGE || calls.context().time().nanos() - pageEndNanos > 0) {
+      next = Optional.of(String.join("/", at));
+    }
+  }
+}

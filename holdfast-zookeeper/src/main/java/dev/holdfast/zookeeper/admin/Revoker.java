@@ -1,0 +1,114 @@
+package dev.holdfast.zookeeper.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.layout.SessionText;
+import dev.holdfast.zookeeper.queue.MinimumHolds;
+import dev.holdfast.zookeeper.queue.QueueReader;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.zookeeper.Op;
+
+/**
+ * Ends a grant's minimum hold and writes a revocation into its holder's session node. Starts over
+ * on a conflict.
+ */
+public final class Revoker {
+  private final Calls calls;
+  private final RevocationText revocation;
+  private final long sequence;
+  private final long deadlineNanos;
+
+  /** Prepares the revocation of the grant with this sequence. */
+  public Revoker(Calls calls, RevocationText revocation, long sequence) {
+    this.calls = calls;
+    this.revocation = revocation;
+    this.sequence = sequence;
+    this.deadlineNanos = calls.deadline();
+  }
+
+  /** Executes it. */
+  public CompletableFuture<RevokeAnswer> run() {
+    return new QueueReader(calls, revocation.resource(), deadlineNanos)
+        .readAll()
+        .thenCompose(
+            queue ->
+                queue.holders().stream()
+                    .filter(holder -> holder.sequence() == sequence)
+                    .findFirst()
+                    .map(this::revoke)
+                    .orElseGet(() -> completedFuture(new RevokeAnswer.NotHeld())));
+  }
+
+  private CompletableFuture<RevokeAnswer> revoke(QueueEntry holder) {
+    if (holder.text().minimum().isEmpty()) {
+      return calls
+          .get(calls.paths().session(holder.session()), deadlineNanos)
+          .thenCompose(
+              session ->
+                  session.isPresent()
+                      ? addNotice(holder, session.get())
+                      : withoutSessionNode(holder));
+    }
+    return holder.owner() == 0
+        ? calls
+            .delete(holder.key(), Calls.ANY_VERSION, deadlineNanos)
+            .thenApply(deleted -> RevokeAnswer.HOLD_ENDED)
+        : MinimumHolds.rewrite(
+                calls, holder, holder.text().withMinimum(Optional.empty()), deadlineNanos)
+            .thenCompose(written -> run());
+  }
+
+  private CompletableFuture<RevokeAnswer> addNotice(QueueEntry holder, Node session) {
+    SessionText before = SessionText.parse(session.text());
+    SessionText.Notice notice =
+        new SessionText.Notice(holder.id(), session.version() + 1, revocation.format());
+    boolean repeated =
+        before.notices().stream()
+            .anyMatch(old -> old.id().equals(notice.id()) && old.text().equals(notice.text()));
+    String text = before.with(notice).format();
+    if (text.getBytes(UTF_8).length > calls.options().maxBuffer() / 2) {
+      return cannotNotify(holder, "has too many unacknowledged revocations");
+    }
+    return calls
+        .multi(
+            List.of(
+                Op.check(holder.key(), (int) holder.version()),
+                Calls.set(session.path(), text, session.version())),
+            deadlineNanos)
+        .thenCompose(
+            result ->
+                result.ok()
+                    ? completedFuture(new RevokeAnswer.Noted(holder.id(), repeated))
+                    : run());
+  }
+
+  private CompletableFuture<RevokeAnswer> withoutSessionNode(QueueEntry holder) {
+    return calls
+        .get(holder.key(), deadlineNanos)
+        .thenCompose(
+            node ->
+                node.isEmpty()
+                    ? run()
+                    : cannotNotify(holder, "is another program, such as Curator"));
+  }
+
+  private CompletableFuture<RevokeAnswer> cannotNotify(QueueEntry holder, String reason) {
+    return revocation.force()
+        ? completedFuture(new RevokeAnswer.Noted(holder.id(), false))
+        : failedFuture(
+            CallException.refused(
+                "the holder "
+                    + reason
+                    + "; RevokeMode.FORCE releases the lock without notifying it"));
+  }
+}

@@ -1,0 +1,97 @@
+package dev.holdfast.zookeeper.admin;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.latch.LatchRound;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import dev.holdfast.zookeeper.queue.QueueReader;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+
+/**
+ * Deletes what ZooKeeper cannot expire and nobody requests again: minimum holds of closed clients,
+ * and ended latches. Visits one bucket per minute, on the timer, while the client has a session. A
+ * failure waits for the next pass.
+ */
+public final class Sweeper {
+  private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final Scheduler scheduler;
+  private final Supplier<Optional<Calls>> session;
+  private volatile Scheduler.Timer timer = () -> {};
+  private volatile boolean closed;
+
+  /** Sweeps through whichever session is open at the time. */
+  public Sweeper(Scheduler scheduler, Supplier<Optional<Calls>> session) {
+    this.scheduler = scheduler;
+    this.session = session;
+  }
+
+  /** Starts at a random bucket, so that clients share the work. */
+  public void start() {
+    schedule(ThreadLocalRandom.current().nextInt(NodePaths.BUCKETS));
+  }
+
+  private void schedule(int bucket) {
+    timer.cancel();
+    if (!closed) {
+      timer =
+          scheduler.schedule(
+              () -> {
+                schedule(bucket + 1);
+                var unused =
+                    session
+                        .get()
+                        .map(calls -> sweep(calls, HexFormat.of().toHexDigits((byte) bucket)));
+              },
+              INTERVAL_NANOS);
+    }
+  }
+
+  /** Sweeps one bucket, one resource at a time. */
+  public static CompletableFuture<Void> sweep(Calls calls, String bucket) {
+    return Futures.forEach(
+        List.of(ResourceKind.LOCK, ResourceKind.LATCH),
+        kind ->
+            calls
+                .children(calls.paths().of(kind) + "/" + bucket, calls.deadline())
+                .thenCompose(
+                    names -> {
+                      CompletableFuture<Void> done = completedFuture(null);
+                      for (String name : names) {
+                        done =
+                            done.thenCompose(
+                                previous ->
+                                    sweep(calls, new ResourceId(kind, Words.plain(name)))
+                                        .exceptionally(failure -> null));
+                      }
+                      return done;
+                    }));
+  }
+
+  private static CompletableFuture<Void> sweep(Calls calls, ResourceId resource) {
+    return resource.kind() == ResourceKind.LOCK
+        ? new QueueReader(calls, resource, calls.deadline()).deleteExpiredHolds()
+        : LatchRound.read(calls, resource, calls.deadline())
+            .thenCompose(
+                round ->
+                    round.isPresent() ? round.get().deleteIfExpired(calls) : completedFuture(null));
+  }
+
+  /** Stops. */
+  public void close() {
+    closed = true;
+    timer.cancel();
+  }
+}

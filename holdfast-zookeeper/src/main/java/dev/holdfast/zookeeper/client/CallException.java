@@ -1,0 +1,44 @@
+package dev.holdfast.zookeeper.client;
+
+import dev.holdfast.store.support.Futures;
+import org.apache.zookeeper.KeeperException.Code;
+import org.jspecify.annotations.Nullable;
+
+/** A failed request, before {@link Calls#translate} adds the store and the lock. */
+public final class CallException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  // Null if the client itself refuses.
+  final @Nullable Code code;
+  // The path, or the reason for a refusal.
+  final String detail;
+
+  CallException(@Nullable Code code, String detail) {
+    super(code == null ? detail : code + " at " + detail, null, false, false);
+    this.code = code;
+    this.detail = detail;
+  }
+
+  /** A failure that a retry cannot cure. */
+  public static CallException refused(String reason) {
+    return new CallException(null, reason);
+  }
+
+  /** Whether the server or the client has rejected a request for good. */
+  public static boolean isRefusal(Throwable failure) {
+    return Futures.cause(failure) instanceof CallException call
+        && (call.code == null || call.code == Code.NOAUTH);
+  }
+
+  /** Whether a node's ACL has denied a request. */
+  public static boolean isDenied(Throwable failure) {
+    return Futures.cause(failure) instanceof CallException call && call.code == Code.NOAUTH;
+  }
+
+  /** Whether a request failed together with its connection. */
+  public static boolean isConnectionLoss(@Nullable Throwable failure) {
+    return failure != null
+        && Futures.cause(failure) instanceof CallException call
+        && call.code == Code.CONNECTIONLOSS;
+  }
+}

@@ -1,0 +1,364 @@
+package dev.holdfast.zookeeper.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.connection.Handle;
+import dev.holdfast.zookeeper.connection.ZooKeeperErrors;
+import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.OpResult;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZooKeeper;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests of one ZooKeeper session, as futures. They execute in the order in which they are
+ * sent, and none is sent after its deadline, which therefore bounds every retry loop. Missing nodes
+ * and version conflicts are results; other errors are {@link CallException}s.
+ *
+ * <p>Thread-safe. Futures complete on the client's event thread, or on the timer.
+ */
+public final class Calls {
+  /** Matches any version of a node. */
+  public static final int ANY_VERSION = -1;
+
+  private static final Set<Code> RESULTS =
+      EnumSet.of(Code.OK, Code.NONODE, Code.NODEEXISTS, Code.BADVERSION);
+
+  /**
+   * Children and another node, read atomically.
+   *
+   * @param names the children
+   * @param node the other node, if it exists
+   */
+  public record Children(List<String> names, Optional<Node> node) {}
+
+  private final Handle handle;
+  private final ZooKeeper zk;
+  private final ZooKeeperOptions options;
+  private final NodePaths paths;
+  private final StoreContext context;
+  private final Deadlines deadlines;
+  private final ServerClock clock;
+  private final ListingGuard listings = new ListingGuard(this);
+
+  /** Wraps a connected session. */
+  public Calls(Handle handle, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
+    this.handle = handle;
+    this.zk = handle.zk();
+    this.options = options;
+    this.paths = paths;
+    this.context = context;
+    this.deadlines = new Deadlines(context);
+    this.clock = new ServerClock(context.time());
+  }
+
+  /** The connection. */
+  public Handle handle() {
+    return handle;
+  }
+
+  /** The address options. */
+  public ZooKeeperOptions options() {
+    return options;
+  }
+
+  /** The layout. */
+  public NodePaths paths() {
+    return paths;
+  }
+
+  /** The client's identity, clocks and timer. */
+  public StoreContext context() {
+    return context;
+  }
+
+  /** The leader's clock. */
+  public ServerClock clock() {
+    return clock;
+  }
+
+  /** The session id. */
+  public long session() {
+    return zk.getSessionId();
+  }
+
+  /** The deadline of an operation that starts now. */
+  public long deadline() {
+    return context.time().nanos() + options.timeout().toNanos();
+  }
+
+  /** Lets the connected server catch up with the leader, then reads. */
+  public <T> CompletableFuture<T> synced(long deadlineNanos, Supplier<CompletableFuture<T>> read) {
+    return this.<Boolean>send(
+            "/",
+            deadlineNanos,
+            reply -> zk.sync("/", (rc, path, ctx) -> reply.accept(rc, () -> true), null))
+        .thenCompose(synced -> read.get());
+  }
+
+  /** Reads a node. */
+  public CompletableFuture<Optional<Node>> get(String path, long deadlineNanos) {
+    return get(path, null, deadlineNanos);
+  }
+
+  /** Reads a node and, if it exists, watches for its next change. */
+  public CompletableFuture<Optional<Node>> get(
+      String path, @Nullable Watcher watcher, long deadlineNanos) {
+    return send(
+        path,
+        deadlineNanos,
+        reply ->
+            zk.getData(
+                path,
+                watcher,
+                (rc, same, ctx, data, stat) ->
+                    reply.accept(
+                        rc,
+                        () -> rc == 0 ? Optional.of(Node.of(path, data, stat)) : Optional.empty()),
+                null));
+  }
+
+  /** Reads nodes in a pipeline; returns those that exist, by path. */
+  public CompletableFuture<Map<String, Node>> getAll(Collection<String> all, long deadlineNanos) {
+    Map<String, Node> found = new ConcurrentHashMap<>();
+    return Futures.forEach(
+            all,
+            path ->
+                get(path, deadlineNanos)
+                    .thenAccept(read -> read.ifPresent(node -> found.put(path, node))))
+        .thenApply(done -> found);
+  }
+
+  /** Counts children; 0 if the node is missing. */
+  public CompletableFuture<Integer> countChildren(String path, long deadlineNanos) {
+    return send(
+        path,
+        deadlineNanos,
+        reply ->
+            zk.exists(
+                path,
+                false,
+                (rc, same, ctx, stat) ->
+                    reply.accept(rc, () -> rc == 0 ? stat.getNumChildren() : 0),
+                null));
+  }
+
+  /** Lists children; empty if the node is missing. */
+  public CompletableFuture<List<String>> children(String path, long deadlineNanos) {
+    return listings.list(
+        path,
+        deadlineNanos,
+        () ->
+            send(
+                path,
+                deadlineNanos,
+                reply ->
+                    zk.getChildren(
+                        path,
+                        false,
+                        (rc, same, ctx, names) ->
+                            reply.accept(rc, () -> rc == 0 ? names : List.of()),
+                        null)));
+  }
+
+  /** Reads a node and lists its parent atomically. */
+  public CompletableFuture<Children> getWithSiblings(String path, long deadlineNanos) {
+    String parent = NodePaths.parent(path);
+    return listings
+        .list(
+            parent,
+            deadlineNanos,
+            () -> multi(List.of(Op.getChildren(parent), Op.getData(path)), deadlineNanos))
+        .thenApply(
+            read ->
+                new Children(
+                    read.results().get(0) instanceof OpResult.GetChildrenResult listed
+                        ? listed.getChildren()
+                        : List.of(),
+                    read.results().get(1) instanceof OpResult.GetDataResult data
+                        ? Optional.of(Node.of(path, data.getData(), data.getStat()))
+                        : Optional.empty()));
+  }
+
+  /** The paths of this session's ephemeral nodes, which may include the chroot. */
+  public CompletableFuture<List<String>> ephemerals(long deadlineNanos) {
+    return send(
+        "/",
+        deadlineNanos,
+        reply -> zk.getEphemerals((rc, ctx, owned) -> reply.accept(rc, () -> owned), null));
+  }
+
+  /** Creates an ephemeral sequential node; empty if its parent is missing. */
+  public CompletableFuture<Optional<Node>> append(String prefix, String text, long deadlineNanos) {
+    return send(
+        prefix,
+        deadlineNanos,
+        reply ->
+            zk.create(
+                prefix,
+                text.getBytes(UTF_8),
+                handle.acl(),
+                CreateMode.EPHEMERAL_SEQUENTIAL,
+                (rc, same, ctx, path, stat) ->
+                    reply.accept(
+                        rc,
+                        () -> rc == 0 ? Optional.of(new Node(path, text, stat)) : Optional.empty()),
+                null));
+  }
+
+  /** Deletes a node; false if it is missing or has another version. */
+  public CompletableFuture<Boolean> delete(String path, int version, long deadlineNanos) {
+    return send(
+        path,
+        deadlineNanos,
+        reply ->
+            zk.delete(path, version, (rc, same, ctx) -> reply.accept(rc, () -> rc == 0), null));
+  }
+
+  /** Runs a transaction. */
+  public CompletableFuture<WriteResult> multi(List<Op> ops, long deadlineNanos) {
+    return send(
+        ops.get(0).getPath(),
+        deadlineNanos,
+        reply ->
+            zk.multi(
+                ops,
+                (rc, path, ctx, results) -> reply.accept(rc, () -> result(rc, results)),
+                null));
+  }
+
+  private WriteResult result(int rc, List<OpResult> results) {
+    if (results.get(results.size() - 1) instanceof OpResult.SetDataResult written) {
+      clock.observe(written.getStat());
+    }
+    return new WriteResult(Code.get(rc), results);
+  }
+
+  /**
+   * Runs a transaction whose first operation creates a node. Missing ancestors are created as
+   * containers in the same transaction, because ZooKeeper never removes a container that has had no
+   * child.
+   */
+  public CompletableFuture<WriteResult> multiWithParents(List<Op> ops, long deadlineNanos) {
+    return multiWithParents(ops, 0, deadlineNanos);
+  }
+
+  private CompletableFuture<WriteResult> multiWithParents(
+      List<Op> ops, int parents, long deadlineNanos) {
+    return multi(ops, deadlineNanos)
+        .thenCompose(
+            result -> {
+              if (result.failedAt() == 0 && result.code() == Code.NONODE) {
+                String parent = NodePaths.parent(ops.get(0).getPath());
+                if (parent.isEmpty()) {
+                  throw CallException.refused(
+                      "the chroot " + options.chroot() + " no longer exists; create it again");
+                }
+                List<Op> extended = new ArrayList<>(ops);
+                extended.add(0, create(parent, "", CreateMode.CONTAINER));
+                return multiWithParents(extended, parents + 1, deadlineNanos);
+              }
+              return result.failedAt() == 0 && parents > 0
+                  ? multiWithParents(ops.subList(1, ops.size()), parents - 1, deadlineNanos)
+                  : completedFuture(
+                      new WriteResult(
+                          result.code(), result.results().subList(parents, ops.size())));
+            });
+  }
+
+  /** The operation that creates a node with the configured ACL. */
+  public Op create(String path, String text, CreateMode mode) {
+    return Op.create(path, text.getBytes(UTF_8), handle.acl(), mode);
+  }
+
+  /** The operation that replaces a node's data. */
+  public static Op set(String path, String text, int version) {
+    return Op.setData(path, text.getBytes(UTF_8), version);
+  }
+
+  /**
+   * An empty write, whose result has the transaction's zxid and time and the node's child count.
+   */
+  public static Op touch(String path) {
+    return set(path, "", ANY_VERSION);
+  }
+
+  /** The refusal of a listing that would not fit into one reply. */
+  public CallException tooManyChildren(String path, int children) {
+    return CallException.refused(
+        "%s has %s children, too many for a reply of %s bytes (jute.maxbuffer); delete unrelated nodes or raise the limit"
+            .formatted(path, children, options.maxBuffer()));
+  }
+
+  /** Whether a failure means that the session can no longer be used. */
+  public static boolean isSessionGone(Throwable failure) {
+    return Futures.cause(failure) instanceof CallException call
+        && (call.code == Code.SESSIONEXPIRED || call.code == Code.AUTHFAILED);
+  }
+
+  /** Converts a failure into an exception of the API. */
+  public HoldfastException translate(Throwable failure, String lockName) {
+    Throwable cause = Futures.cause(failure);
+    if (cause instanceof CallException call) {
+      return call.code == null
+          ? errors().refused(call.detail, lockName)
+          : errors().of(call.code, call.detail, lockName);
+    }
+    return errors().of(cause, lockName);
+  }
+
+  /** Builds exceptions that name this store. */
+  public ZooKeeperErrors errors() {
+    return new ZooKeeperErrors(options);
+  }
+
+  private <T> CompletableFuture<T> send(
+      String path, long deadlineNanos, Consumer<Reply<T>> request) {
+    if (context.time().nanos() - deadlineNanos >= 0) {
+      return failedFuture(new CallException(Code.OPERATIONTIMEOUT, path));
+    }
+    Reply<T> reply = new Reply<>(path);
+    deadlines.add(reply.future, path, deadlineNanos);
+    request.accept(reply);
+    return reply.future;
+  }
+
+  private final class Reply<T> {
+    final CompletableFuture<T> future = new CompletableFuture<>();
+    private final String path;
+
+    Reply(String path) {
+      this.path = path;
+    }
+
+    void accept(int rc, Supplier<T> value) {
+      Code code = Code.get(rc);
+      if (RESULTS.contains(code)) {
+        future.complete(value.get());
+      } else {
+        future.completeExceptionally(new CallException(code, path));
+      }
+      deadlines.remove(future);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package dev.holdfast.zookeeper.client;
+
+import dev.holdfast.spi.StoreContext;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.zookeeper.KeeperException.Code;
+
+/**
+ * Times out requests with one periodic check, since a timer per request would wake the timer thread
+ * each time. Thread-safe.
+ */
+final class Deadlines {
+  private static final long PERIOD_NANOS = Duration.ofMillis(50).toNanos();
+
+  private record Pending(String path, long deadlineNanos) {}
+
+  private final StoreContext context;
+  private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
+  private final AtomicBoolean scheduled = new AtomicBoolean();
+
+  Deadlines(StoreContext context) {
+    this.context = context;
+  }
+
+  void add(CompletableFuture<?> reply, String path, long deadlineNanos) {
+    pending.put(reply, new Pending(path, deadlineNanos));
+    schedule();
+  }
+
+  @SuppressWarnings("CollectionUndefinedEquality") // Identity is intended.
+  void remove(CompletableFuture<?> reply) {
+    pending.remove(reply);
+  }
+
+  private void schedule() {
+    if (scheduled.compareAndSet(false, true)) {
+      var unused = context.scheduler().schedule(this::check, PERIOD_NANOS);
+    }
+  }
+
+  private void check() {
+    scheduled.set(false);
+    long now = context.time().nanos();
+    pending.forEach(
+        (reply, call) -> {
+          if (now - call.deadlineNanos() >= 0) {
+            remove(reply);
+            reply.completeExceptionally(new CallException(Code.OPERATIONTIMEOUT, call.path()));
+          }
+        });
+    if (!pending.isEmpty()) {
+      schedule();
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package dev.holdfast.zookeeper.client;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * Recognizes child lists that exceed {@code jute.maxbuffer}. The Apache client reports them as a
+ * connection loss, so retries would disconnect the session forever. After such a loss the children
+ * are counted first. Thread-safe.
+ */
+final class ListingGuard {
+  private static final int TYPICAL_NAME_BYTES = 64;
+  private static final int LONGEST_NAME_BYTES = 4096;
+  private static final int LOSSES_MAX = 3;
+  private static final int PATHS_MAX = 1024;
+  private static final long MEMORY_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private record Losses(int count, long lastNanos) {}
+
+  private final Calls calls;
+  private final Map<String, Losses> losses = new ConcurrentHashMap<>();
+
+  ListingGuard(Calls calls) {
+    this.calls = calls;
+  }
+
+  <T> CompletableFuture<T> list(
+      String path, long deadlineNanos, Supplier<CompletableFuture<T>> request) {
+    Losses before = losses.get(path);
+    if (before == null) {
+      return send(path, 0, request);
+    }
+    return calls
+        .countChildren(path, deadlineNanos)
+        .thenCompose(
+            children -> {
+              boolean repeated =
+                  before.count() >= LOSSES_MAX
+                      && calls.context().time().nanos() - before.lastNanos() < MEMORY_NANOS;
+              long bytes = (long) children * (repeated ? LONGEST_NAME_BYTES : TYPICAL_NAME_BYTES);
+              if (bytes > calls.options().maxBuffer()) {
+                throw calls.tooManyChildren(path, children);
+              }
+              return send(path, before.count(), request);
+            });
+  }
+
+  private <T> CompletableFuture<T> send(
+      String path, int lost, Supplier<CompletableFuture<T>> request) {
+    return request
+        .get()
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure == null) {
+                losses.remove(path);
+              } else if (CallException.isConnectionLoss(failure)) {
+                if (losses.size() >= PATHS_MAX) {
+                  losses.clear();
+                }
+                losses.put(path, new Losses(lost + 1, calls.context().time().nanos()));
+              }
+            });
+  }
+}

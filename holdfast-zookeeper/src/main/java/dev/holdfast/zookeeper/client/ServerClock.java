@@ -1,0 +1,46 @@
+package dev.holdfast.zookeeper.client;
+
+import dev.holdfast.spi.TimeSource;
+import java.time.Duration;
+import org.apache.zookeeper.data.Stat;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lower bound of the leader's wall clock, from the timestamps of this session's writes.
+ * Thread-safe.
+ */
+public final class ServerClock {
+  // Longer than a millisecond, in case the local clock runs fast.
+  private static final long NANOS_PER_SERVER_MILLI = 1_010_000;
+
+  private record Sample(long millis, long receivedNanos) {}
+
+  private final TimeSource time;
+  private volatile @Nullable Sample last;
+
+  ServerClock(TimeSource time) {
+    this.time = time;
+  }
+
+  void observe(Stat written) {
+    last = new Sample(written.getMtime(), time.nanos());
+  }
+
+  /** Whether the leader's clock is known to have passed a time. */
+  public boolean hasPassed(long millis) {
+    return last != null && millis() > millis;
+  }
+
+  /** The delay after which {@link #hasPassed} is expected to be true, capped at an hour. */
+  public long nanosUntil(long millis) {
+    return Math.min(millis - millis() + 1, Duration.ofHours(1).toMillis()) * NANOS_PER_SERVER_MILLI;
+  }
+
+  /** The estimate; the local wall clock before the first write. */
+  public long millis() {
+    Sample sample = last;
+    return sample == null
+        ? time.wallMillis()
+        : sample.millis() + (time.nanos() - sample.receivedNanos()) / NANOS_PER_SERVER_MILLI;
+  }
+}

@@ -1,0 +1,5 @@
+/** Asynchronous ZooKeeper requests with deadlines. Internal. */
+@NullMarked
+package dev.holdfast.zookeeper.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,146 @@
+package dev.holdfast.zookeeper.latch;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.LatchAnswer;
+import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.LatchState;
+import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Op;
+
+/**
+ * One latch request: reads the round, writes on condition that it is still the last, and starts
+ * over on a conflict.
+ */
+public final class LatchOperation {
+  private final Calls calls;
+  private final LatchWaiters waiters;
+  private final LatchRequest request;
+  private final long deadlineNanos;
+
+  /** Prepares a request. */
+  public LatchOperation(Calls calls, LatchWaiters waiters, LatchRequest request) {
+    this.calls = calls;
+    this.waiters = waiters;
+    this.request = request;
+    this.deadlineNanos = calls.deadline();
+  }
+
+  /** Executes it. */
+  public CompletableFuture<LatchAnswer> run() {
+    return calls
+        .synced(deadlineNanos, () -> LatchRound.read(calls, request.latch(), deadlineNanos))
+        .thenCompose(this::apply);
+  }
+
+  private CompletableFuture<LatchAnswer> apply(Optional<LatchRound> last) {
+    LatchState state = LatchRound.stateOf(last);
+    if (request instanceof LatchRequest.SetCount set) {
+      return setCount(set, last, state);
+    }
+    if (request instanceof LatchRequest.CountDown countDown) {
+      return state.round() == countDown.round() ? countDown(last.orElseThrow()) : other(state);
+    }
+    if (request instanceof LatchRequest.Delete delete) {
+      return state.round() == delete.round() ? delete(last.orElseThrow()) : other(state);
+    }
+    if (request instanceof LatchRequest.Await) {
+      return waiters
+          .await(request.id(), last.filter(LatchRound::isOpen), deadlineNanos)
+          .thenCompose(current -> current ? applied(state) : run());
+    }
+    return applied(state);
+  }
+
+  private CompletableFuture<LatchAnswer> setCount(
+      LatchRequest.SetCount set, Optional<LatchRound> last, LatchState state) {
+    if (last.filter(round -> round.text().setter().equals(set.id())).isPresent()) {
+      return applied(state);
+    }
+    if (state.round() != set.round() || state.count() > 0) {
+      return other(state);
+    }
+    List<Op> ops = new ArrayList<>(last.map(LatchRound::deletion).orElse(List.of()));
+    ops.addAll(
+        LatchRound.creation(
+            calls, set.latch(), new LatchText(0, state.unbrokenFrom(), set.count(), set.id())));
+    return (last.isPresent()
+            ? calls.multi(ops, deadlineNanos)
+            : calls.multiWithParents(ops, deadlineNanos))
+        .thenCompose(
+            result -> {
+              if (!result.ok()) {
+                return run();
+              }
+              long round = result.lastStat().getMzxid();
+              return applied(
+                  new LatchState(
+                      round, last.isPresent() ? state.unbrokenFrom() : round, set.count()));
+            });
+  }
+
+  private CompletableFuture<LatchAnswer> countDown(LatchRound round) {
+    if (!round.isOpen()) {
+      return counted(round);
+    }
+    Node node = round.node();
+    List<Op> ops =
+        List.of(
+            calls.create(round.tally(request.id()), "", CreateMode.PERSISTENT),
+            Op.check(round.marker(), Calls.ANY_VERSION),
+            Calls.set(node.path(), node.text(), Calls.ANY_VERSION));
+    return calls
+        .multiWithParents(ops, deadlineNanos)
+        .thenCompose(
+            result -> {
+              if (result.ok()) {
+                return counted(
+                    new LatchRound(new Node(node.path(), node.text(), result.lastStat())));
+              }
+              return result.code() == Code.NODEEXISTS ? counted(round) : run();
+            });
+  }
+
+  private CompletableFuture<LatchAnswer> counted(LatchRound round) {
+    return round.isOpen()
+        ? applied(round.state())
+        : calls
+            .multi(List.of(Calls.touch(round.marker())), deadlineNanos)
+            .thenCompose(notified -> cleanUp(round, round.state()));
+  }
+
+  private CompletableFuture<LatchAnswer> delete(LatchRound round) {
+    return calls
+        .multi(round.deletion(), deadlineNanos)
+        .thenCompose(result -> result.ok() ? cleanUp(round, LatchState.NONE) : run());
+  }
+
+  /** A long cleanup continues in the background. What it misses goes with the next round. */
+  private CompletableFuture<LatchAnswer> cleanUp(LatchRound round, LatchState state) {
+    long waitNanos = (deadlineNanos - calls.context().time().nanos()) / 2;
+    return Futures.within(
+            round.deleteTallies(calls),
+            calls.context().scheduler(),
+            waitNanos,
+            TimeoutException::new)
+        .handle((done, failure) -> new LatchAnswer.Applied(state));
+  }
+
+  private static CompletableFuture<LatchAnswer> applied(LatchState state) {
+    return completedFuture(new LatchAnswer.Applied(state));
+  }
+
+  private static CompletableFuture<LatchAnswer> other(LatchState state) {
+    return completedFuture(new LatchAnswer.Other(state));
+  }
+}

@@ -1,0 +1,154 @@
+package dev.holdfast.zookeeper.latch;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.LatchState;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
+
+/**
+ * A latch's last round. Its number is the czxid of the state node, and that node's version counts
+ * the count-downs. ZooKeeper cannot compare a czxid, so transactions check a marker node whose name
+ * is unique to the round.
+ *
+ * @param node the state node
+ */
+public record LatchRound(Node node) {
+  private static final Duration RETENTION = Duration.ofDays(1);
+
+  /** Reads the last round, if there is one. */
+  public static CompletableFuture<Optional<LatchRound>> read(
+      Calls calls, ResourceId latch, long deadlineNanos) {
+    return calls
+        .get(calls.paths().of(latch) + "/state", deadlineNanos)
+        .thenApply(found -> found.map(LatchRound::new));
+  }
+
+  /** The state of a latch with this last round. */
+  public static LatchState stateOf(Optional<LatchRound> round) {
+    return round.map(LatchRound::state).orElse(LatchState.NONE);
+  }
+
+  /** The operations that begin a round. The last one returns its zxid. */
+  static List<Op> creation(Calls calls, ResourceId latch, LatchText text) {
+    String parent = calls.paths().of(latch);
+    String marker = UUID.randomUUID().toString();
+    return List.of(
+        calls.create(parent + "/state", text.format() + " marker=" + marker, CreateMode.PERSISTENT),
+        calls.create(parent + "/round~" + marker, "", CreateMode.PERSISTENT),
+        Calls.touch(parent));
+  }
+
+  long number() {
+    return node.stat().getCzxid();
+  }
+
+  LatchText text() {
+    return LatchText.parse(node.text());
+  }
+
+  LatchState state() {
+    LatchText text = text();
+    return new LatchState(
+        number(),
+        text.from() == 0 ? number() : text.from(),
+        Math.max(0, text.count() - Integer.toUnsignedLong(node.version())));
+  }
+
+  boolean isOpen() {
+    return state().count() > 0;
+  }
+
+  /** Waiters watch this node. A write to it means that the count has reached zero. */
+  String marker() {
+    return sibling("round~" + NodePaths.escape(Words.read(node.text()).getOrDefault("marker", "")));
+  }
+
+  String waiter(RequestId id) {
+    return sibling("await~" + number() + "~" + NodePaths.escape(id.value()));
+  }
+
+  /** The node that makes a count-down idempotent. */
+  String tally(RequestId id) {
+    return sibling(
+        "tally/"
+            + NodePaths.bucket(id.value())
+            + "/"
+            + number()
+            + "~"
+            + NodePaths.escape(id.value()));
+  }
+
+  private String sibling(String name) {
+    return NodePaths.parent(node.path()) + "/" + name;
+  }
+
+  /** The operations that remove this round unless it has changed. */
+  List<Op> deletion() {
+    List<Op> ops = new ArrayList<>();
+    if (!isOpen()) {
+      // The client that counted to zero may not have notified the waiters yet.
+      ops.add(Calls.touch(marker()));
+    }
+    ops.add(Op.delete(marker(), Calls.ANY_VERSION));
+    ops.add(Op.delete(node.path(), node.version()));
+    return ops;
+  }
+
+  /** Deletes this round if it ended more than a day ago. */
+  public CompletableFuture<Void> deleteIfExpired(Calls calls) {
+    return isOpen() || !calls.clock().hasPassed(node.stat().getMtime() + RETENTION.toMillis())
+        ? completedFuture(null)
+        : deleteTallies(calls)
+            .thenCompose(done -> calls.multi(deletion(), calls.deadline()))
+            .thenAccept(result -> {});
+  }
+
+  /**
+   * Deletes the count-downs of this round, which must be over, and of earlier ones, bucket by
+   * bucket.
+   */
+  CompletableFuture<Void> deleteTallies(Calls calls) {
+    return calls
+        .children(sibling("tally"), calls.deadline())
+        .thenCompose(
+            buckets -> {
+              CompletableFuture<Void> done = completedFuture(null);
+              for (String bucket : buckets) {
+                done =
+                    done.thenCompose(previous -> deleteTallies(calls, sibling("tally/" + bucket)));
+              }
+              return done;
+            });
+  }
+
+  private CompletableFuture<Void> deleteTallies(Calls calls, String bucket) {
+    return calls
+        .children(bucket, calls.deadline())
+        .thenCompose(
+            names ->
+                Futures.forEach(
+                    names.stream().filter(this::isObsolete).toList(),
+                    name ->
+                        calls.delete(bucket + "/" + name, Calls.ANY_VERSION, calls.deadline())));
+  }
+
+  private boolean isObsolete(String tally) {
+    return tally.matches("\\d{1,18}~.*")
+        && Long.parseLong(tally, 0, tally.indexOf('~'), 10) <= number();
+  }
+}

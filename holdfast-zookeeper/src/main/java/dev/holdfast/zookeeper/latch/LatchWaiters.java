@@ -1,0 +1,151 @@
+package dev.holdfast.zookeeper.latch;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.LatchEnd;
+import dev.holdfast.spi.LatchState;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.WriteResult;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.Watcher.Event.EventType;
+
+/**
+ * Notifies a session's requests when the round that they await ends. Each has an ephemeral node,
+ * which a later session of the client can take over. The engine's polling covers a notification
+ * that fails. Thread-safe.
+ */
+public final class LatchWaiters implements Watcher {
+  private record Wait(long round, String state, String marker, String path) {}
+
+  private final Calls calls;
+  private final SessionListener events;
+  private final Map<RequestId, Wait> waits = new ConcurrentHashMap<>();
+
+  /** Creates the waiters of a session. */
+  public LatchWaiters(Calls calls, SessionListener events) {
+    this.calls = calls;
+    this.events = events;
+  }
+
+  /** Makes a request await the open round, if any, and no other; false if that round is over. */
+  CompletableFuture<Boolean> await(RequestId id, Optional<LatchRound> open, long deadlineNanos) {
+    Wait wait =
+        open.map(
+                round ->
+                    new Wait(round.number(), round.node().path(), round.marker(), round.waiter(id)))
+            .orElse(null);
+    Wait before = waits.get(id);
+    if (before != null && !before.equals(wait)) {
+      return remove(id, before, deadlineNanos)
+          .thenCompose(removed -> await(id, open, deadlineNanos));
+    }
+    if (wait == null) {
+      return completedFuture(true);
+    }
+    waits.put(id, wait);
+    return calls
+        .get(wait.path(), deadlineNanos)
+        .thenCompose(node -> claim(wait, node, deadlineNanos))
+        .thenCompose(
+            claimed ->
+                claimed
+                    ? calls
+                        .get(wait.marker(), this, deadlineNanos)
+                        .thenApply(marker -> marker.filter(node -> node.version() == 0).isPresent())
+                    : completedFuture(false));
+  }
+
+  private CompletableFuture<Boolean> claim(Wait wait, Optional<Node> existing, long deadlineNanos) {
+    if (isOwn(existing)) {
+      return completedFuture(true);
+    }
+    Op create = calls.create(wait.path(), "", CreateMode.EPHEMERAL);
+    return calls
+        .multi(
+            existing.isEmpty()
+                ? List.of(create)
+                : List.of(Op.delete(wait.path(), Calls.ANY_VERSION), create),
+            deadlineNanos)
+        .thenApply(WriteResult::ok);
+  }
+
+  private boolean isOwn(Optional<Node> node) {
+    return node.isPresent() && node.get().stat().getEphemeralOwner() == calls.session();
+  }
+
+  /** Cancels a wait, which an earlier session may have begun; false if there is none. */
+  public CompletableFuture<Boolean> cancel(ResourceId latch, RequestId id) {
+    long deadlineNanos = calls.deadline();
+    Wait wait = waits.get(id);
+    return (wait == null ? completedFuture(false) : remove(id, wait, deadlineNanos))
+        .thenCompose(
+            removed ->
+                removed
+                    ? completedFuture(true)
+                    : calls
+                        .synced(deadlineNanos, () -> LatchRound.read(calls, latch, deadlineNanos))
+                        .thenCompose(
+                            round ->
+                                round.isEmpty()
+                                    ? completedFuture(false)
+                                    : calls.delete(
+                                        round.get().waiter(id), Calls.ANY_VERSION, deadlineNanos)));
+  }
+
+  private CompletableFuture<Boolean> remove(RequestId id, Wait wait, long deadlineNanos) {
+    return calls
+        .delete(wait.path(), Calls.ANY_VERSION, deadlineNanos)
+        .thenApply(
+            deleted -> {
+              waits.remove(id, wait);
+              return deleted;
+            });
+  }
+
+  @Override
+  public void process(WatchedEvent event) {
+    waits.forEach(
+        (id, wait) -> {
+          if (wait.marker().equals(event.getPath())) {
+            var unused = endOf(wait, event).thenCompose(end -> deliver(id, wait, end));
+          }
+        });
+  }
+
+  /** After a disconnect, a deletion can hide the write that preceded it. */
+  private CompletableFuture<LatchEnd> endOf(Wait wait, WatchedEvent event) {
+    return event.getType() == EventType.NodeDataChanged
+        ? completedFuture(LatchEnd.COUNTED_DOWN)
+        : calls
+            .get(wait.state(), calls.deadline())
+            .thenApply(
+                node ->
+                    LatchRound.stateOf(node.map(LatchRound::new)).standingOf(wait.round())
+                            == LatchState.Standing.ENDED
+                        ? LatchEnd.COUNTED_DOWN
+                        : LatchEnd.DELETED);
+  }
+
+  private CompletableFuture<Void> deliver(RequestId id, Wait wait, LatchEnd end) {
+    return calls
+        .get(wait.path(), calls.deadline())
+        .thenCompose(
+            node ->
+                isOwn(node)
+                    ? remove(id, wait, calls.deadline())
+                        .thenRun(() -> events.onLatchEnded(id, wait.round(), end))
+                    : completedFuture(null));
+  }
+}

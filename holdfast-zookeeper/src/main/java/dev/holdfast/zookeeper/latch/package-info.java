@@ -1,0 +1,5 @@
+/** Count-down latches. Internal. */
+@NullMarked
+package dev.holdfast.zookeeper.latch;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,88 @@
+package dev.holdfast.zookeeper.layout;
+
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.store.codec.Words;
+import java.util.Optional;
+
+/**
+ * The name of a queue node, {@code v1~SESSION~UNITS~REQUEST~lock-COUNTER}, which lets one listing
+ * decide who holds. Any other name that ends in {@code lock-COUNTER}, such as Curator's or a later
+ * version's, is an exclusive request.
+ *
+ * @param name the whole name
+ * @param id the request
+ * @param session the owner; 0 for a minimum hold or an unknown format
+ * @param units the units requested; the node's data may say fewer
+ * @param counter the suffix that ZooKeeper appended
+ */
+public record EntryName(String name, RequestId id, long session, int units, int counter) {
+  private static final String VERSION = "v1~";
+  private static final String HOLD = VERSION + "hold~";
+  private static final String MARK = "lock-";
+  private static final int COUNTER_DIGITS = 10;
+
+  /** The name to which ZooKeeper appends the counter. */
+  public static String prefix(long session, int units, RequestId id) {
+    return VERSION
+        + Long.toHexString(session)
+        + "~"
+        + (units == Request.ALL ? "all" : Integer.toString(units))
+        + "~"
+        + NodePaths.escape(id.value())
+        + "~"
+        + MARK;
+  }
+
+  /** The path of an entry's minimum hold. It has the same counter, and so the same position. */
+  public static String holdPath(String entryPath) {
+    String name = NodePaths.name(entryPath);
+    return NodePaths.parent(entryPath)
+        + "/"
+        + HOLD
+        + name.substring(name.indexOf('~', VERSION.length()) + 1);
+  }
+
+  /** Parses a child's name; empty if it is no queue node. */
+  public static Optional<EntryName> parse(String name) {
+    int mark = name.lastIndexOf(MARK);
+    int digits = mark + MARK.length();
+    if (mark < 0 || name.length() - digits < COUNTER_DIGITS) {
+      return Optional.empty();
+    }
+    try {
+      int counter = Integer.parseInt(name, digits, name.length(), 10);
+      return parseFields(name, counter)
+          .or(() -> Optional.of(new EntryName(name, new RequestId(name), 0, Request.ALL, counter)));
+    } catch (NumberFormatException unrelated) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<EntryName> parseFields(String name, int counter) {
+    String[] fields = name.split("~", -1);
+    if (fields.length != 5 || !name.startsWith(VERSION)) {
+      return Optional.empty();
+    }
+    try {
+      long session = name.startsWith(HOLD) ? 0 : Long.parseUnsignedLong(fields[1], 16);
+      int units = fields[2].equals("all") ? Request.ALL : Integer.parseInt(fields[2]);
+      return units > 0
+          ? Optional.of(
+              new EntryName(name, new RequestId(Words.plain(fields[3])), session, units, counter))
+          : Optional.empty();
+    } catch (NumberFormatException foreign) {
+      return Optional.empty();
+    }
+  }
+
+  /** Whether this is the persistent node of a minimum hold. */
+  public boolean isHold() {
+    return name.startsWith(HOLD);
+  }
+
+  /** Whether the counter has overflowed. ZooKeeper then repeats its maximum or negative values. */
+  public boolean overflowed() {
+    return counter < 0 || counter == Integer.MAX_VALUE;
+  }
+}

@@ -1,0 +1,100 @@
+package dev.holdfast.zookeeper.layout;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import java.net.URLEncoder;
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.zip.CRC32;
+import org.apache.zookeeper.common.PathUtils;
+
+/**
+ * Maps resources and sessions to paths below the chroot.
+ *
+ * @param root the prefix with a leading slash, or empty
+ * @param curator whether a lock's name is its path, as in Curator
+ */
+public record NodePaths(String root, boolean curator) {
+  /** ZooKeeper lists all children in one reply, so names are spread over this many parents. */
+  public static final int BUCKETS = 256;
+
+  /** The parent of a resource's nodes. */
+  public String of(ResourceId resource) {
+    String name = resource.name();
+    return curator
+        ? root + (name.startsWith("/") ? name : "/" + name)
+        : of(resource.kind()) + "/" + bucket(name) + "/" + escape(name);
+  }
+
+  /** The parent of the buckets of one kind. */
+  public String of(ResourceKind kind) {
+    return root + "/" + kind.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** The node with a semaphore's capacity. */
+  public String permits(ResourceId semaphore) {
+    return of(semaphore) + "/permits";
+  }
+
+  /** The parent of the session nodes. */
+  public String sessions() {
+    return root + (curator ? "/hf:session" : "/session");
+  }
+
+  /** The node with a session's {@link SessionText}. */
+  public String session(long id) {
+    return sessions() + "/" + sessionId(id);
+  }
+
+  /** The node through which waiters notify a session's holders. */
+  public String contention(long session) {
+    return session(session) + "~wait";
+  }
+
+  /** A session id as ZooKeeper logs it. */
+  public static String sessionId(long id) {
+    return "0x" + Long.toHexString(id);
+  }
+
+  /** Rejects a name that Curator could not use as a path. */
+  public void checkName(String name) {
+    if (!curator) {
+      return;
+    }
+    try {
+      // The suffix also rules out the root.
+      PathUtils.validatePath(of(new ResourceId(ResourceKind.LOCK, name)) + "/lock-");
+    } catch (IllegalArgumentException invalid) {
+      throw new IllegalArgumentException(
+          "With layout=curator a lock's name must be a ZooKeeper path such as /locks/orders: "
+              + invalid.getMessage(),
+          invalid);
+    }
+  }
+
+  /** The low byte of a name's CRC-32, in hexadecimal. */
+  public static String bucket(String name) {
+    CRC32 crc = new CRC32();
+    crc.update(name.getBytes(UTF_8));
+    return HexFormat.of().toHexDigits((byte) crc.getValue());
+  }
+
+  /** Percent-encodes any text as one path segment without the separator {@code ~}. */
+  public static String escape(String text) {
+    // URLEncoder keeps only letters, digits and "-_.*". Colons are common in names.
+    String segment = URLEncoder.encode(text, UTF_8).replace("+", "%20").replace("%3A", ":");
+    return segment.startsWith(".") ? "%2E" + segment.substring(1) : segment;
+  }
+
+  /** A path's parent; empty for a child of the root. */
+  public static String parent(String path) {
+    return path.substring(0, path.lastIndexOf('/'));
+  }
+
+  /** A path's last segment. */
+  public static String name(String path) {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+}

@@ -1,0 +1,72 @@
+package dev.holdfast.zookeeper.layout;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.Words;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The data of a session node: a header line, then one line per unacknowledged revocation.
+ *
+ * @param header the client and its session timeout
+ * @param notices the revocations
+ */
+public record SessionText(String header, List<Notice> notices) {
+  /**
+   * A revocation.
+   *
+   * @param id the request to revoke
+   * @param version the node version that added it, so that a repetition is delivered again
+   * @param text the encoded revocation
+   */
+  public record Notice(RequestId id, int version, String text) {}
+
+  /** The data of a new session. */
+  public static SessionText of(StoreContext context, Duration timeout) {
+    EntryText client =
+        new EntryText(context.time().wallMillis(), EntryText.partyOf(context, "", ""));
+    return new SessionText(client.format() + " ttl=" + timeout.toMillis(), List.of());
+  }
+
+  /** Parses node data, skipping malformed lines. */
+  public static SessionText parse(String text) {
+    List<Notice> notices =
+        text.lines()
+            .skip(1)
+            .map(line -> line.split(" ", 3))
+            .filter(fields -> fields.length == 3 && fields[1].matches("\\d{1,9}"))
+            .map(
+                fields ->
+                    new Notice(new RequestId(fields[0]), Integer.parseInt(fields[1]), fields[2]))
+            .toList();
+    return new SessionText(text.lines().findFirst().orElse(""), notices);
+  }
+
+  /** The session timeout that the server granted. */
+  public Duration timeout() {
+    return Duration.ofMillis(Words.number(Words.read(header), "ttl"));
+  }
+
+  /** Removes a request's notice. */
+  public SessionText without(RequestId id) {
+    return new SessionText(
+        header, notices.stream().filter(notice -> !notice.id().equals(id)).toList());
+  }
+
+  /** Adds or replaces a request's notice. */
+  public SessionText with(Notice notice) {
+    return new SessionText(
+        header, Stream.concat(without(notice.id()).notices.stream(), Stream.of(notice)).toList());
+  }
+
+  /** The text to store. */
+  public String format() {
+    return notices.stream()
+        .map(notice -> "\n" + notice.id() + " " + notice.version() + " " + notice.text())
+        .collect(Collectors.joining("", header, ""));
+  }
+}

@@ -1,0 +1,5 @@
+/** The ZooKeeper store. */
+@NullMarked
+package dev.holdfast.zookeeper;
+
+import org.jspecify.annotations.NullMarked;

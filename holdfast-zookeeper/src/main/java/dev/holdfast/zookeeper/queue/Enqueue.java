@@ -1,0 +1,173 @@
+package dev.holdfast.zookeeper.queue;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.Token;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.EntryStore.Position;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.layout.EntryName;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.OpResult;
+import org.apache.zookeeper.data.Stat;
+
+/** Creates a request's node and finds its position. The steps run one after the other. */
+final class Enqueue {
+  // Twice a typical name, so that a full queue can still be listed.
+  private static final int BYTES_PER_ENTRY = 128;
+
+  private final Calls calls;
+  private final ResourceId resource;
+  private final RequestId id;
+  private final EntryText text;
+  private final String data;
+  private final String parent;
+  private final String prefix;
+  private final long deadlineNanos;
+
+  Enqueue(Calls calls, ResourceId resource, RequestId id, EntryText text, long deadlineNanos) {
+    this.calls = calls;
+    this.resource = resource;
+    this.id = id;
+    this.text = text;
+    this.data = text.format();
+    this.parent = calls.paths().of(resource);
+    this.prefix = parent + "/" + EntryName.prefix(calls.session(), text.units(), id);
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  String prefix() {
+    return prefix;
+  }
+
+  /** Creates the node. If others are expected in the queue, the listing is pipelined behind it. */
+  CompletableFuture<Position> create(boolean contended) {
+    if (resource.kind() == ResourceKind.SEMAPHORE) {
+      return createPermit();
+    }
+    // Curator's users own the parent's data.
+    return contended || calls.paths().curator() ? createAndList() : createAndCount();
+  }
+
+  /** Continues with an existing node of the request. */
+  CompletableFuture<Position> adopt(String path) {
+    return calls
+        .get(path, deadlineNanos)
+        .thenCompose(
+            node -> node.isPresent() ? locate(node.get(), reader().list()) : create(false));
+  }
+
+  /**
+   * One request for a free lock: touching the parent returns the zxid and the number of children.
+   */
+  private CompletableFuture<Position> createAndCount() {
+    return calls
+        .multiWithParents(List.of(creation(), Calls.touch(parent)), deadlineNanos)
+        .thenCompose(
+            result -> {
+              Node node = created(result);
+              int children = result.lastStat().getNumChildren();
+              checkLimits(node, children);
+              if (children > 1) {
+                return locate(node, reader().list());
+              }
+              QueueEntry own =
+                  new QueueEntry(id, node.path(), calls.session(), node.stat().getCzxid(), 0, text);
+              return completedFuture(
+                  new Position(
+                      Optional.of(own),
+                      QueueSnapshot.of(resource, Optional.empty(), List.of(own))));
+            });
+  }
+
+  private CompletableFuture<Position> createAndList() {
+    CompletableFuture<Optional<Node>> created = calls.append(prefix, data, deadlineNanos);
+    CompletableFuture<QueueListing> listing = reader().list();
+    return created.thenCompose(
+        node ->
+            node.isPresent()
+                ? locate(node.get(), listing)
+                : calls
+                    .multiWithParents(List.of(creation()), deadlineNanos)
+                    .thenCompose(result -> adopt(createdPath(result))));
+  }
+
+  /** The parent's version lets a concurrent change of permits detect this arrival. */
+  private CompletableFuture<Position> createPermit() {
+    Op isSet = Op.check(calls.paths().permits(resource), Calls.ANY_VERSION);
+    CompletableFuture<WriteResult> written =
+        calls.multi(List.of(creation(), isSet, Calls.touch(parent)), deadlineNanos);
+    CompletableFuture<QueueListing> listing = reader().list();
+    return written.thenCompose(
+        result ->
+            result.ok()
+                ? locate(created(result), listing)
+                : completedFuture(
+                    new Position(
+                        Optional.empty(), QueueSnapshot.unread(resource, Optional.empty()))));
+  }
+
+  private CompletableFuture<Position> locate(Node own, CompletableFuture<QueueListing> listed) {
+    return listed
+        .thenCompose(
+            listing -> {
+              checkLimits(own, listing.names().size());
+              if (calls.paths().curator() && listing.overflowed()) {
+                throw CallException.refused(
+                    "the sequence counter of "
+                        + parent
+                        + " has overflowed, so Curator cannot order its children; delete that node while the lock is free");
+              }
+              return reader().resolve(listing, Map.of(own.path(), own), id);
+            })
+        .thenApply(queue -> new Position(queue.find(id), queue));
+  }
+
+  private void checkLimits(Node own, int children) {
+    long zxid = own.stat().getCzxid();
+    if (zxid < 1 || zxid > Token.SEQUENCE_MAX) {
+      throw CallException.refused(
+          "its leader epoch %s does not fit into a fencing token (at most %s); use another ensemble"
+              .formatted(zxid >>> 32, Token.SEQUENCE_MAX >>> 32));
+    }
+    if (children > calls.options().maxBuffer() / BYTES_PER_ENTRY) {
+      throw calls.tooManyChildren(parent, children);
+    }
+  }
+
+  private QueueReader reader() {
+    return new QueueReader(calls, resource, deadlineNanos);
+  }
+
+  private Op creation() {
+    return calls.create(prefix, data, CreateMode.EPHEMERAL_SEQUENTIAL);
+  }
+
+  /** A transaction's results include the chroot. */
+  private String createdPath(WriteResult result) {
+    return parent
+        + "/"
+        + NodePaths.name(((OpResult.CreateResult) result.results().get(0)).getPath());
+  }
+
+  private Node created(WriteResult result) {
+    Stat stat = new Stat();
+    stat.setCzxid(result.lastStat().getMzxid());
+    stat.setEphemeralOwner(calls.session());
+    return new Node(createdPath(result), data, stat);
+  }
+}

@@ -1,0 +1,153 @@
+package dev.holdfast.zookeeper.queue;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.layout.EntryName;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
+
+/**
+ * Stores a minimum hold as a persistent twin of the holder's node, with its end on the leader's
+ * clock. Both nodes are always written together. Once the holder is gone and the end has passed,
+ * any {@link QueueReader} deletes the twin. Thread-safe.
+ */
+public final class MinimumHolds {
+  private final Calls calls;
+  private final Map<RequestId, Scheduler.Timer> cleanups = new ConcurrentHashMap<>();
+  // The end of each hold whose request is not released yet.
+  private final Map<RequestId, Long> ends = new ConcurrentHashMap<>();
+
+  /** Manages the holds of one session. */
+  public MinimumHolds(Calls calls) {
+    this.calls = calls;
+  }
+
+  /** Sets, replaces or, for zero, removes the hold of a granted entry. */
+  public CompletableFuture<HoldAnswer> set(QueueEntry entry, Duration minimum) {
+    long deadlineNanos = calls.deadline();
+    if (minimum.isZero()) {
+      return store(entry, Optional.empty(), deadlineNanos);
+    }
+    return calls
+        .multi(List.of(Calls.touch(NodePaths.parent(entry.key()))), deadlineNanos)
+        .thenCompose(
+            now -> {
+              if (!now.ok()) {
+                return completedFuture(HoldAnswer.NOT_HOLDING);
+              }
+              long end = now.lastStat().getMtime() + minimum.toMillis() + 1;
+              ends.put(entry.id(), end);
+              return store(
+                  entry,
+                  Optional.of(new EntryText.Minimum(entry.sequence(), entry.session(), end)),
+                  deadlineNanos);
+            });
+  }
+
+  private CompletableFuture<HoldAnswer> store(
+      QueueEntry entry, Optional<EntryText.Minimum> minimum, long deadlineNanos) {
+    return calls
+        .get(entry.key(), deadlineNanos)
+        .thenCompose(
+            node -> {
+              if (node.isEmpty()) {
+                return completedFuture(HoldAnswer.NOT_HOLDING);
+              }
+              EntryText text = EntryText.parse(node.get().text());
+              QueueEntry current =
+                  new QueueEntry(
+                      entry.id(),
+                      entry.key(),
+                      entry.session(),
+                      entry.sequence(),
+                      node.get().version(),
+                      text);
+              return rewrite(calls, current, text.withMinimum(minimum), deadlineNanos)
+                  .thenCompose(
+                      written ->
+                          written
+                              ? completedFuture(HoldAnswer.STORED)
+                              : store(entry, minimum, deadlineNanos));
+            });
+  }
+
+  /** Replaces a holder's data and makes its twin match; false if the entry has changed. */
+  public static CompletableFuture<Boolean> rewrite(
+      Calls calls, QueueEntry entry, EntryText text, long deadlineNanos) {
+    String twin = EntryName.holdPath(entry.key());
+    List<Op> ops = new ArrayList<>();
+    ops.add(Calls.set(entry.key(), text.format(), (int) entry.version()));
+    return calls
+        .get(twin, deadlineNanos)
+        .thenCompose(
+            existing -> {
+              existing.ifPresent(node -> ops.add(Op.delete(twin, Calls.ANY_VERSION)));
+              text.minimum()
+                  .ifPresent(
+                      hold ->
+                          ops.add(
+                              calls.create(
+                                  twin,
+                                  text.holdOnly(hold.sequence(), hold.endsMillis()).format(),
+                                  CreateMode.PERSISTENT)));
+              return calls.multi(ops, deadlineNanos);
+            })
+        .thenApply(WriteResult::ok);
+  }
+
+  /** When a hold ends on the leader's clock; never, if the data does not say. */
+  public static long end(EntryText text) {
+    return text.minimum().map(EntryText.Minimum::endsMillis).orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Schedules the deletion of a released request's twin, in case nobody requests the lock again.
+   */
+  public void released(ResourceId resource, RequestId id) {
+    Long end = ends.remove(id);
+    if (end != null) {
+      cleanUpAt(resource, id, end);
+    }
+  }
+
+  private void cleanUpAt(ResourceId resource, RequestId id, long end) {
+    cleanups.compute(
+        id,
+        (same, before) ->
+            calls
+                .context()
+                .scheduler()
+                .schedule(
+                    () -> {
+                      cleanups.remove(id);
+                      if (calls.clock().hasPassed(end)) {
+                        var unused =
+                            new QueueReader(calls, resource, calls.deadline()).deleteExpiredHolds();
+                      } else {
+                        cleanUpAt(resource, id, end);
+                      }
+                    },
+                    calls.clock().nanosUntil(end)));
+  }
+
+  /** Stops the timers. The holds stay. */
+  public void close() {
+    cleanups.values().forEach(Scheduler.Timer::cancel);
+  }
+}

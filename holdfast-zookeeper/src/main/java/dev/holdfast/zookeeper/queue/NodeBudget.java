@@ -1,0 +1,57 @@
+package dev.holdfast.zookeeper.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The requests of one session that may have a node. ZooKeeper deletes all of a session's nodes in
+ * one transaction, which its servers cannot read if the paths exceed {@code jute.maxbuffer}.
+ * Thread-safe.
+ */
+final class NodeBudget {
+  // The counter and the length field of a path.
+  private static final int OVERHEAD_BYTES = 16;
+
+  private final ZooKeeperOptions options;
+  private final Map<RequestId, Integer> sizes = new ConcurrentHashMap<>();
+  private final AtomicLong total = new AtomicLong();
+
+  NodeBudget(ZooKeeperOptions options) {
+    this.options = options;
+  }
+
+  boolean contains(RequestId id) {
+    return sizes.containsKey(id);
+  }
+
+  /** Registers a new request; false if the session has too many. */
+  boolean reserve(RequestId id, String path) {
+    int bytes = (options.chroot() + path).getBytes(UTF_8).length + OVERHEAD_BYTES;
+    sizes.put(id, bytes);
+    // A tenth is left for the nodes of the session itself and of latches.
+    if (total.addAndGet(bytes) > options.maxBuffer() * 9L / 10) {
+      free(id);
+      return false;
+    }
+    return true;
+  }
+
+  void free(RequestId id) {
+    Integer bytes = sizes.remove(id);
+    if (bytes != null) {
+      total.addAndGet(-bytes);
+    }
+  }
+
+  CallException exhausted() {
+    return CallException.refused(
+        "this client holds or awaits %s locks, as many as one session can with a jute.maxbuffer of %s bytes; use more clients, or raise the limit on all servers and here"
+            .formatted(sizes.size(), options.maxBuffer()));
+  }
+}

@@ -1,0 +1,133 @@
+package dev.holdfast.zookeeper.queue;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.ordered.PermitsUpdate;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
+
+/**
+ * Applies one change of a semaphore's permits, atomically with the queue if it can. If the queue is
+ * too busy or too long for that, it writes only the number and marks the existing entries as
+ * unsettled; waiters that no longer fit then remove themselves.
+ */
+public final class PermitsWriter {
+  private static final int ATOMIC_ATTEMPTS = 5;
+  private static final int OP_OVERHEAD_BYTES = 20;
+
+  private final Calls calls;
+  private final PermitsChange change;
+  private final String path;
+  private final long deadlineNanos;
+
+  /** Prepares a change. */
+  public PermitsWriter(Calls calls, PermitsChange change) {
+    this.calls = calls;
+    this.change = change;
+    this.path = calls.paths().permits(change.semaphore());
+    this.deadlineNanos = calls.deadline();
+  }
+
+  /** Applies it. */
+  public CompletableFuture<PermitsAnswer> run() {
+    return calls.synced(deadlineNanos, () -> attempt(0));
+  }
+
+  private CompletableFuture<PermitsAnswer> attempt(int conflicts) {
+    QueueReader reader = new QueueReader(calls, change.semaphore(), deadlineNanos);
+    return calls
+        .get(NodePaths.parent(path), deadlineNanos)
+        .thenCompose(
+            parent ->
+                reader
+                    .list()
+                    .thenCompose(
+                        listing ->
+                            reader
+                                .loadAll(listing)
+                                .thenCompose(
+                                    queue ->
+                                        write(
+                                            new PermitsUpdate(change, queue),
+                                            parent,
+                                            listing.permits(),
+                                            conflicts))));
+  }
+
+  private CompletableFuture<PermitsAnswer> write(
+      PermitsUpdate update, Optional<Node> parent, Optional<Node> stored, int conflicts) {
+    Optional<PermitsAnswer> known = update.answerWithoutWrite();
+    if (known.isPresent()) {
+      return completedFuture(known.get());
+    }
+    CompletableFuture<WriteResult> written;
+    if (stored.isEmpty()) {
+      // The parent's version also tells this node from an earlier one with the same path.
+      written =
+          calls.multiWithParents(
+              List.of(
+                  calls.create(path, update.after().format(), CreateMode.PERSISTENT),
+                  Calls.touch(NodePaths.parent(path))),
+              deadlineNanos);
+    } else {
+      int version = stored.get().version();
+      List<Op> ops =
+          parent
+              .filter(node -> conflicts < ATOMIC_ATTEMPTS)
+              .map(node -> withQueue(update, node, version))
+              .filter(this::fits)
+              .orElseGet(() -> numberOnly(update, version));
+      written = calls.multi(ops, deadlineNanos);
+    }
+    return written.thenCompose(
+        result ->
+            result.ok()
+                ? completedFuture(
+                    new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits()))
+                : attempt(conflicts + 1));
+  }
+
+  /** Fails if anybody has arrived, or if a waiter may have been promoted. */
+  private List<Op> withQueue(PermitsUpdate update, Node parent, int version) {
+    QueueSnapshot queue = update.queue();
+    List<Op> ops = new ArrayList<>();
+    ops.add(Op.check(parent.path(), parent.version()));
+    Stream.concat(queue.holders().stream(), queue.waiters().stream().limit(1))
+        .forEach(entry -> ops.add(Op.check(entry.key(), (int) entry.version())));
+    List<QueueEntry> refused = update.refused();
+    refused.forEach(entry -> ops.add(Op.delete(entry.key(), Calls.ANY_VERSION)));
+    // Without the node every entry holds, so remaining waiters need a tombstone.
+    boolean removes = update.after().deleted() && refused.size() == queue.waiters().size();
+    ops.add(removes ? Op.delete(path, version) : Calls.set(path, update.after().format(), version));
+    return ops;
+  }
+
+  private List<Op> numberOnly(PermitsUpdate update, int version) {
+    boolean reduces = update.permits() < update.queue().capacity();
+    PermitsText text =
+        reduces
+            ? update.after().unsettledUpTo(QueueListing.UNSETTLED_UNTIL_WRITTEN)
+            : update.after();
+    return List.of(Calls.set(path, text.format(), version));
+  }
+
+  private boolean fits(List<Op> ops) {
+    int overhead = OP_OVERHEAD_BYTES + calls.options().chroot().length();
+    return ops.stream().mapToLong(op -> (long) op.getPath().length() + overhead).sum()
+        < calls.options().maxBuffer() / 2;
+  }
+}

@@ -1,0 +1,108 @@
+package dev.holdfast.zookeeper.queue;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Token;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.layout.EntryName;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The children of a resource at one moment.
+ *
+ * @param resource the lock or semaphore
+ * @param parent its path
+ * @param names its queue nodes, ordered by counter
+ * @param permits the node with a semaphore's capacity
+ */
+record QueueListing(
+    ResourceId resource, String parent, List<EntryName> names, Optional<Node> permits) {
+  /** As {@link PermitsText#unsettled}: every entry that is older than this write. */
+  static final long UNSETTLED_UNTIL_WRITTEN = Token.SEQUENCE_MAX;
+
+  static QueueListing of(
+      ResourceId resource, String parent, List<String> children, Optional<Node> permits) {
+    List<EntryName> names = new ArrayList<>(children.size());
+    children.forEach(child -> EntryName.parse(child).ifPresent(names::add));
+    names.sort(Comparator.comparingInt(EntryName::counter));
+    return new QueueListing(resource, parent, names, permits);
+  }
+
+  String path(EntryName name) {
+    return parent + "/" + name.name();
+  }
+
+  QueueListing retain(Predicate<String> paths) {
+    return new QueueListing(
+        resource, parent, names.stream().filter(name -> paths.test(path(name))).toList(), permits);
+  }
+
+  boolean overflowed() {
+    return !names.isEmpty()
+        && (names.get(0).overflowed() || names.get(names.size() - 1).overflowed());
+  }
+
+  /** Whether a minimum hold has outlived its holder, and so takes its place in the queue. */
+  boolean isDetachedHold(EntryName name) {
+    return name.isHold()
+        && names.stream()
+            .noneMatch(
+                other ->
+                    !other.isHold()
+                        && other.counter() == name.counter()
+                        && other.id().equals(name.id()));
+  }
+
+  /** Derives the queue. After an overflow, all nodes but the newest must be among those loaded. */
+  QueueSnapshot snapshot(Map<String, Node> loaded) {
+    List<QueueEntry> entries = new ArrayList<>(names.size());
+    for (EntryName name : names) {
+      if (!name.isHold() || isDetachedHold(name)) {
+        String path = path(name);
+        entries.add(entry(name, path, loaded.get(path)));
+      }
+    }
+    if (overflowed()) {
+      entries.sort(
+          Comparator.comparingLong(entry -> entry.isLoaded() ? entry.sequence() : Long.MAX_VALUE));
+    }
+    return QueueSnapshot.of(resource, permits.map(QueueListing::permitsOf), entries);
+  }
+
+  static PermitsText permitsOf(Node node) {
+    PermitsText text = PermitsText.parse(node.text());
+    return text.unsettled() == UNSETTLED_UNTIL_WRITTEN
+        ? text.unsettledUpTo(node.stat().getMzxid())
+        : text;
+  }
+
+  private static QueueEntry entry(EntryName name, String path, @Nullable Node node) {
+    if (node == null) {
+      return QueueEntry.unloaded(name.id(), path, name.session(), name.units());
+    }
+    EntryText text = EntryText.parse(node.text());
+    long czxid = node.stat().getCzxid();
+    if (name.isHold()) {
+      // A hold has no session. Its czxid stands in, so that views can look up its remaining time.
+      return new QueueEntry(
+          new RequestId("hold:" + name.id()),
+          path,
+          czxid,
+          text.minimum().map(EntryText.Minimum::sequence).orElse(czxid),
+          node.version(),
+          text);
+    }
+    return new QueueEntry(
+        name.id(), path, node.stat().getEphemeralOwner(), czxid, node.version(), text);
+  }
+}

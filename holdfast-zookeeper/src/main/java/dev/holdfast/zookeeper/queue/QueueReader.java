@@ -1,0 +1,181 @@
+package dev.holdfast.zookeeper.queue;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.layout.EntryName;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one queue, loading as few nodes as the question needs, and deletes expired minimum holds on
+ * the way.
+ */
+public final class QueueReader {
+  private static final int LOOKAHEAD = 8;
+  private static final int VIEW_ATTEMPTS = 5;
+
+  private final Calls calls;
+  private final ResourceId resource;
+  private final String parent;
+  private final long deadlineNanos;
+
+  /** Prepares one read. */
+  public QueueReader(Calls calls, ResourceId resource, long deadlineNanos) {
+    this.calls = calls;
+    this.resource = resource;
+    this.parent = calls.paths().of(resource);
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  CompletableFuture<QueueListing> list() {
+    return resource.kind() == ResourceKind.SEMAPHORE
+        ? calls
+            .getWithSiblings(calls.paths().permits(resource), deadlineNanos)
+            .thenApply(read -> QueueListing.of(resource, parent, read.names(), read.node()))
+        : calls
+            .children(parent, deadlineNanos)
+            .thenApply(names -> QueueListing.of(resource, parent, names, Optional.empty()));
+  }
+
+  /** Deletes the minimum holds that have ended. */
+  public CompletableFuture<Void> deleteExpiredHolds() {
+    return list().thenCompose(listing -> resolve(listing, Map.of(), null)).thenAccept(queue -> {});
+  }
+
+  /** Loads every entry. The reads are not atomic, so the result must not decide a grant. */
+  public CompletableFuture<QueueSnapshot> readAll() {
+    return readAll(VIEW_ATTEMPTS);
+  }
+
+  private CompletableFuture<QueueSnapshot> readAll(int attempts) {
+    return list()
+        .thenCompose(
+            listing ->
+                loadAll(listing)
+                    .thenCompose(
+                        queue -> {
+                          // A busy lock is not free just because all who were listed have left.
+                          boolean outdated =
+                              queue.holders().isEmpty()
+                                  && queue.waiters().isEmpty()
+                                  && !listing.names().isEmpty();
+                          return outdated && attempts > 1
+                              ? readAll(attempts - 1)
+                              : completedFuture(queue);
+                        }));
+  }
+
+  CompletableFuture<QueueSnapshot> loadAll(QueueListing listing) {
+    return calls
+        .getAll(listing.names().stream().map(listing::path).toList(), deadlineNanos)
+        .thenCompose(
+            nodes -> {
+              List<Node> expired = expiredHolds(listing, nodes);
+              expired.forEach(hold -> nodes.remove(hold.path()));
+              return delete(expired)
+                  .thenApply(done -> listing.retain(nodes::containsKey).snapshot(nodes));
+            });
+  }
+
+  /**
+   * Derives a queue that may decide a grant. Loading is always followed by another listing: units
+   * only shrink, so older data is safe, whereas newer data could be combined with a capacity that
+   * no longer applies.
+   *
+   * @param known nodes that were read before the listing
+   * @param request the request whose state must be exact, if any
+   */
+  CompletableFuture<QueueSnapshot> resolve(
+      QueueListing listing, Map<String, Node> known, @Nullable RequestId request) {
+    return resolve(listing, listing, known, request);
+  }
+
+  private CompletableFuture<QueueSnapshot> resolve(
+      QueueListing first,
+      QueueListing listing,
+      Map<String, Node> known,
+      @Nullable RequestId request) {
+    QueueSnapshot queue = listing.snapshot(known);
+    Set<String> wanted = new HashSet<>();
+    if (listing.overflowed()) {
+      listing.names().stream()
+          .filter(name -> !name.isHold())
+          .forEach(name -> wanted.add(listing.path(name)));
+    } else if (request != null) {
+      addDeciding(queue, request, wanted);
+    }
+    if (!wanted.isEmpty()) {
+      // Later arrivals decide nothing, and following them might never end.
+      wanted.retainAll(first.names().stream().map(first::path).collect(Collectors.toSet()));
+    }
+    for (EntryName name : listing.names()) {
+      if (listing.isDetachedHold(name)) {
+        wanted.add(listing.path(name));
+      }
+    }
+    wanted.removeAll(known.keySet());
+    List<Node> expired = expiredHolds(listing, known);
+    if (wanted.isEmpty() && expired.isEmpty()) {
+      return completedFuture(queue);
+    }
+    Map<String, Node> loaded = new HashMap<>(known);
+    expired.forEach(hold -> loaded.remove(hold.path()));
+    return delete(expired)
+        .thenCompose(done -> calls.getAll(wanted, deadlineNanos))
+        .thenAccept(loaded::putAll)
+        .thenCompose(done -> list())
+        .thenCompose(next -> resolve(first, next, loaded, request));
+  }
+
+  /** Names suffice unless an entry may have shrunk, or may hold from before a reduction. */
+  private void addDeciding(QueueSnapshot queue, RequestId request, Set<String> wanted) {
+    Optional<QueueEntry> own = queue.find(request);
+    own.filter(entry -> !entry.isLoaded()).ifPresent(entry -> wanted.add(entry.key()));
+    if (queue.holds(request) || own.filter(entry -> isExclusive(resource, entry)).isPresent()) {
+      return;
+    }
+    boolean changed = queue.permits().filter(permits -> permits.granted() > 0).isPresent();
+    Stream.concat(queue.holders().stream(), queue.waiters().stream().limit(changed ? LOOKAHEAD : 1))
+        .filter(entry -> changed || entry.units() > 1)
+        .forEach(entry -> wanted.add(entry.key()));
+  }
+
+  static boolean isExclusive(ResourceId resource, QueueEntry entry) {
+    return resource.kind() == ResourceKind.LOCK && entry.units() == Request.ALL;
+  }
+
+  /** Only a hold that was read after its holder had gone is final. */
+  private List<Node> expiredHolds(QueueListing listing, Map<String, Node> nodes) {
+    List<Node> expired = new ArrayList<>();
+    for (EntryName name : listing.names()) {
+      Node hold = listing.isDetachedHold(name) ? nodes.get(listing.path(name)) : null;
+      if (hold != null && calls.clock().hasPassed(MinimumHolds.end(EntryText.parse(hold.text())))) {
+        expired.add(hold);
+      }
+    }
+    return expired;
+  }
+
+  private CompletableFuture<Void> delete(List<Node> holds) {
+    return Futures.forEach(holds, hold -> calls.delete(hold.path(), hold.version(), deadlineNanos));
+  }
+}

@@ -1,0 +1,5 @@
+/** Locks and semaphores as queues of sequential nodes. Internal. */
+@NullMarked
+package dev.holdfast.zookeeper.queue;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,99 @@
+package dev.holdfast.zookeeper.session;
+
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.ordered.SessionGoneException;
+import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.zookeeper.Op;
+
+/** Renews a session through the quorum. Thread-safe. */
+final class Heartbeat {
+  private final Calls calls;
+  private final Duration timeout;
+  private final TimeSource time;
+  private final LivenessProof proof;
+  private final Runnable onIdle;
+  private volatile long lastSentNanos;
+  private volatile long connectedNanos;
+  private volatile boolean stopped;
+  private volatile Scheduler.Timer idleTimer = () -> {};
+
+  /**
+   * The Apache client's pings keep a session alive forever, so {@code onIdle} must end one that is
+   * no longer renewed.
+   */
+  Heartbeat(Calls calls, Runnable onIdle) {
+    this.calls = calls;
+    this.timeout = calls.handle().sessionTimeout();
+    this.time = calls.context().time();
+    this.onIdle = onIdle;
+    this.proof = new LivenessProof(time, timeout, calls.handle().openedAtNanos());
+    this.lastSentNanos = time.nanos();
+    this.connectedNanos = lastSentNanos;
+  }
+
+  void watchIdle() {
+    if (stopped) {
+      return;
+    }
+    long leftNanos = lastSentNanos + timeout.toNanos() - time.nanos();
+    if (leftNanos <= 0) {
+      onIdle.run();
+    } else {
+      idleTimer = calls.context().scheduler().schedule(this::watchIdle, leftNanos);
+    }
+  }
+
+  void stop() {
+    stopped = true;
+    idleTimer.cancel();
+  }
+
+  void reconnected() {
+    connectedNanos = time.nanos();
+  }
+
+  long provenNanos() {
+    return proof.provenNanos();
+  }
+
+  long deadline() {
+    return time.nanos() + Math.min(timeout.toNanos() / 6, calls.options().timeout().toNanos());
+  }
+
+  CompletableFuture<Void> send(long deadlineNanos) {
+    long reconnectNanos = proof.reconnectAfterNanos();
+    long sentNanos = time.nanos();
+    lastSentNanos = sentNanos;
+    NodePaths paths = calls.paths();
+    return calls
+        .multi(
+            List.of(
+                Op.check(paths.session(calls.session()), Calls.ANY_VERSION),
+                Calls.touch(paths.sessions())),
+            deadlineNanos)
+        .whenComplete(
+            (result, failure) -> {
+              if (CallException.isConnectionLoss(failure)) {
+                proof.connectionLost(sentNanos);
+              } else if (failure != null
+                  && !CallException.isRefusal(failure)
+                  && sentNanos - connectedNanos > 0) {
+                // The client alone would wait two thirds of the timeout for a silent server.
+                calls.handle().failover();
+              }
+            })
+        .thenAccept(
+            result -> {
+              if (!result.ok()) {
+                throw new SessionGoneException();
+              }
+              proof.committed(sentNanos, reconnectNanos, result.lastStat().getMzxid());
+            });
+  }
+}

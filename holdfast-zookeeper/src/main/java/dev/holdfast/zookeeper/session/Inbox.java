@@ -1,0 +1,117 @@
+package dev.holdfast.zookeeper.session;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.store.ordered.OrderedSession;
+import dev.holdfast.store.ordered.SessionGoneException;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.layout.SessionText;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.Watcher.Event.EventType;
+
+/**
+ * Watches the two nodes through which other clients reach a session: revocations and new waiters. A
+ * read that fails is repeated with the next renewal. Any thread may call; the serial guards the
+ * fields.
+ */
+final class Inbox implements Watcher {
+  private final Calls calls;
+  private final OrderedSession session;
+  private final String sessionPath;
+  private final Serial serial = new Serial();
+  private final Set<String> unwatched = ConcurrentHashMap.newKeySet();
+  private int noticesVersion;
+  private int contentionVersion;
+
+  Inbox(Calls calls, OrderedSession session) {
+    this.calls = calls;
+    this.session = session;
+    this.sessionPath = calls.paths().session(calls.session());
+    unwatched.add(sessionPath);
+    unwatched.add(calls.paths().contention(calls.session()));
+  }
+
+  /** Sets the watches that are not set. */
+  void watch() {
+    for (String path : List.copyOf(unwatched)) {
+      if (unwatched.remove(path)) {
+        read(path);
+      }
+    }
+  }
+
+  @Override
+  public void process(WatchedEvent event) {
+    if (event.getType() != EventType.None) {
+      read(event.getPath());
+    }
+  }
+
+  private void read(String path) {
+    var unused =
+        calls
+            .get(path, this, calls.deadline())
+            .whenComplete(
+                (node, failure) -> {
+                  if (failure != null) {
+                    unwatched.add(path);
+                  } else if (node.isEmpty()) {
+                    session.expire();
+                  } else if (path.equals(sessionPath)) {
+                    serial.run(() -> deliverNotices(node.get()));
+                  } else {
+                    serial.run(() -> deliverContention(node.get()));
+                  }
+                });
+  }
+
+  private void deliverNotices(Node node) {
+    for (SessionText.Notice notice : SessionText.parse(node.text()).notices()) {
+      if (notice.version() > noticesVersion) {
+        session.revocations().written(notice.id(), notice.text(), notice.version());
+      }
+    }
+    noticesVersion = Math.max(noticesVersion, node.version());
+  }
+
+  private void deliverContention(Node node) {
+    int writes = node.version() - contentionVersion;
+    if (writes > 0) {
+      contentionVersion = node.version();
+      session.othersWait(new RequestId(node.text()));
+    }
+    if (writes > 1) {
+      session.othersMayWait();
+    }
+  }
+
+  /** Removes a revocation from the session node. */
+  CompletableFuture<Void> acknowledge(RequestId id, long deadlineNanos) {
+    return calls
+        .get(sessionPath, deadlineNanos)
+        .thenCompose(
+            found -> {
+              Node node = found.orElseThrow(SessionGoneException::new);
+              return calls.multi(
+                  List.of(
+                      Calls.set(
+                          sessionPath,
+                          SessionText.parse(node.text()).without(id).format(),
+                          node.version())),
+                  deadlineNanos);
+            })
+        .thenCompose(
+            result ->
+                result.ok()
+                    ? CompletableFuture.runAsync(
+                        () -> session.revocations().deleted(id, result.lastStat().getVersion()),
+                        serial::run)
+                    : acknowledge(id, deadlineNanos));
+  }
+}

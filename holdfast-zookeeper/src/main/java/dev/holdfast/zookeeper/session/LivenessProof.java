@@ -1,0 +1,83 @@
+package dev.holdfast.zookeeper.session;
+
+import dev.holdfast.spi.TimeSource;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The latest time at which the leader is known to have restarted a session's timeout.
+ *
+ * <p>A committed write proves that the session is alive, but does not extend it: a follower reports
+ * its clients' activity only when the leader pings it, every half tick. A session timeout is at
+ * least two ticks. Ping responses and writes share one FIFO channel, so a write vouches for
+ * requests that were answered a quarter of the timeout before it was sent. A reconnect restarts the
+ * timeout at the leader directly.
+ *
+ * <p>Called on the event thread and the timer; the monitor guards all state.
+ */
+final class LivenessProof {
+  private record Activity(long sentNanos, long answeredNanos, long answeredWallMillis) {}
+
+  private final TimeSource time;
+  private final long timeoutNanos;
+  private final Deque<Activity> unreported = new ArrayDeque<>();
+  private long provenNanos;
+  private long reconnectAfterNanos;
+
+  LivenessProof(TimeSource time, Duration timeout, long openedNanos) {
+    this.time = time;
+    this.timeoutNanos = timeout.toNanos();
+    this.provenNanos = openedNanos;
+    this.reconnectAfterNanos = openedNanos;
+  }
+
+  /** Only a server without an ensemble, which expires sessions itself, has epoch 0. */
+  static boolean isStandalone(long zxid) {
+    return zxid >>> 32 == 0;
+  }
+
+  /** The earliest time of the reconnect that any write sent from now on will follow. */
+  synchronized long reconnectAfterNanos() {
+    return reconnectAfterNanos;
+  }
+
+  /** Records that a request failed with its connection, so that the next one is opened later. */
+  synchronized void connectionLost(long sentNanos) {
+    reconnectAfterNanos = later(reconnectAfterNanos, sentNanos);
+  }
+
+  /** Records a committed write, given {@link #reconnectAfterNanos} from before it was sent. */
+  synchronized void committed(long sentNanos, long reconnectNanos, long zxid) {
+    if (isStandalone(zxid)) {
+      provenNanos = later(provenNanos, sentNanos);
+      return;
+    }
+    provenNanos = later(provenNanos, reconnectNanos);
+    Activity now = new Activity(sentNanos, time.nanos(), time.wallMillis());
+    while (!unreported.isEmpty()
+        && sentNanos - unreported.getFirst().answeredNanos() >= timeoutNanos / 4) {
+      Activity reported = unreported.removeFirst();
+      if (!suspendedBetween(reported, now)) {
+        provenNanos = later(provenNanos, reported.sentNanos());
+      }
+    }
+    unreported.addLast(now);
+  }
+
+  /** The monotonic clock stops during a suspend, which makes earlier activity look too recent. */
+  private boolean suspendedBetween(Activity first, Activity second) {
+    long wallNanos =
+        TimeUnit.MILLISECONDS.toNanos(second.answeredWallMillis() - first.answeredWallMillis());
+    return wallNanos - (second.answeredNanos() - first.answeredNanos()) > timeoutNanos / 20;
+  }
+
+  synchronized long provenNanos() {
+    return provenNanos;
+  }
+
+  private static long later(long first, long second) {
+    return second - first > 0 ? second : first;
+  }
+}

@@ -1,0 +1,171 @@
+package dev.holdfast.zookeeper.session;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.connection.Connector;
+import dev.holdfast.zookeeper.connection.Handle;
+import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import dev.holdfast.zookeeper.layout.SessionText;
+import dev.holdfast.zookeeper.queue.ZooKeeperEntries;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store's ZooKeeper sessions. Queries borrow an open one; while there is none they share a spare,
+ * so that a client normally has one connection. Thread-safe: the monitor guards the spare and its
+ * users.
+ */
+public final class Sessions {
+  private static final Duration SPARE_TIMEOUT = Duration.ofSeconds(10);
+
+  private final Connector connector;
+
+  private final Function<Handle, Calls> wrap;
+  private final Set<ZooKeeperSession> open = ConcurrentHashMap.newKeySet();
+  private @Nullable CompletableFuture<Calls> spare;
+  private int spareUsers;
+
+  /** Starts without a session. */
+  public Sessions(
+      Connector connector, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
+    this.connector = connector;
+    this.wrap = handle -> new Calls(handle, options, paths, context);
+  }
+
+  /** Opens a session and creates its nodes. */
+  public CompletableFuture<StoreSession> open(Duration ttl, SessionListener listener) {
+    StateRelay relay = new StateRelay();
+    return connector
+        .open(ttl, relay)
+        .thenApply(wrap)
+        .thenCompose(
+            calls ->
+                register(calls)
+                    .handle(
+                        (zxid, failure) -> {
+                          if (failure != null) {
+                            var unused = calls.handle().close();
+                            throw calls.translate(failure, "");
+                          }
+                          ZooKeeperSession session =
+                              new ZooKeeperSession(
+                                  calls, new ZooKeeperEntries(calls), this, listener, zxid);
+                          open.add(session);
+                          session.start();
+                          relay.target.complete(session);
+                          closeIdleSpare();
+                          return session;
+                        }));
+  }
+
+  private static CompletableFuture<Long> register(Calls calls) {
+    NodePaths paths = calls.paths();
+    String text = SessionText.of(calls.context(), calls.handle().sessionTimeout()).format();
+    return calls
+        .multiWithParents(
+            List.of(
+                calls.create(paths.session(calls.session()), text, CreateMode.EPHEMERAL),
+                calls.create(paths.contention(calls.session()), "", CreateMode.EPHEMERAL),
+                Calls.touch(paths.sessions())),
+            calls.deadline())
+        .thenApply(result -> result.lastStat().getMzxid());
+  }
+
+  void ended(ZooKeeperSession session) {
+    open.remove(session);
+  }
+
+  /** The requests of some open session. */
+  public Optional<Calls> any() {
+    return open.stream().map(ZooKeeperSession::calls).filter(Sessions::isAlive).findAny();
+  }
+
+  private static boolean isAlive(Calls calls) {
+    return calls.handle().zk().getState().isAlive();
+  }
+
+  /**
+   * Runs an operation that needs no session of its own, on up-to-date data, and translates its
+   * failure.
+   */
+  public <T> CompletableFuture<T> query(
+      String lockName, Function<Calls, CompletableFuture<T>> operation) {
+    Function<Calls, CompletableFuture<T>> run =
+        calls ->
+            Futures.mapFailure(
+                    calls.synced(calls.deadline(), () -> operation.apply(calls)),
+                    failure -> calls.translate(failure, lockName))
+                .toCompletableFuture();
+    return any()
+        .map(run)
+        .orElseGet(
+            () -> borrowSpare().thenCompose(run).whenComplete((value, failure) -> returnSpare()));
+  }
+
+  private synchronized CompletableFuture<Calls> borrowSpare() {
+    if (spare == null
+        || (spare.isDone() && (spare.isCompletedExceptionally() || !isAlive(spare.join())))) {
+      var unused = closeSpare();
+      spare = connector.open(SPARE_TIMEOUT, event -> {}).thenApply(wrap);
+    }
+    spareUsers++;
+    return spare;
+  }
+
+  private synchronized void returnSpare() {
+    spareUsers--;
+    closeIdleSpare();
+  }
+
+  private synchronized void closeIdleSpare() {
+    if (spareUsers == 0 && !open.isEmpty()) {
+      var unused = closeSpare();
+    }
+  }
+
+  /** One that is still connecting is left to the connector. */
+  private synchronized CompletableFuture<Void> closeSpare() {
+    CompletableFuture<Calls> closing = spare;
+    spare = null;
+    return closing == null || !closing.isDone()
+        ? completedFuture(null)
+        : closing.thenCompose(calls -> calls.handle().close()).exceptionally(failure -> null);
+  }
+
+  /** Disconnects. Sessions that are still open end by their timeout. */
+  public CompletableFuture<Void> close() {
+    open.forEach(ZooKeeperSession::abandon);
+    return closeSpare().thenCompose(done -> connector.close());
+  }
+
+  /** Holds back connection events, in order, until the session exists. Runs on the event thread. */
+  private static final class StateRelay implements Watcher {
+    final CompletableFuture<ZooKeeperSession> target = new CompletableFuture<>();
+    private CompletableFuture<ZooKeeperSession> delivered = target;
+
+    @Override
+    public void process(WatchedEvent event) {
+      delivered =
+          delivered.thenApply(
+              session -> {
+                session.onState(event);
+                return session;
+              });
+    }
+  }
+}

@@ -1,0 +1,287 @@
+package dev.holdfast.zookeeper.session;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.LatchAnswer;
+import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.store.ordered.OrderedSession;
+import dev.holdfast.store.ordered.PendingReleases;
+import dev.holdfast.store.ordered.SessionGoneException;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SessionEventDispatcher;
+import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.latch.LatchOperation;
+import dev.holdfast.zookeeper.latch.LatchWaiters;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import dev.holdfast.zookeeper.queue.MinimumHolds;
+import dev.holdfast.zookeeper.queue.PermitsWriter;
+import dev.holdfast.zookeeper.queue.ZooKeeperEntries;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.zookeeper.WatchedEvent;
+
+/** A Holdfast session on a ZooKeeper session of its own. Thread-safe. */
+public final class ZooKeeperSession extends OrderedSession {
+  /** Keeps the age of a {@link LivenessProof} below half of the timeout. */
+  private static final int ENSEMBLE_RENEWALS_PER_TTL = 10;
+
+  private final Calls calls;
+  private final Sessions sessions;
+  private final ZooKeeperEntries entries;
+  private final boolean standalone;
+  private final Heartbeat heartbeat;
+  private final Inbox inbox;
+  private final MinimumHolds holds;
+  private final LatchWaiters latches;
+  private final Duration ttl;
+  // Set when the locks may pass on at once, without waiting for the timeout.
+  private volatile boolean closing;
+
+  ZooKeeperSession(
+      Calls calls,
+      ZooKeeperEntries entries,
+      Sessions sessions,
+      SessionListener listener,
+      long zxid) {
+    super(entries, calls.context(), new PendingReleases(), new SessionEventDispatcher(listener));
+    this.calls = calls;
+    this.entries = entries;
+    this.sessions = sessions;
+    this.ttl = calls.handle().sessionTimeout();
+    this.standalone = LivenessProof.isStandalone(zxid);
+    this.heartbeat = new Heartbeat(calls, this::expireIdle);
+    this.inbox = new Inbox(calls, this);
+    this.holds = new MinimumHolds(calls);
+    this.latches = new LatchWaiters(calls, events());
+  }
+
+  void start() {
+    inbox.watch();
+    heartbeat.watchIdle();
+  }
+
+  Calls calls() {
+    return calls;
+  }
+
+  void onState(WatchedEvent event) {
+    switch (event.getState()) {
+      case Disconnected -> events().onDetached();
+      case SyncConnected -> reconnected();
+      case Expired, AuthFailed -> expire();
+      default -> {}
+    }
+  }
+
+  private void reconnected() {
+    // Each server negotiates the timeout anew, and the lease clock relies on the first value.
+    if (calls.handle().zk().getSessionTimeout() < ttl.toMillis()) {
+      expire();
+      return;
+    }
+    heartbeat.reconnected();
+    inbox.watch();
+    events().onAttached(heartbeat.provenNanos(), false, Set.of());
+  }
+
+  private void expireIdle() {
+    closing = true;
+    expire();
+    var unused = calls.handle().close();
+  }
+
+  @Override
+  public String id() {
+    return NodePaths.sessionId(calls.session());
+  }
+
+  @Override
+  public Duration ttl() {
+    return ttl;
+  }
+
+  @Override
+  public Duration renewalInterval() {
+    return standalone ? super.renewalInterval() : ttl.dividedBy(ENSEMBLE_RENEWALS_PER_TTL);
+  }
+
+  @Override
+  public long renewedFrom(long sentNanos) {
+    return sentNanos + Math.min(0, heartbeat.provenNanos() - sentNanos);
+  }
+
+  @Override
+  public CompletionStage<RenewAnswer> renew(List<SessionListener.Known> held) {
+    return call(
+        "",
+        RenewAnswer.GONE,
+        () -> {
+          long deadlineNanos = heartbeat.deadline();
+          CompletableFuture<Void> renewed = heartbeat.send(deadlineNanos);
+          inbox.watch();
+          CompletableFuture<Void> checked =
+              checkHeld(held, own -> entries.missing(own, deadlineNanos))
+                  .exceptionally(failure -> null);
+          return renewed.thenCombine(
+              checked,
+              (first, second) -> {
+                revocations().redeliver();
+                return RenewAnswer.RENEWED;
+              });
+        });
+  }
+
+  @Override
+  public CompletionStage<RequestAnswer> request(Request request) {
+    ResourceId resource = request.resource();
+    if (calls.paths().curator()
+        && (resource.kind() != ResourceKind.LOCK || request.units() != Request.ALL)) {
+      return onlyMutexes(resource);
+    }
+    // A refusal promises that nothing is left behind.
+    return super.request(request)
+        .exceptionallyCompose(
+            failure ->
+                Futures.cause(failure) instanceof StoreRefusedException
+                        && held(request.id()).isEmpty()
+                    ? call(resource.name(), false, () -> entries.discard(resource, request.id()))
+                        .thenCompose(deleted -> failedFuture(failure))
+                    : failedFuture(failure));
+  }
+
+  @Override
+  protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
+    if (resource.kind() == ResourceKind.LATCH) {
+      return latches.cancel(resource, id).thenApply(ZooKeeperSession::released);
+    }
+    return super.remove(resource, id)
+        .exceptionallyCompose(
+            failure ->
+                CallException.isRefusal(failure)
+                    ? entries
+                        .discard(resource, id)
+                        .thenCompose(
+                            deleted ->
+                                deleted ? completedFuture(released(true)) : failedFuture(failure))
+                    : failedFuture(failure))
+        .thenApply(
+            answer -> {
+              holds.released(resource, id);
+              return answer;
+            });
+  }
+
+  private static ReleaseAnswer released(boolean found) {
+    return new ReleaseAnswer(found ? Outcome.RELEASED : Outcome.NOT_HOLDING, false);
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    // Curator would wait forever behind a persistent node.
+    return calls.paths().curator()
+        ? completedFuture(HoldAnswer.UNSUPPORTED)
+        : call(
+            resource.name(),
+            HoldAnswer.NOT_HOLDING,
+            () ->
+                held(id)
+                    .map(entry -> holds.set(entry, minimum))
+                    .orElseGet(() -> completedFuture(HoldAnswer.NOT_HOLDING)));
+  }
+
+  @Override
+  public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
+    return calls.paths().curator() ? onlyMutexes(resource) : super.shrink(resource, id, units);
+  }
+
+  @Override
+  public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
+    return calls.paths().curator()
+        ? onlyMutexes(change.semaphore())
+        : call(
+            change.semaphore().name(),
+            new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0),
+            new PermitsWriter(calls, change)::run);
+  }
+
+  @Override
+  public CompletionStage<LatchAnswer> latch(LatchRequest request) {
+    return calls.paths().curator()
+        ? onlyMutexes(request.latch())
+        : call(
+            request.latch().name(),
+            new LatchAnswer.Gone(),
+            new LatchOperation(calls, latches, request)::run);
+  }
+
+  private <T> CompletionStage<T> onlyMutexes(ResourceId resource) {
+    return failedFuture(
+        calls
+            .errors()
+            .refused(
+                "layout=curator supports only exclusive locks; use the default layout",
+                resource.name()));
+  }
+
+  @Override
+  public CompletionStage<Void> acknowledge(RequestId id) {
+    return callOrElse(
+        "", () -> completedFuture(null), () -> inbox.acknowledge(id, calls.deadline()));
+  }
+
+  @Override
+  public CompletionStage<Void> close() {
+    closing = true;
+    return closeWith(calls.handle()::close);
+  }
+
+  /** Stops all activity and leaves the session to time out. */
+  void abandon() {
+    var unused = closeWith(() -> completedFuture(null));
+  }
+
+  @Override
+  protected RuntimeException translate(Throwable failure, String lockName) {
+    return Calls.isSessionGone(failure)
+        ? new SessionGoneException()
+        : calls.translate(failure, lockName);
+  }
+
+  @Override
+  protected CompletableFuture<Boolean> isHeld(ResourceId resource) {
+    return resource.kind() == ResourceKind.LATCH
+        ? completedFuture(false)
+        : sessions.query(
+            resource.name(), other -> ZooKeeperEntries.isHeld(other, resource, other.deadline()));
+  }
+
+  @Override
+  protected void onEnd() {
+    heartbeat.stop();
+    holds.close();
+    sessions.ended(this);
+    if (!closing) {
+      var unused = calls.handle().abandon();
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package dev.holdfast.zookeeper;
+
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.StoreUnderTest;
+import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.testing.server.ZooKeeperEnsemble;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.apache.zookeeper.ClientCnxn;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZKUtil;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+
+/** A chroot for the contract suite. Concurrent tests share the servers. */
+public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
+  /** A standalone server. */
+  public static final class Single extends ZooKeeperUnderTest {
+    public Single() {
+      super(false);
+    }
+  }
+
+  /** Three servers. */
+  public static final class Ensemble extends ZooKeeperUnderTest {
+    public Ensemble() {
+      super(true);
+    }
+  }
+
+  private record Servers(
+      String hosts, Consumer<ClientCnxn> expire, Runnable stop, AtomicInteger users) {}
+
+  private static final Map<Boolean, Servers> RUNNING = new ConcurrentHashMap<>();
+
+  private final boolean ensemble;
+  private final Servers servers;
+  private final String chroot = "/" + UUID.randomUUID().toString().substring(0, 8);
+  private final NodePaths paths = new NodePaths(chroot + "/hf", false);
+  private final ZooKeeper raw;
+
+  private ZooKeeperUnderTest(boolean ensemble) {
+    this.ensemble = ensemble;
+    servers =
+        RUNNING.compute(
+            ensemble,
+            (same, running) -> {
+              Servers used = running == null ? start(ensemble) : running;
+              used.users().incrementAndGet();
+              return used;
+            });
+    raw = unchecked(() -> new ZooKeeper(servers.hosts(), 120_000, event -> {}));
+    unchecked(
+        () -> raw.create(chroot, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));
+  }
+
+  private static Servers start(boolean ensemble) {
+    if (ensemble) {
+      ZooKeeperEnsemble three = ZooKeeperEnsemble.start();
+      return new Servers(
+          three.hosts(),
+          client -> unchecked(() -> takeOverAndClose(three, client)),
+          three::close,
+          new AtomicInteger());
+    }
+    InProcessServer one = InProcessServer.start();
+    return new Servers(
+        one.hostAndPort(),
+        client -> one.expire(client.getSessionId()),
+        one::close,
+        new AtomicInteger());
+  }
+
+  @Override
+  public String uri() {
+    return "zookeeper://" + servers.hosts() + chroot + "?connectTimeout=1m";
+  }
+
+  @Override
+  public Set<Capability> capabilities() {
+    return EnumSet.complementOf(EnumSet.of(Capability.TOGETHER));
+  }
+
+  /** Empty containers, permits and a latch's last round are documented to stay. */
+  @Override
+  public List<String> leftovers() {
+    List<String> left = new ArrayList<>();
+    for (ResourceKind kind : ResourceKind.values()) {
+      collect(paths.of(kind), left);
+    }
+    return left;
+  }
+
+  /** Also removes empty containers, which keeps the next walk short. */
+  private void collect(String path, List<String> left) {
+    List<String> children = children(path);
+    for (String child : children) {
+      if (!child.contains("~")) {
+        collect(path + "/" + child, left);
+      } else if (!child.startsWith("round~")) {
+        left.add(path + "/" + child);
+      }
+    }
+    if (children.isEmpty() && !path.endsWith("/permits") && !path.endsWith("/state")) {
+      raw.delete(path, -1, (rc, same, ctx) -> {}, null);
+    }
+  }
+
+  private List<String> children(String path) {
+    if (ensemble) {
+      raw.sync(path, (rc, same, ctx) -> {}, null);
+    }
+    return unchecked(
+        () -> {
+          try {
+            return raw.getChildren(path, false);
+          } catch (KeeperException.NoNodeException missing) {
+            return List.of();
+          }
+        });
+  }
+
+  @Override
+  public int awaiting(ResourceId latch) {
+    return (int)
+        children(paths.of(latch)).stream().filter(name -> name.startsWith("await~")).count();
+  }
+
+  @Override
+  public List<String> sessions() {
+    return children(paths.sessions()).stream().filter(name -> !name.contains("~")).toList();
+  }
+
+  /**
+   * Commits the transaction of an expiry, and waits until the client has learned of it by
+   * reconnecting.
+   */
+  @Override
+  public void endSession(String sessionId) {
+    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+      if (thread.getClass().getName().equals(ClientCnxn.class.getName() + "$SendThread")) {
+        ClientCnxn client = unchecked(() -> clientOf(thread));
+        if (NodePaths.sessionId(client.getSessionId()).equals(sessionId)) {
+          servers.expire().accept(client);
+          Patience.await("the client to learn of the expiry")
+              .until(
+                  () -> {
+                    // Skips the random pause before the reconnect.
+                    if (thread.getState() == Thread.State.TIMED_WAITING) {
+                      thread.interrupt();
+                    }
+                    return !thread.isAlive();
+                  });
+        }
+      }
+    }
+  }
+
+  /** The owner may reconnect in between and take the session back. */
+  private static boolean takeOverAndClose(ZooKeeperEnsemble three, ClientCnxn owner)
+      throws Exception {
+    long id = owner.getSessionId();
+    byte[] password = owner.getSessionPasswd();
+    while (true) {
+      CompletableFuture<Watcher.Event.KeeperState> state = new CompletableFuture<>();
+      ZooKeeper twin =
+          new ZooKeeper(
+              three.hosts(), 30_000, event -> state.complete(event.getState()), id, password);
+      boolean ended = state.get(1, TimeUnit.MINUTES) == Watcher.Event.KeeperState.Expired;
+      twin.close();
+      if (ended) {
+        return true;
+      }
+    }
+  }
+
+  private static ClientCnxn clientOf(Thread sender) throws ReflectiveOperationException {
+    Field outer = sender.getClass().getDeclaredField("this$0");
+    outer.setAccessible(true);
+    return (ClientCnxn) outer.get(sender);
+  }
+
+  @Override
+  public void forget(ResourceId resource) {
+    if (!children(paths.of(resource)).isEmpty()) {
+      unchecked(() -> ZKUtil.deleteRecursive(raw, paths.of(resource), 1000));
+    }
+  }
+
+  @Override
+  public void close() {
+    unchecked(() -> raw.close(10_000));
+    RUNNING.computeIfPresent(
+        ensemble,
+        (same, running) -> {
+          if (running.users().decrementAndGet() > 0) {
+            return running;
+          }
+          running.stop().run();
+          return null;
+        });
+  }
+
+  private static <T> T unchecked(Callable<T> call) {
+    try {
+      return call.call();
+    } catch (Exception failure) {
+      throw new IllegalStateException(failure);
+    }
+  }
+}
