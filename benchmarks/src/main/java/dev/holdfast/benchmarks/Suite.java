@@ -24,7 +24,8 @@ final class Suite {
   private final @Nullable Path out;
   private final Summary summary;
   private final List<String> report = new ArrayList<>();
-  private boolean failed;
+  private boolean caseFailed;
+  private boolean contestantFailed;
 
   Suite(Settings settings, @Nullable Path out) {
     this.settings = settings;
@@ -49,12 +50,12 @@ final class Suite {
     if (out != null) {
       System.err.println("Written to " + out + ", with tables and chart beside it");
     }
-    if (failed) {
-      System.err.println("Some cases failed; the logs of their processes are in " + folder);
+    if (contestantFailed) {
+      System.err.println("A contestant failed; the logs of its processes are in " + folder);
     } else {
       delete(folder);
     }
-    return !failed;
+    return !caseFailed && !contestantFailed;
   }
 
   private List<String> attempt(BenchCase bench, Testbed testbed) throws InterruptedException {
@@ -62,7 +63,7 @@ final class Suite {
       return measure(bench, testbed);
     } catch (IOException | RuntimeException | AssertionError e) {
       // Server fixtures report timeouts as AssertionError. The next case gets a new server.
-      failed = true;
+      caseFailed = true;
       testbed.close();
       summary.addCycles(bench, List.of());
       return List.of(bench + " failed: " + e);
@@ -73,7 +74,7 @@ final class Suite {
       throws IOException, InterruptedException {
     if (bench.scenario() instanceof Scenario.Cycles cycles) {
       List<LaneResult> results = new CaseRun(bench, cycles, testbed, System.err::println).run();
-      failed |= !results.stream().allMatch(LaneResult::isValid);
+      contestantFailed |= !results.stream().allMatch(LaneResult::isValid);
       summary.addCycles(bench, results);
       return new CaseReport(bench, results).lines(settings.details());
     }
