@@ -75,7 +75,8 @@ public final class Chaos implements Callable<Integer> {
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
-      description = "TTL of the sessions. Default: 2s; 5s on etcd; 6s on sentinel and cluster.")
+      description =
+          "TTL of the sessions. Default: 2s; 5s on etcd and zookeeper; 6s on sentinel and cluster.")
   private @Nullable Duration ttl;
 
   @Option(names = "--processes", paramLabel = "N", defaultValue = "4", description = "Default: 4.")

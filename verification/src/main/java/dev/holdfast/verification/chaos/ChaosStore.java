@@ -24,6 +24,9 @@ public enum ChaosStore {
   /** Three members of the {@code etcd} in PATH. */
   ETCD("etcd", 5),
 
+  /** Three ZooKeeper servers, run from the Maven artifact. */
+  ZOOKEEPER("zookeeper", 5),
+
   /** Five Redis of the oldest version, independent of each other. */
   REDLOCK("redlock", 2);
 
@@ -58,6 +61,7 @@ public enum ChaosStore {
       case SENTINEL -> new SentinelServers();
       case CLUSTER -> new ClusterServers();
       case ETCD -> new EtcdServers(sessionTtl);
+      case ZOOKEEPER -> new ZooKeeperServers();
       case REDLOCK -> new RedlockServers(sessionTtl);
     };
   }

@@ -47,6 +47,8 @@ enum Mischief {
   SERVER_PAUSE(2),
   /** The server is restarted with its data; of several mostly the one that leads. */
   SERVER_RESTART(1),
+  /** A server is cut off from the other servers, but not from its clients. */
+  SERVER_PARTITION(3),
   /** One of several servers is restarted without its data. */
   SERVER_LOSS(2),
   /** The clocks of one or more servers are stepped, and later set right. */
@@ -61,6 +63,8 @@ enum Mischief {
   CRASH_FAILOVER(4),
   /** A primary is stopped, and resumed once a replica has been promoted. */
   FREEZE_FAILOVER(3),
+  /** The leader is cut off from the other servers until they have elected another. */
+  PARTITION_FAILOVER(3),
   /** An operator promotes the replica of a healthy primary. */
   MANUAL_FAILOVER(2),
   /** The slot of a lock moves to another primary, with its keys split between both for a time. */

@@ -67,7 +67,8 @@ class NamesTest {
   void everyMessageThatThePageOfErrorsQuotes_isInTheSources() {
     String sources =
         Repository.files(
-                name -> name.matches("holdfast-(core|redis|etcd|guard)/src/main/.*\\.java"))
+                name ->
+                    name.matches("holdfast-(core|redis|etcd|zookeeper|guard)/src/main/.*\\.java"))
             .stream()
             .map(Repository::read)
             .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
@@ -93,7 +94,8 @@ class NamesTest {
   @ValueSource(
       strings = {
         "holdfast-redis/src/main/java/dev/holdfast/redis/connection/RedisOptions.java",
-        "holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java"
+        "holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java",
+        "holdfast-zookeeper/src/main/java/dev/holdfast/zookeeper/connection/ZooKeeperOptions.java"
       })
   void everyOptionOfAnAddress_isInTheReference(String options) {
     String source = Repository.read(options);

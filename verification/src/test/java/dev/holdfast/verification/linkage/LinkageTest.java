@@ -6,6 +6,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.ZooKeeperNode;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;
@@ -34,6 +35,7 @@ class LinkageTest {
 
   @AutoClose private final RedisServer redis = RedisServer.start();
   @AutoClose private final EtcdServer etcd = EtcdServer.start();
+  @AutoClose private final ZooKeeperNode zookeeper = ZooKeeperNode.start();
 
   @Test
   void redis_worksWithoutTheModuleJdkNet() throws Exception {
@@ -46,7 +48,12 @@ class LinkageTest {
     Loader loader =
         new Loader(NOTHING, files -> List.of(files.get(firstWins ? 0 : files.size() - 1)));
     for (String uri :
-        List.of("memory:", address("redis"), address("redis-plain"), address("etcd"))) {
+        List.of(
+            "memory:",
+            address("redis"),
+            address("redis-plain"),
+            address("etcd"),
+            address("zookeeper"))) {
       assertThat(loader.run(uri)).as(uri).isEqualTo(ACQUIRED);
     }
   }
@@ -65,6 +72,8 @@ class LinkageTest {
     "etcd, io.grpc.internal.ManagedChannelOrphanWrapper",
     "etcd, io.grpc.internal.InternalSubchannel",
     "etcd, io.grpc.internal.MessageDeframer",
+    "zookeeper, org.apache.jute.",
+    "zookeeper, org.slf4j.",
   })
   void aMissingClass_isNamedAndNotReportedAsAnOutage(String scheme, String hidden)
       throws Exception {
@@ -74,7 +83,12 @@ class LinkageTest {
   }
 
   private String address(String scheme) {
-    int port = scheme.equals("etcd") ? etcd.port() : redis.port();
+    int port =
+        switch (scheme) {
+          case "etcd" -> etcd.port();
+          case "zookeeper" -> zookeeper.port();
+          default -> redis.port();
+        };
     return scheme + "://127.0.0.1:" + port + "?connectTimeout=30s&timeout=10s";
   }
 

@@ -10,6 +10,7 @@ import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.ZooKeeperNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,6 +39,7 @@ class PausedHolderTest {
         RedisServer b = RedisServer.start();
         RedisServer c = RedisServer.start();
         EtcdServer etcd = EtcdServer.start();
+        ZooKeeperNode zookeeper = ZooKeeperNode.start();
         RedisSentinel sentinel = RedisSentinel.builder().start();
         RedisCluster cluster = RedisCluster.builder().replicas(0).start()) {
       String nodes =
@@ -52,7 +54,8 @@ class PausedHolderTest {
               sentinel.uri(),
               cluster.uri(),
               a.uri().replace("redis:", "redis-plain:"),
-              "redlock://" + nodes + "?longestTtl=0s&nodeTimeout=2s");
+              "redlock://" + nodes + "?longestTtl=0s&nodeTimeout=2s",
+              zookeeper.uri());
       try (LineProcess holder = start(stores)) {
         overtake(holder);
       } finally {

@@ -1,0 +1,83 @@
+package dev.holdfast.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.testing.server.ZooKeeperNode;
+import java.io.IOException;
+import java.net.URL;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The CLI as real processes on a real ZooKeeper. */
+@Tag("slow")
+class ZooKeeperTest {
+
+  @AutoClose private static final ZooKeeperNode SERVER = ZooKeeperNode.start();
+  private static final String URL = SERVER.uri() + Holdfast.PATIENT;
+
+  @TempDir Path folder;
+
+  @AfterEach
+  void end() {
+    Holdfast.endAllIn(folder);
+  }
+
+  private Holdfast.Builder command(String words, String... rest) {
+    return Holdfast.command(
+        folder,
+        Stream.concat(Stream.of((words + " --url " + URL).split(" ")), Stream.of(rest))
+            .toArray(String[]::new));
+  }
+
+  private Holdfast hold(String words) throws IOException {
+    Holdfast holder =
+        command("run " + words, "--", "sh", "-c", "echo ready; exec sleep 600").start();
+    holder.awaitOut("ready");
+    return holder;
+  }
+
+  @Test
+  void lock_isHeldListedAndRevoked_withoutDriverLogs() throws IOException {
+    Holdfast holder = hold("demo");
+
+    command("run demo --wait 0", "--", "true").run().expect(75);
+    assertThat(command("ls").run().expect(0).out()).contains("demo");
+    assertThat(command("show demo").run().expect(0).out()).contains("pid " + holder.pid());
+    command("release demo --any-holder").run().expect(0);
+
+    holder.awaitEnd().expect(79);
+    assertThat(command("run demo --wait 0", "--", "true").run().expect(0).err())
+        .doesNotContain("SLF4J", "org.apache");
+  }
+
+  @Test
+  void c086_killedHolder_freesItsLock_butNotItsMinimumHold() throws Exception {
+    Holdfast cron = hold("cron --ttl 4s --at-least 10m");
+    Holdfast plain = hold("plain --ttl 4s");
+
+    for (Holdfast holder : List.of(cron, plain)) {
+      ProcessHandle.of(holder.pid()).orElseThrow().destroyForcibly();
+    }
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> SERVER.command("mntr").contains("zk_global_sessions\t0"));
+
+    command("run plain --wait 0", "--", "true").run().expect(0);
+    command("run cron --wait 0", "--", "true").run().expect(75);
+  }
+
+  @Test
+  void doctor_reportsTheServerAndAHandoff() throws IOException {
+    assertThat(command("doctor").run().out())
+        .contains("standalone", "voting members: 1", "handoff")
+        .doesNotContainIgnoringCase("failed");
+  }
+}
