@@ -91,7 +91,7 @@ final class EtcdStore implements LockStore {
 
   @Override
   public String elsewhere() {
-    return "a store of etcd:// without layout=concurrency has them";
+    return "use etcd:// without layout=concurrency";
   }
 
   @Override

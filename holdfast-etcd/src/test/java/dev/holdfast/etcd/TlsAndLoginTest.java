@@ -41,7 +41,7 @@ class TlsAndLoginTest {
       assertWorks("etcds://localhost:" + server.port() + "?ca=" + certificates.authority() + own);
       assertThatThrownBy(() -> LockClient.connect(server.uri()).close())
           .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("has no trusted TLS connection for us");
+          .hasMessageContaining("failed the TLS handshake");
       try (LockClient notInFiles =
           LockClient.builder(server.uri())
               .tls(certificates.clientKeys(), certificates.issuers())
@@ -88,7 +88,7 @@ class TlsAndLoginTest {
       assertThatThrownBy(
               () -> LockClient.connect("etcd://root:wrong@" + server.hostAndPort()).close())
           .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("check user and password")
+          .hasMessageContaining("check the user and password")
           .hasMessageNotContaining("wrong");
       // Depending on the release, either connecting or the first acquisition is refused.
       assertThatThrownBy(() -> assertWorks(server.uri()))

@@ -51,7 +51,7 @@ class WrongAddressTest {
       server.start();
       assertThatThrownBy(() -> connect("etcd://127.0.0.1:" + port.getLocalPort()))
           .isInstanceOf(StoreUnavailableException.class)
-          .hasMessageContaining("speaks another protocol");
+          .hasMessageContaining("uses another protocol");
       port.close();
       server.join();
     }

@@ -82,9 +82,7 @@ public final class RevokeOperation {
             cluster
                 .errors()
                 .plainly(
-                    "Cannot revoke '"
-                        + resource.name()
-                        + "': its holder is another program, which cannot be notified;"
+                    "its holder is another program, which cannot be notified;"
                         + " RevokeMode.FORCE frees the lock without notifying it",
                     resource.name()));
   }

@@ -77,18 +77,18 @@ public final class EtcdErrors {
     }
     if (speaksOtherwise(failed)) {
       return unavailable(
-          "can't be reached: what answers there speaks another protocol; check the port, and"
-              + " whether it speaks etcd:// or etcds://",
+          "can't be reached: the server uses another protocol; check the port, and"
+              + " whether it needs etcd:// or etcds://",
           lockName,
           failed);
     }
     if (has(failed, SSLException.class)) {
-      return refused(
-          "has no trusted TLS connection for us ("
-              + text(failed)
-              + "); name the issuer of its certificate by ?ca=FILE, ours by ?cert= and ?key=, and"
-              + " see that etcds:// is right for this port",
+      return new StoreRefusedException(
+          ("etcd at %s failed the TLS handshake (%s); set the CA with ?ca=FILE and the client"
+                  + " certificate with ?cert= and ?key=, and check that TLS is enabled on that port")
+              .formatted(hosts, text(failed)),
           lockName,
+          options.address(),
           failed);
     }
     if (CallFailedException.passes(failed)) {
@@ -123,7 +123,7 @@ public final class EtcdErrors {
   private static String noAnswerIn(Duration limit) {
     return "no answer in "
         + DurationText.of(limit)
-        + "; check the network, and that most members of the cluster run";
+        + "; check the network, and that the cluster has a quorum";
   }
 
   private String why(CallFailedException failed) {
@@ -134,7 +134,7 @@ public final class EtcdErrors {
       return "host name unknown; check the address";
     }
     if (has(failed, ConnectException.class)) {
-      return "connection refused; check the address, and that it runs";
+      return "connection refused; check the address and that the server is running";
     }
     return text(failed);
   }
@@ -178,15 +178,15 @@ public final class EtcdErrors {
               options.prefix() + (options.sharedLayout() ? "" : "/"));
     }
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
-      return "; check user and password of the address or the credentials supplier"
+      return "; check the user and password in the address or the credentials supplier"
           + options.loginHint();
     }
     if (text.contains("authentication is not enabled")) {
-      return "; leave user and password out of the address, or enable it";
+      return "; remove the user and password from the address, or enable authentication";
     }
     if (text.contains("space exceeded")) {
-      return "; compact and defragment it, or raise its quota, and then disarm the alarm. What is"
-          + " held stays held";
+      return "; compact and defragment etcd or raise its quota, then disarm the alarm. Held locks"
+          + " remain held";
     }
     return "";
   }
@@ -205,9 +205,7 @@ public final class EtcdErrors {
   /** The layout that other programs share can't carry something. */
   public StoreRefusedException notInLayout(String what, String lockName) {
     return refused(
-        "layout=concurrency, the keys of etcd's own locks, has no "
-            + what
-            + "; a store of etcd:// without that option has",
+        "layout=concurrency does not support " + what + "; use etcd:// without that option",
         lockName,
         null);
   }

@@ -31,24 +31,24 @@ public final class EtcdOptions {
     this.options = AddressOptions.of(address, tls(), "etcd", KNOWN);
     if (!address.path().isEmpty()) {
       throw new IllegalArgumentException(
-          "The address of an etcd has no path; to keep locks under other keys write ?prefix=NAME");
+          "An etcd address has no path; to change the key prefix, use ?prefix=NAME");
     }
     if (!hasSupplier && address.user().isEmpty() != address.password().isEmpty()) {
       throw new IllegalArgumentException(
-          "User and password belong together, as in etcd://user:password@host:2379");
+          "Specify both user and password, as in etcd://user:password@host:2379");
     }
     this.endpoints = address.endpoints(PORT);
     if (endpoints.stream().distinct().count() < endpoints.size()) {
-      throw new IllegalArgumentException("A member of the cluster stands twice in the address");
+      throw new IllegalArgumentException("The address lists a cluster member twice");
     }
     this.shared = options.text("layout").isPresent();
     if (!options.text("layout").orElse(SHARED).equals(SHARED)) {
       throw new IllegalArgumentException(
           "layout="
               + options.text("layout").get()
-              + " is not known; there is layout="
+              + " is unknown; use layout="
               + SHARED
-              + ", the keys of etcd's own locks, and without the option our own");
+              + " to share locks with etcdctl and Go clients, or omit the option");
     }
     this.prefix = prefix(options.text("prefix").orElse(shared ? "" : "hf"), shared);
   }

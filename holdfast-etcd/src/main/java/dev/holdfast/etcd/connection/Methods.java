@@ -1,6 +1,7 @@
 package dev.holdfast.etcd.connection;
 
 import dev.holdfast.etcd.wire.Rpcs;
+import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import java.io.ByteArrayInputStream;
@@ -28,7 +29,10 @@ final class Methods {
         @Override
         public byte[] parse(InputStream stream) {
           try (stream) {
-            return stream.readAllBytes();
+            // readAllBytes allocates 8 KB, however short the message is.
+            return stream instanceof KnownLength
+                ? stream.readNBytes(stream.available())
+                : stream.readAllBytes();
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

@@ -119,6 +119,8 @@ final class Routes {
         .channelType(NioSocketChannel.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
         .directExecutor()
+        // A fixed window turns off the pings that measure bandwidth.
+        .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
         .offloadExecutor(blocking)
         .disableRetry()
         .disableServiceConfigLookUp()
@@ -166,7 +168,7 @@ final class Routes {
       return read;
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "The files of ca=, cert= or key= are not PEM files: " + e.getMessage(), e);
+          "The files in ca=, cert= or key= are not PEM files: " + e.getMessage(), e);
     }
   }
 }

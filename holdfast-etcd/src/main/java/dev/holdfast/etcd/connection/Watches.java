@@ -185,7 +185,7 @@ public final class Watches {
     if (stream != ended) {
       return;
     }
-    LOGGER.log(Level.DEBUG, "The watches at {0} ended: {1}", ended.member, status);
+    LOGGER.log(Level.DEBUG, "The watch stream to {0} ended: {1}", ended.member, status);
     members.failed(ended.member);
     ended.member.connector().suspect(ended.channel);
     if (CallFailedException.wantsLogin(new CallFailedException(status))) {
@@ -340,7 +340,7 @@ public final class Watches {
       if (heard) {
         asked = false;
       } else if (asked) {
-        ended(this, Status.DEADLINE_EXCEEDED.withDescription("no sign of life"));
+        ended(this, Status.DEADLINE_EXCEEDED.withDescription("no response to a progress request"));
         return;
       } else {
         asked = true;
@@ -361,7 +361,7 @@ public final class Watches {
 
     void end() {
       timer.cancel();
-      call.cancel("not needed any more", null);
+      call.cancel("no longer needed", null);
     }
 
     @Override

@@ -47,7 +47,10 @@ public final class HoldLeases {
                     CallFailedException.saysNoLease(failure)
                         ? cluster
                             .errors()
-                            .unavailable("was too slow to store a minimum hold", "", null)
+                            .unavailable(
+                                "expired the lease of a minimum hold before it was stored; retry",
+                                "",
+                                null)
                         : failure));
   }
 

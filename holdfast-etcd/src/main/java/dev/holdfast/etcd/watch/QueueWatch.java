@@ -19,9 +19,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mirrors the queue of a resource while a session waits for it. The watch starts at the present
- * revision and is followed by one read, again after every reconnect. Confined to the serial of
- * {@link QueueWatches}.
+ * Mirrors the queue of a resource while a session waits for it, unless a {@link PredecessorWatch}
+ * suffices. The watch starts at the present revision and is followed by one read, again after every
+ * reconnect. Confined to the serial of {@link QueueWatches}.
  */
 final class QueueWatch implements Watches.Watcher {
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
@@ -33,9 +33,14 @@ final class QueueWatch implements Watches.Watcher {
   private final QueueMirror mirror;
   private final List<Event> buffered = new ArrayList<>();
   private final WatchStallDetector stallDetector;
+  private final PredecessorWatch predecessor;
   private Observer observer;
   private Watches.@Nullable Watch watch;
   private boolean loaded;
+
+  // Whether there was a new waiter since the last sweep, and one that needed the mirror.
+  private boolean used;
+  private boolean mirrorUsed;
 
   // Identifies the read that may load the mirror.
   private int generation;
@@ -51,10 +56,22 @@ final class QueueWatch implements Watches.Watcher {
     this.mirror = new QueueMirror(layout);
     this.stallDetector =
         new WatchStallDetector(cluster, serial, mirror, () -> !isIdle(), this::reload);
+    this.predecessor = new PredecessorWatch(cluster, layout, serial, this::addToMirror);
   }
 
-  void add(QueueEntry waiter, Observer current) {
+  void add(QueueEntry waiter, QueueSnapshot seen, Observer current) {
     observer = current;
+    used = true;
+    // In the shared layout the first waiter may be another program, which enforces no lease time.
+    if (isIdle() && !layout.isSemaphore() && !layout.keys().isShared()) {
+      predecessor.add(waiter, seen, current);
+    } else {
+      addToMirror(waiter);
+    }
+  }
+
+  private void addToMirror(QueueEntry waiter) {
+    mirrorUsed = true;
     waiters.put(waiter.id(), waiter);
     if (watch == null) {
       watch = cluster.watches().watch(layout.range(), this);
@@ -67,9 +84,10 @@ final class QueueWatch implements Watches.Watcher {
 
   void remove(RequestId id) {
     waiters.remove(id);
+    predecessor.remove(id);
   }
 
-  boolean isIdle() {
+  private boolean isIdle() {
     return waiters.isEmpty();
   }
 
@@ -77,12 +95,21 @@ final class QueueWatch implements Watches.Watcher {
     return isLong;
   }
 
-  void close() {
-    generation++;
-    if (watch != null) {
+  /** Ends the watches that were not used since the last sweep; true if none remains. */
+  boolean sweep() {
+    if (watch != null && !mirrorUsed && isIdle()) {
+      invalidate();
       watch.end();
       watch = null;
+      isLong = false;
     }
+    boolean finished = watch == null && !used && predecessor.isIdle();
+    if (finished) {
+      predecessor.close();
+    }
+    used = false;
+    mirrorUsed = false;
+    return finished;
   }
 
   @Override

@@ -9,10 +9,8 @@ import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -20,12 +18,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * it. Any thread may call; state changes only in tasks of the serial.
  */
 public final class QueueWatches {
-  private static final long LINGER_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long SWEEP_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final Cluster cluster;
   private final Serial serial = new Serial();
   private final Map<ResourceId, QueueWatch> watches = new ConcurrentHashMap<>();
-  private final Set<ResourceId> recentlyUsed = new HashSet<>();
 
   /** Starts without watches. */
   public QueueWatches(Cluster cluster) {
@@ -42,10 +39,8 @@ public final class QueueWatches {
             watch = new QueueWatch(cluster, layout, serial, observer);
             watches.put(layout.resource(), watch);
             closeWhenIdle(layout.resource(), watch);
-          } else {
-            recentlyUsed.add(layout.resource());
           }
-          watch.add(waiter, observer);
+          watch.add(waiter, seen, observer);
         });
   }
 
@@ -64,13 +59,12 @@ public final class QueueWatches {
   private void closeWhenIdle(ResourceId resource, QueueWatch watch) {
     Runnable check =
         () -> {
-          if (recentlyUsed.remove(resource) || !watch.isIdle()) {
-            closeWhenIdle(resource, watch);
-          } else {
+          if (watch.sweep()) {
             watches.remove(resource);
-            watch.close();
+          } else {
+            closeWhenIdle(resource, watch);
           }
         };
-    var unused = cluster.context().scheduler().schedule(() -> serial.run(check), LINGER_NANOS);
+    var unused = cluster.context().scheduler().schedule(() -> serial.run(check), SWEEP_NANOS);
   }
 }

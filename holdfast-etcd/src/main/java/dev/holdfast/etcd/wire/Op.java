@@ -34,6 +34,11 @@ public final class Op {
     return new Op(1, range(range).number(3, limit));
   }
 
+  /** As {@link #inOrder}, from the member's own state, which may be stale (a serializable read). */
+  public static Op local(KeyRange range, int limit) {
+    return new Op(1, range(range).number(3, limit).flag(7, true));
+  }
+
   /** Tells whether there is any key in a range. */
   public static Op any(KeyRange range) {
     return new Op(1, range(range).number(3, 1).flag(8, true));

@@ -131,6 +131,6 @@ final class ProtoReader {
   }
 
   private static IllegalStateException malformed() {
-    return new IllegalStateException("The answer is not one that etcd gives");
+    return new IllegalStateException("Malformed response; check that the server is etcd");
   }
 }

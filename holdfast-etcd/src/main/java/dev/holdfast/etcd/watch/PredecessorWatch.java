@@ -1,0 +1,172 @@
+package dev.holdfast.etcd.watch;
+
+import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.Watches;
+import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.WatchMessage.Event;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.store.ordered.EntryStore.Observer;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves one waiter behind an exclusive request by watching only that request's key, so a release
+ * wakes one client instead of all. Each change of the key costs a read of the queue, since the
+ * predecessor may have given up rather than held. Keys are reused, so clients that take turns keep
+ * their watches. Confined to the serial of {@link QueueWatches}.
+ */
+final class PredecessorWatch {
+  /** After a longer wait, a local read would soon need a second one to confirm the grant. */
+  private static final long LOCAL_READ_NANOS = Duration.ofMillis(80).toNanos();
+
+  /** A waiter, and the queue's revision when it was last read. */
+  private record Waiter(QueueEntry entry, Observer observer, long revision, long sinceNanos) {}
+
+  private final Cluster cluster;
+  private final QueueLayout layout;
+  private final Serial serial;
+  private final Consumer<QueueEntry> fallback;
+  private @Nullable Waiter waiter;
+  private @Nullable KeyWatch watch;
+  private boolean reading;
+
+  /** The fallback takes over a waiter that this class can no longer serve. */
+  PredecessorWatch(
+      Cluster cluster, QueueLayout layout, Serial serial, Consumer<QueueEntry> fallback) {
+    this.cluster = cluster;
+    this.layout = layout;
+    this.serial = serial;
+    this.fallback = fallback;
+  }
+
+  void add(QueueEntry entry, QueueSnapshot seen, Observer observer) {
+    if (waiter != null && !waiter.entry().isSame(entry)) {
+      fallback.accept(entry);
+      return;
+    }
+    observer.onQueue(seen, false);
+    follow(new Waiter(entry, observer, seen.revision(), cluster.context().time().nanos()), seen);
+  }
+
+  private void follow(Waiter next, QueueSnapshot queue) {
+    int position = queue.position(next.entry().id());
+    List<QueueEntry> ahead =
+        position > 1 ? queue.waiters().subList(0, position - 1) : queue.holders();
+    if (position == 0 || ahead.get(ahead.size() - 1).units() != Request.ALL) {
+      waiter = null;
+      fallback.accept(next.entry());
+      return;
+    }
+    waiter = next;
+    String key = ahead.get(ahead.size() - 1).key();
+    if (watch == null || !watch.key.equals(key)) {
+      close();
+      watch = new KeyWatch(key);
+    }
+    readIfChanged(true);
+  }
+
+  private void readIfChanged(boolean mayBeLocal) {
+    Waiter current = waiter;
+    if (reading || current == null || watch == null || watch.changedAt <= current.revision()) {
+      return;
+    }
+    reading = true;
+    long changedAt = watch.changedAt;
+    // A local read does not wait for the consensus of other clients' writes.
+    boolean local =
+        mayBeLocal && cluster.context().time().nanos() - current.sinceNanos() < LOCAL_READ_NANOS;
+    Op read =
+        local
+            ? Op.local(layout.range(), QueueLayout.READ_LIMIT)
+            : Op.inOrder(layout.range(), QueueLayout.READ_LIMIT);
+    var unused =
+        cluster
+            .calls()
+            .repeat(Rpcs.read(read), cluster.calls().deadline())
+            .whenComplete(
+                (answer, failure) -> serial.run(() -> onRead(current, answer, changedAt, local)));
+  }
+
+  private void onRead(Waiter reader, @Nullable TxnAnswer answer, long changedAt, boolean local) {
+    reading = false;
+    if (!reader.equals(waiter) || (local && answer != null && answer.revision() < changedAt)) {
+      readIfChanged(false);
+      return;
+    }
+    waiter = null;
+    if (answer == null || answer.revision() < changedAt) {
+      fallback.accept(reader.entry());
+      return;
+    }
+    QueueSnapshot queue = layout.snapshot(answer.steps(), 0);
+    reader.observer().onQueue(queue, !local);
+    if (!queue.holds(reader.entry().id())) {
+      follow(
+          new Waiter(reader.entry(), reader.observer(), answer.revision(), reader.sinceNanos()),
+          queue);
+    }
+  }
+
+  void remove(RequestId id) {
+    if (waiter != null && waiter.entry().id().equals(id)) {
+      waiter = null;
+    }
+  }
+
+  boolean isIdle() {
+    return waiter == null;
+  }
+
+  void close() {
+    if (watch != null) {
+      watch.handle.end();
+      watch = null;
+    }
+  }
+
+  private final class KeyWatch implements Watches.Watcher {
+    private final String key;
+    private final Watches.Watch handle;
+
+    // The last revision at which the key may have changed.
+    private long changedAt;
+
+    KeyWatch(String key) {
+      this.key = key;
+      this.handle = cluster.watches().watch(new KeyRange(key, ""), this);
+    }
+
+    @Override
+    public void onBegun(long revision) {
+      changed(revision);
+    }
+
+    @Override
+    public void onEvents(long revision, List<Event> events) {
+      changed(events.get(events.size() - 1).key().modRevision());
+    }
+
+    /** The next {@link #onBegun} covers the gap. */
+    @Override
+    public void onBroken() {}
+
+    private void changed(long revision) {
+      serial.run(
+          () -> {
+            changedAt = Math.max(changedAt, revision);
+            readIfChanged(true);
+          });
+    }
+  }
+}

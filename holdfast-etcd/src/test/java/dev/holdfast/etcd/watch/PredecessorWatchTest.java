@@ -1,0 +1,61 @@
+package dev.holdfast.etcd.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.tck.time.PausableTime;
+import dev.holdfast.testing.server.EtcdServer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Handoffs between clients that each watch one key, with polling turned off. */
+class PredecessorWatchTest {
+  private static final Duration WAIT = Duration.ofMinutes(1);
+  private static final String EVENTS = "etcd_debugging_mvcc_events_total";
+  private static final String WATCHERS = "etcd_debugging_mvcc_watcher_total";
+
+  @Test
+  void releaseWakesOneClient_andACancelledPredecessorGrantsNothing() throws Exception {
+    List<LockClient> clients = new ArrayList<>();
+    List<CompletableFuture<Lease>> leases = new ArrayList<>();
+    try (EtcdServer server = EtcdServer.start();
+        PausableTime time = new PausableTime()) {
+      try {
+        for (int i = 0; i < 5; i++) {
+          clients.add(
+              LockClient.builder(server.uri() + "?timeout=1m")
+                  .time(time, time)
+                  .sessionTtl(Duration.ofMinutes(5))
+                  .connect());
+          leases.add(clients.get(i).lock("k").acquireAsync(WAIT).toCompletableFuture());
+          // One watch per session, and one per waiter.
+          await().until(() -> server.raw().metric(WATCHERS) == 2L * clients.size() - 1);
+        }
+        try (var noPolling = time.pauseTimers()) {
+          long before = server.raw().metric(EVENTS);
+          leases.get(0).get().close();
+          Lease second = leases.get(1).get(30, TimeUnit.SECONDS);
+          // The first waiter's notification of the holder may still have been in transit.
+          assertThat(server.raw().metric(EVENTS) - before).isBetween(1L, 2L);
+
+          leases.get(2).cancel(false);
+          await().until(() -> server.raw().keys("hf/lock/k/").size() == 3);
+          assertThat(leases.get(3)).isNotDone();
+          second.close();
+          Lease fourth = leases.get(3).get(30, TimeUnit.SECONDS);
+          assertThat(leases.get(4)).isNotDone();
+          fourth.close();
+          leases.get(4).get(30, TimeUnit.SECONDS).close();
+        }
+      } finally {
+        clients.forEach(LockClient::close);
+      }
+    }
+  }
+}
