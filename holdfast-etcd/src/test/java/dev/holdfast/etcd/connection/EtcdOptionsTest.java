@@ -60,7 +60,7 @@ class EtcdOptionsTest {
         "etcd://a:b:c; The host list is malformed",
         "etcd://a,; commas and nothing else",
         "etcd://a, b; commas and nothing else",
-        "etcd://a?layout=go; layout=go is not known"
+        "etcd://a?layout=go; layout=go is unknown"
       })
   void whatCannotBe_isNamed(String uri, String message) {
     assertThatThrownBy(() -> options(uri))
