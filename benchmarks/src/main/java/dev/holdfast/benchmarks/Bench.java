@@ -83,6 +83,12 @@ public final class Bench implements Callable<Integer> {
   private @Nullable Integer locks;
 
   @Option(
+      names = "--sweep-wait",
+      paramLabel = "TIME",
+      description = "How long many-locks waits for their keys to be deleted. Default: 2m.")
+  private @Nullable Duration sweepWait;
+
+  @Option(
       names = "--redis",
       paramLabel = "PROGRAM",
       description = "The server program. Default: redis-server, from the PATH.")
@@ -191,6 +197,7 @@ public final class Bench implements Callable<Integer> {
         rounds == null ? roundsDefault : rounds,
         Optional.ofNullable(warmUp == null ? warmUpDefault : warmUp),
         locks == null ? locksDefault : locks,
+        sweepWait == null ? Duration.ofSeconds(quick ? 1 : 120) : sweepWait,
         RECOVERY_TTL,
         quick ? QUICK_JVMS_MAX : JVMS_MAX,
         server,

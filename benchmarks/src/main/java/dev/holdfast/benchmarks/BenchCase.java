@@ -49,7 +49,6 @@ public enum BenchCase {
       with(REDISSON_FAIR, 4).using(HOLDFAST_FAIR)),
   HANDOFF_CALM(REDIS, CALM, with(SPRING), with(REDISSON)),
   RECOVERY(REDIS, new Scenario.Recovery()),
-  MANY_LOCKS(REDIS, new Scenario.ManyLocks()),
 
   REDLOCK_OWN_KEY_64(REDLOCK, ownKey(64)),
   REDLOCK_OWN_KEY_1(REDLOCK, ownKey(1)),
@@ -71,7 +70,10 @@ public enum BenchCase {
   ZOOKEEPER_ONE_KEY_8(ZOOKEEPER, oneKey(1, 8), with(CURATOR, 20)),
   ZOOKEEPER_HANDOFF(ZOOKEEPER, oneKey(4, 1), with(CURATOR, 1)),
   ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, CALM),
-  ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery());
+  ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery()),
+
+  /** Last, because its long wait for the sweep does not need an idle machine. */
+  MANY_LOCKS(REDIS, new Scenario.ManyLocks());
 
   private final BenchStore store;
   private final Scenario scenario;

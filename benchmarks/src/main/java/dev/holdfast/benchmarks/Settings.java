@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param rounds how many turns each has
  * @param warmUp how long each runs before it is measured; empty for until its JIT compiler is idle
  * @param locks how many locks are held in the many-locks case
+ * @param sweepWait how long that case waits for their keys to be deleted
  * @param recoveryTtl the session TTL of a holder that is killed
  * @param jvmsMax the most processes that a contestant has in a case
  * @param redis the server program
@@ -28,6 +29,7 @@ public record Settings(
     int rounds,
     Optional<Duration> warmUp,
     int locks,
+    Duration sweepWait,
     Duration recoveryTtl,
     int jvmsMax,
     Path redis,

@@ -18,7 +18,6 @@ public final class ManyLocksRun {
   private static final int SAMPLE = 100;
   private static final Duration HOLD_WAIT_MAX = Duration.ofMinutes(4);
   private static final Duration FREE_WAIT_MAX = Duration.ofSeconds(90);
-  private static final Duration SWEEP_WAIT_MAX = Duration.ofSeconds(45);
   private static final Duration POLL = Duration.ofMillis(100);
 
   /**
@@ -42,6 +41,8 @@ public final class ManyLocksRun {
   /** Measures once, on a new server so that its keys can be counted. */
   public static Result run(Testbed testbed) throws IOException, InterruptedException {
     int locks = testbed.settings().locks();
+    Duration sweepWait = testbed.settings().sweepWait();
+    testbed.close();
     try (RedisSite site = new RedisSite(testbed.settings().redis());
         LockClient other = LockClient.connect(HoldfastContestant.address(site.uri()));
         DriverProcess holder = testbed.start(ContestantKind.HOLDFAST, List.of("-Xmx3g"))) {
@@ -66,7 +67,7 @@ public final class ManyLocksRun {
       Duration free = since(start);
       acquired.forEach(Lease::close);
       Duration closed = Duration.ofNanos(Long.parseLong(holder.await()));
-      while (site.keys() > keysBefore && since(start).compareTo(SWEEP_WAIT_MAX) < 0) {
+      while (site.keys() > keysBefore && since(start).compareTo(sweepWait) < 0) {
         Thread.sleep(POLL.toMillis());
       }
       long keysLeft = Math.max(0, site.keys() - keysBefore);
