@@ -1,0 +1,102 @@
+package dev.holdfast.zookeeper;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
+import dev.holdfast.DistributedLock;
+import java.time.Duration;
+import dev.holdfast.zookeeper.layout.EntryName;
+import java.util.stream.IntStream;
+import dev.holdfast.Lease;
+import java.util.List;
+import dev.holdfast.LockClient;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import dev.holdfast.testing.proxy.TcpProxy;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+/** Disconnects, expiry and lost responses (C012, C013, C036, C042, C043, C146). */
+class SessionLossTest extends ServerFixture {
+  @Test void shortDisconnect_keepsTheLease() throws Exception {
+    TcpProxy proxy = proxy();
+    LockClient client = client(proxy.port(), QUIET);
+    Lease lease = client.lock("k").acquire(WAIT);
+    proxy.refuse(); proxy.cut();
+    await(() -> !client.status().sessions().get(0).attached());
+    assertThat(client().lock("k").tryLock()).isFalse();
+    proxy.restore();
+    await(() -> client.status().sessions().get(0).attached());
+    assertThat(lease.isHeld()).isTrue();
+    assertThat(client.lock("k").inspect().holders().get(0).fencingToken()).isEqualTo(lease.fencingToken());
+  }
+
+  @Test void partitionedHolder_losesBeforeTheNextAcquires() throws Exception {
+    TcpProxy proxy = proxy();
+    Lease lease = client(proxy.port(), "ttl=3s").lock("k").acquire(WAIT);
+    CompletableFuture<Boolean> overlapped = client().lock("k").acquireAsync(WAIT).thenApply(next -> lease.isHeld());
+    proxy.blackHole();
+    assertThat(overlapped.get()).isFalse();
+    proxy.heal(); proxy.cut();
+  }
+
+  @Test void nodeOfAnEarlierSession_isNotAdopted() throws Exception {
+    LockClient client = client();
+    Lease old = client.lock("k").acquire(WAIT);
+    long session = EntryName.parse(children(path("k")).get(0)).orElseThrow().session();
+    CompletableFuture<Lease> other = client().lock("k").acquireAsync(WAIT);
+    awaitChildren(path("k"), 2);
+    // The client gives its session up, while the server keeps its lock node.
+    raw().delete("/hf/session/" + NodePaths.sessionId(session), -1);
+    await(() -> !old.isHeld());
+    CompletableFuture<Lease> again = client.lock("k").acquireAsync(WAIT);
+    awaitChildren(path("k"), 3);
+    server.expire(session);
+    Lease next = other.get();
+    assertThat(again).isNotDone();
+    next.close();
+    assertThat(again.get().fencingToken()).isGreaterThan(next.fencingToken());
+  }
+
+  @Test void lostCreateResponse_findsTheSameNode() throws Exception {
+    TcpProxy proxy = proxy();
+    DistributedLock lock = client(proxy.port(), QUIET).lock("k");
+    lock.lock(); lock.unlock();
+    AtomicBoolean lost = loseNextResponse(proxy);
+    lock.lock();
+    assertThat(lost).isTrue();
+    assertThat(children(path("k"))).singleElement().asString().endsWith("lock-0000000001");
+    lock.unlock();
+    assertThat(children(path("k"))).isEmpty();
+  }
+
+  @Test void interruptsWhileACreateIsInDoubt_leaveNoNode() throws Exception {
+    TcpProxy proxy = proxy();
+    DistributedLock lock = client(proxy.port(), QUIET).lock("k");
+    lock.lock(); lock.unlock();
+    Lease holder = client().lock("k").acquire(WAIT);
+    AtomicBoolean lost = loseNextResponse(proxy);
+    var attempt = new java.util.concurrent.FutureTask<>(() -> lock.acquire(WAIT));
+    Thread thread = new Thread(attempt);
+    thread.start();
+    awaitChildren(path("k"), 2);
+    await(() -> { thread.interrupt(); return attempt.isDone(); });
+    assertThat(lost).isTrue();
+    assertThatThrownBy(attempt::get).hasCauseInstanceOf(InterruptedException.class);
+    holder.close();
+    awaitChildren(path("k"), 0);
+  }
+
+  @Test void concurrentFirstCalls_andFailingOnes_shareOneSession() throws Exception {
+    LockClient first = client();
+    List<CompletableFuture<Lease>> leases = IntStream.range(0, 6).mapToObj(i -> first.lock("k" + i).acquireAsync(WAIT)).toList();
+    assertThat(leases).allMatch(lease -> lease.join().isHeld());
+    LockClient second = client();
+    for (int i = 0; i < 20; i++) {
+      assertThat(second.lock("k0").tryAcquire(Duration.ofMillis(i % 3))).isEmpty();
+      second.lock("k0").acquireAsync(WAIT).cancel(false);
+    }
+    awaitChildren(path("k0"), 1);
+    await(() -> server.getSessionTracker().globalSessions().size() == 2);
+    first.close(); second.close();
+    await(() -> server.getSessionTracker().globalSessions().isEmpty());
+  }
+}
