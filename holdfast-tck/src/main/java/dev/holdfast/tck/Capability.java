@@ -28,5 +28,7 @@ public enum Capability {
   /** A resource can have concurrent holders: read locks and semaphores. */
   UNITS,
   /** The store supports countdown latches. */
-  LATCHES
+  LATCHES,
+  /** A release reports exactly whether another request holds even when it succeeds. */
+  EXACT_RELEASE
 }

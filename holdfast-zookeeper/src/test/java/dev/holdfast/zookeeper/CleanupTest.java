@@ -1,59 +1,75 @@
 package dev.holdfast.zookeeper;
 
-import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import dev.holdfast.zookeeper.client.Calls;
-import dev.holdfast.testing.process.ChildJvm;
-import java.util.concurrent.CompletableFuture;
-import dev.holdfast.zookeeper.connection.Connector;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.holdfast.DistributedLock;
-import java.time.Duration;
-import dev.holdfast.store.support.Futures;
-import dev.holdfast.testing.process.LineProcess;
-import java.util.List;
 import dev.holdfast.LockClient;
-import dev.holdfast.zookeeper.layout.NodePaths;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.tck.time.PausableTime;
+import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.zookeeper.admin.Sweeper;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.connection.Connector;
+import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.apache.zookeeper.ZooKeeper;
-import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
-import static org.assertj.core.api.Assertions.assertThat;
-import dev.holdfast.tck.time.PausableTime;
 
 /** What remains in the tree, and for how long (C081, C082). */
 class CleanupTest extends ServerFixture {
-  @Test void emptyParents_areRemoved() throws Exception {
+  @Test
+  void emptyParents_areRemoved() throws Exception {
     LockClient client = client();
-    for (int i = 0; i < 100; i++) { client.lock("k" + i).acquire(WAIT).close(); }
+    for (int i = 0; i < 100; i++) {
+      client.lock("k" + i).acquire(WAIT).close();
+    }
     client.close();
-    await(() -> { server.reapContainers(); return !children("/").contains("hf"); });
+    await(
+        () -> {
+          server.reapContainers();
+          return !children("/").contains("hf");
+        });
   }
 
-  @Test void parentsRemovedAtAnyTime_disturbNobody() throws Exception {
+  @Test
+  void parentsRemovedAtAnyTime_disturbNobody() throws Exception {
     ZooKeeper raw = raw();
     AtomicInteger inside = new AtomicInteger();
     List<CompletableFuture<Void>> workers = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       DistributedLock lock = client().lock("k");
-      workers.add(CompletableFuture.runAsync(() -> {
-        for (int round = 0; round < 50; round++) {
-          lock.lock();
-          assertThat(inside.incrementAndGet()).isOne();
-          assertThat(lock.inspect().holders()).hasSize(1);
-          inside.decrementAndGet();
-          lock.unlock();
-          raw.delete(path("k"), -1, (rc, path, ctx) -> {}, null);
-          raw.delete(NodePaths.parent(path("k")), -1, (rc, path, ctx) -> {}, null);
-        }
-      }, task -> new Thread(task).start()));
+      workers.add(
+          CompletableFuture.runAsync(
+              () -> {
+                for (int round = 0; round < 50; round++) {
+                  lock.lock();
+                  try {
+                    assertThat(inside.incrementAndGet()).isOne();
+                    assertThat(lock.inspect().holders()).hasSize(1);
+                    inside.decrementAndGet();
+                  } finally {
+                    lock.unlock();
+                  }
+                  raw.delete(path("k"), -1, (rc, path, ctx) -> {}, null);
+                  raw.delete(NodePaths.parent(path("k")), -1, (rc, path, ctx) -> {}, null);
+                }
+              },
+              task -> new Thread(task).start()));
     }
     assertThat(Futures.forEach(workers, worker -> worker)).succeedsWithin(WAIT);
   }
 
-  @Test void sweep_removesEndedHoldsAndOldLatches() throws Exception {
+  @Test
+  void sweep_removesEndedHoldsAndOldLatches() throws Exception {
     LockClient client = client();
     client.countDownLatch("k").trySetCount(0);
     client.lock("k").atLeast(Duration.ofMillis(500)).acquire(WAIT).close();
@@ -61,25 +77,41 @@ class CleanupTest extends ServerFixture {
     String latch = path("k").replace("/lock/", "/latch/");
     PausableTime time = closing(new PausableTime());
     StoreContext context = new StoreContext("sweeper", "host", 1, time, time);
-    ZooKeeperOptions options = ZooKeeperOptions.of(StoreAddress.parse("zookeeper://" + server.hostAndPort() + "?timeout=30s"), false);
+    ZooKeeperOptions options =
+        ZooKeeperOptions.of(
+            StoreAddress.parse("zookeeper://" + server.hostAndPort() + "?timeout=30s"), false);
     Connector connector = new Connector(options, context);
     closing(() -> connector.close().get());
-    Calls calls = new Calls(connector.open(WAIT, event -> {}).get(), options, new NodePaths("/hf", false), context);
+    Calls calls =
+        new Calls(
+            connector.open(WAIT, event -> {}).get(), options, new NodePaths("/hf", false), context);
     calls.multi(List.of(Calls.touch("/hf")), calls.deadline()).get();
-    await(() -> { Sweeper.sweep(calls, NodePaths.bucket("k")).get(); return children(path("k")).isEmpty(); });
+    await(
+        () -> {
+          Sweeper.sweep(calls, NodePaths.bucket("k")).get();
+          return children(path("k")).isEmpty();
+        });
     assertThat(children(latch)).contains("state");
     server.tree().getNode(latch + "/state").stat.setMtime(0);
     Sweeper.sweep(calls, NodePaths.bucket("k")).get();
     assertThat(children(latch)).isEmpty();
   }
 
-  @Test @Tag("slow") void minimumHold_survivesAKill_andEndsForClientsThatOnlyTry() throws Exception {
-    LineProcess job = closing(ChildJvm.of(Job.class, uri(server.getClientPort(), "ttl=4s")).start());
+  @Test
+  @Tag("slow")
+  void minimumHold_survivesAKill_andEndsForClientsThatOnlyTry() throws Exception {
+    LineProcess job =
+        closing(ChildJvm.of(Job.class, uri(server.getClientPort(), "ttl=4s")).start());
     long start = Long.parseLong(job.await("held ", WAIT).substring(5));
     job.kill();
     await(() -> server.getSessionTracker().globalSessions().isEmpty());
     assertThat(children(path("k"))).singleElement().asString().startsWith("v1~hold~");
-    await(() -> { try (LockClient once = LockClient.connect(uri(server.getClientPort(), QUIET))) { return once.lock("k").tryAcquire(Duration.ZERO).isPresent(); } });
+    await(
+        () -> {
+          try (LockClient once = LockClient.connect(uri(server.getClientPort(), QUIET))) {
+            return once.lock("k").tryAcquire(Duration.ZERO).isPresent();
+          }
+        });
     assertThat(System.currentTimeMillis() - start).isGreaterThanOrEqualTo(7_000);
   }
 

@@ -1,34 +1,40 @@
 package dev.holdfast.zookeeper;
 
-import java.util.concurrent.CompletableFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
-import java.util.List;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockSummary;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
-import org.junit.jupiter.api.Test;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryOneTime;
+import org.junit.jupiter.api.Test;
 
 /** {@code layout=curator} beside the real Curator. */
 class CuratorTest extends ServerFixture {
   private static final String PATH = "/locks/orders";
 
-  private final CuratorFramework curator = closing(CuratorFrameworkFactory.newClient(server.hostAndPort(), new RetryOneTime(100)));
+  private final CuratorFramework curator =
+      closing(CuratorFrameworkFactory.newClient(server.hostAndPort(), new RetryOneTime(100)));
   private final LockClient client = client(QUIET + "&layout=curator");
   private final DistributedLock lock = client.lock(PATH);
   private final InterProcessMutex mutex;
 
-  CuratorTest() { curator.start(); mutex = new InterProcessMutex(curator, PATH); }
+  CuratorTest() {
+    curator.start();
+    mutex = new InterProcessMutex(curator, PATH);
+  }
 
-  @Test void eachExcludesTheOther_andHandsOverInOrder() throws Exception {
+  @Test
+  void eachExcludesTheOther_andHandsOverInOrder() throws Exception {
     mutex.acquire();
     curator.setData().forPath(PATH, new byte[] {7});
     assertThat(lock.tryLock()).isFalse();
@@ -48,18 +54,25 @@ class CuratorTest extends ServerFixture {
     assertThat(curator.getData().forPath(PATH)).containsExactly(7);
   }
 
-  @Test void curatorHolder_isListed_andRevokedOnlyByForce() throws Exception {
+  @Test
+  void curatorHolder_isListed_andRevokedOnlyByForce() throws Exception {
     mutex.acquire();
     assertThat(client.list("/locks/*")).extracting(LockSummary::name).containsExactly(PATH);
     long token = lock.inspect().holders().get(0).fencingToken();
-    assertThatThrownBy(() -> client.revoke(PATH, token, RevokeMode.LEASE, WAIT)).hasMessageContaining("RevokeMode.FORCE");
-    assertThat(client.revoke(PATH, token, RevokeMode.FORCE, WAIT)).isEqualTo(RevokeOutcome.RELEASED);
+    assertThatThrownBy(() -> client.revoke(PATH, token, RevokeMode.LEASE, WAIT))
+        .hasMessageContaining("RevokeMode.FORCE");
+    assertThat(client.revoke(PATH, token, RevokeMode.FORCE, WAIT))
+        .isEqualTo(RevokeOutcome.RELEASED);
     assertThat(lock.acquire(WAIT).fencingToken()).isGreaterThan(token);
   }
 
-  @Test void whatCuratorCannotShare_isRejected() {
-    for (String name : List.of("/", "a//b", "a/", "a/../b", "a\0")) { assertThatThrownBy(() -> client.lock(name)).hasMessageContaining("must be a ZooKeeper path"); }
-    lock.lock(); lock.unlock();
+  @Test
+  void whatCuratorCannotShare_isRejected() {
+    for (String name : List.of("/", "a//b", "a/", "a/../b", "a\0")) {
+      assertThatThrownBy(() -> client.lock(name)).hasMessageContaining("must be a ZooKeeper path");
+    }
+    lock.lock();
+    lock.unlock();
     server.tree().getNode(PATH).stat.setCversion(Integer.MAX_VALUE);
     assertThatThrownBy(lock::lock).hasMessageContaining("overflowed");
     assertThat(children(PATH)).isEmpty();

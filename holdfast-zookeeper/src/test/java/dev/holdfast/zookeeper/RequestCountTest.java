@@ -1,40 +1,50 @@
 package dev.holdfast.zookeeper;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.zookeeper.layout.EntryName;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.concurrent.CompletableFuture;
-import dev.holdfast.DistributedLock;
-import dev.holdfast.zookeeper.layout.EntryName;
-import dev.holdfast.Lease;
 import java.util.List;
-import dev.holdfast.LockClient;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.ZooDefs.OpCode;
+import org.junit.jupiter.api.Test;
 
 /** What the server sees of a free lock and of a handoff (C068). */
 class RequestCountTest extends ServerFixture {
-  @Test void freeLock_costsOneRequestEachWay() {
+  @Test
+  void freeLock_costsOneRequestEachWay() {
     DistributedLock lock = client().lock("k");
-    lock.lock(); lock.unlock();
+    lock.lock();
+    lock.unlock();
     List<Integer> requests = recordRequests();
-    lock.lock(); lock.unlock();
+    lock.lock();
+    lock.unlock();
     assertThat(requests).hasSize(2);
   }
 
-  @Test void waiter_watchesOnlyItsPredecessor_andAReleaseWakesOne() throws Exception {
+  @Test
+  void waiter_watchesOnlyItsPredecessor_andAReleaseWakesOne() throws Exception {
     Lease holder = client().lock("k").acquire(WAIT);
     List<CompletableFuture<Lease>> waiters = new ArrayList<>();
     for (LockClient client : List.of(client(), client(), client())) {
       waiters.add(client.lock("k").acquireAsync(WAIT));
       await(() -> watchers().size() == waiters.size());
     }
-    List<EntryName> queue = children(path("k")).stream().map(name -> EntryName.parse(name).orElseThrow()).sorted(Comparator.comparingInt(EntryName::counter)).toList();
+    List<EntryName> queue =
+        children(path("k")).stream()
+            .map(name -> EntryName.parse(name).orElseThrow())
+            .sorted(Comparator.comparingInt(EntryName::counter))
+            .toList();
     for (int i = 1; i < queue.size(); i++) {
-      assertThat(watchers().get(path("k") + "/" + queue.get(i - 1).name())).containsExactly(queue.get(i).session());
+      assertThat(watchers().get(path("k") + "/" + queue.get(i - 1).name()))
+          .containsExactly(queue.get(i).session());
     }
     // Each session also watches its own two nodes. This count includes child watches.
     await(() -> server.tree().getWatchCount() == 3 + 4 * 2);
@@ -43,7 +53,8 @@ class RequestCountTest extends ServerFixture {
     holder.close();
     assertThat(waiters.get(0)).succeedsWithin(WAIT);
     // A periodic check, should one fall into this moment, is a sync and two listings.
-    assertThat(Collections.frequency(requests, OpCode.getChildren)).isBetween(1, 1 + 2 * Collections.frequency(requests, OpCode.sync));
+    assertThat(Collections.frequency(requests, OpCode.getChildren))
+        .isBetween(1, 1 + 2 * Collections.frequency(requests, OpCode.sync));
   }
 
   private Map<String, Set<Long>> watchers() {

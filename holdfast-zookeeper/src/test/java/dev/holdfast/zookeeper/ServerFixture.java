@@ -1,22 +1,22 @@
 package dev.holdfast.zookeeper;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayDeque;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.Deque;
-import java.time.Duration;
-import org.apache.zookeeper.KeeperException;
-import java.util.List;
 import dev.holdfast.LockClient;
-import dev.holdfast.zookeeper.layout.NodePaths;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.tck.arena.Patience;
 import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
-import dev.holdfast.tck.arena.Patience;
+import org.junit.jupiter.api.AfterEach;
 
 /** A fresh server for each test, and clients that are closed after it. */
 public abstract class ServerFixture {
@@ -28,45 +28,87 @@ public abstract class ServerFixture {
   protected final InProcessServer server = InProcessServer.start();
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
-  @AfterEach final void closeAll() throws Exception {
-    try (server) { for (AutoCloseable each : opened) { each.close(); } }
+  @AfterEach
+  final void closeAll() throws Exception {
+    try (server) {
+      for (AutoCloseable each : opened) {
+        each.close();
+      }
+    }
   }
 
-  protected final <T extends AutoCloseable> T closing(T resource) { opened.push(resource); return resource; }
+  protected final <T extends AutoCloseable> T closing(T resource) {
+    opened.push(resource);
+    return resource;
+  }
 
-  protected final LockClient client() { return client(QUIET); }
+  protected final LockClient client() {
+    return client(QUIET);
+  }
 
-  protected final LockClient client(String options) { return client(server.getClientPort(), options); }
+  protected final LockClient client(String options) {
+    return client(server.getClientPort(), options);
+  }
 
-  protected final LockClient client(int port, String options) { return closing(LockClient.connect(uri(port, options))); }
+  protected final LockClient client(int port, String options) {
+    return closing(LockClient.connect(uri(port, options)));
+  }
 
-  protected static String uri(int port, String options) { return "zookeeper://127.0.0.1:" + port + "?connectTimeout=1m&timeout=10s&" + options; }
+  protected static String uri(int port, String options) {
+    return "zookeeper://127.0.0.1:" + port + "?connectTimeout=1m&timeout=10s&" + options;
+  }
 
-  protected final TcpProxy proxy() { return closing(TcpProxy.ofBytes("127.0.0.1", server.getClientPort())); }
+  protected final TcpProxy proxy() {
+    return closing(TcpProxy.ofBytes("127.0.0.1", server.getClientPort()));
+  }
 
-  protected final ZooKeeper raw() throws Exception { return closing(new ZooKeeper(server.hostAndPort(), 60_000, event -> {})); }
+  protected final ZooKeeper raw() throws Exception {
+    return closing(new ZooKeeper(server.hostAndPort(), 60_000, event -> {}));
+  }
 
-  protected static String path(String lock) { return new NodePaths("/hf", false).of(new ResourceId(ResourceKind.LOCK, lock)); }
+  protected static String path(String lock) {
+    return new NodePaths("/hf", false).of(new ResourceId(ResourceKind.LOCK, lock));
+  }
 
   protected final List<String> children(String path) {
-    try { return server.tree().getChildren(path, null, null); } catch (KeeperException.NoNodeException missing) { return List.of(); }
+    try {
+      return server.tree().getChildren(path, null, null);
+    } catch (KeeperException.NoNodeException missing) {
+      return List.of();
+    }
   }
 
-  protected final void awaitChildren(String path, int count) { await(() -> children(path).size() == count); }
+  protected final void awaitChildren(String path, int count) {
+    await(() -> children(path).size() == count);
+  }
 
-  protected static void await(Callable<Boolean> condition) { Patience.await("a condition").atMost(WAIT).until(condition); }
+  protected static void await(Callable<Boolean> condition) {
+    Patience.await("a condition").atMost(WAIT).until(condition);
+  }
 
-  /** Cuts the connection when the next transaction has arrived, so that only its response is lost. */
+  /**
+   * Cuts the connection when the next transaction has arrived, so that only its response is lost.
+   */
   protected final AtomicBoolean loseNextResponse(TcpProxy proxy) {
     AtomicBoolean lost = new AtomicBoolean();
-    server.observe(request -> { if (request.type == ZooDefs.OpCode.multi && lost.compareAndSet(false, true)) { proxy.cutClientSide(); } });
+    server.observe(
+        request -> {
+          if (request.type == ZooDefs.OpCode.multi && lost.compareAndSet(false, true)) {
+            proxy.cutClientSide();
+          }
+        });
     return lost;
   }
 
   /** Records the types of all further requests, apart from session upkeep. */
   protected final List<Integer> recordRequests() {
     List<Integer> types = new CopyOnWriteArrayList<>();
-    server.observe(request -> { if (request.type != ZooDefs.OpCode.ping && request.type != ZooDefs.OpCode.closeSession) { types.add(request.type); } });
+    server.observe(
+        request -> {
+          if (request.type != ZooDefs.OpCode.ping && request.type != ZooDefs.OpCode.closeSession) {
+            types.add(request.type);
+          }
+        });
     return types;
   }
 }

@@ -1,25 +1,28 @@
 package dev.holdfast.zookeeper;
 
-import java.util.ArrayList;
-import java.util.concurrent.CompletableFuture;
-import org.apache.zookeeper.CreateMode;
-import dev.holdfast.DistributedLock;
-import dev.holdfast.DistributedSemaphore;
-import java.time.Duration;
-import java.util.stream.IntStream;
-import dev.holdfast.Lease;
-import java.util.List;
-import dev.holdfast.LockClient;
-import org.apache.zookeeper.Op;
-import dev.holdfast.StoreRefusedException;
-import org.junit.jupiter.api.Test;
-import dev.holdfast.spi.Token;
-import org.apache.zookeeper.ZooDefs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.spi.Token;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.ZooDefs;
+import org.junit.jupiter.api.Test;
+
 /** Counters, epochs, timeouts and buffers at their limits. */
 class ServerLimitsTest extends ServerFixture {
-  @Test void counterOverflow_keepsTheQueueInOrder() throws Exception {
+  @Test
+  void counterOverflow_keepsTheQueueInOrder() throws Exception {
     Lease holder = client().lock("k").acquire(WAIT);
     server.tree().getNode(path("k")).stat.setCversion(Integer.MAX_VALUE - 1);
     List<CompletableFuture<Lease>> waiters = new ArrayList<>();
@@ -29,7 +32,12 @@ class ServerLimitsTest extends ServerFixture {
     }
     assertThat(children(path("k"))).filteredOn(name -> name.endsWith("2147483647")).hasSize(4);
     // What a create gets that is prepared while another is outstanding.
-    raw().create(path("k") + "/lock--2147483648", new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+    raw()
+        .create(
+            path("k") + "/lock--2147483648",
+            new byte[0],
+            ZooDefs.Ids.OPEN_ACL_UNSAFE,
+            CreateMode.EPHEMERAL);
     while (!waiters.isEmpty()) {
       assertThat(waiters).noneMatch(CompletableFuture::isDone);
       holder.close();
@@ -41,19 +49,24 @@ class ServerLimitsTest extends ServerFixture {
     assertThat(client().lock("k").tryLock()).isFalse();
   }
 
-  @Test void token_isTheCzxid_untilTheEpochNoLongerFits() throws Exception {
+  @Test
+  void token_isTheCzxid_untilTheEpochNoLongerFits() throws Exception {
     DistributedLock lock = client().lock("k");
     server.setZxid(Token.SEQUENCE_MAX - 1000);
     try (Lease lease = lock.acquire(WAIT)) {
-      long czxid = server.tree().statNode(path("k") + "/" + children(path("k")).get(0), null).getCzxid();
+      long czxid =
+          server.tree().statNode(path("k") + "/" + children(path("k")).get(0), null).getCzxid();
       assertThat(lease.fencingToken()).isPositive().isEqualTo(czxid * 1024);
     }
     server.setZxid(Token.SEQUENCE_MAX + 1);
-    assertThatThrownBy(lock::lock).isInstanceOf(StoreRefusedException.class).hasMessageContaining("epoch 2097152 does not fit");
+    assertThatThrownBy(lock::lock)
+        .isInstanceOf(StoreRefusedException.class)
+        .hasMessageContaining("epoch 2097152 does not fit");
     assertThat(children(path("k"))).isEmpty();
   }
 
-  @Test void leaseClock_usesTheGrantedTimeout() throws Exception {
+  @Test
+  void leaseClock_usesTheGrantedTimeout() throws Exception {
     server.setMaxSessionTimeout(20_000);
     LockClient client = client();
     client.lock("k").acquire(WAIT).close();
@@ -61,31 +74,55 @@ class ServerLimitsTest extends ServerFixture {
     assertThat(client.status().sessions().get(0).remaining()).isLessThan(Duration.ofSeconds(20));
   }
 
-  @Test void listingOverMaxBuffer_failsClearly_andLeavesNoNode() throws Exception {
+  @Test
+  void listingOverMaxBuffer_failsClearly_andLeavesNoNode() throws Exception {
     DistributedLock own = client(QUIET + "&maxBuffer=65536").lock("k");
     DistributedLock shared = client(QUIET + "&maxBuffer=65536&layout=curator").lock(path("k"));
     own.acquire(WAIT).close();
-    raw().multi(IntStream.range(0, 1200).mapToObj(i -> Op.create(path("k") + "/" + "x".repeat(60) + i, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT)).toList());
+    raw()
+        .multi(
+            IntStream.range(0, 1200)
+                .mapToObj(
+                    i ->
+                        Op.create(
+                            path("k") + "/" + "x".repeat(60) + i,
+                            new byte[0],
+                            ZooDefs.Ids.OPEN_ACL_UNSAFE,
+                            CreateMode.PERSISTENT))
+                .toList());
     for (DistributedLock lock : List.of(own, shared)) {
-      assertThatThrownBy(() -> lock.acquire(WAIT)).isInstanceOf(StoreRefusedException.class).hasMessageContaining("jute.maxbuffer");
+      assertThatThrownBy(() -> lock.acquire(WAIT))
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("jute.maxbuffer");
       assertThat(children(path("k"))).hasSize(1200);
     }
   }
 
-  @Test void session_hasNoMoreNodesThanOneTransactionCanDelete() throws Exception {
+  @Test
+  void session_hasNoMoreNodesThanOneTransactionCanDelete() throws Exception {
     LockClient client = client(QUIET + "&maxBuffer=65536");
     List<Lease> held = new ArrayList<>();
-    assertThatThrownBy(() -> { for (int i = 0; i < 66; i++) { held.add(client.lock("n".repeat(1000) + i).acquire(WAIT)); } }).isInstanceOf(StoreRefusedException.class).hasMessageContaining("use more clients");
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 66; i++) {
+                held.add(client.lock("n".repeat(1000) + i).acquire(WAIT));
+              }
+            })
+        .isInstanceOf(StoreRefusedException.class)
+        .hasMessageContaining("use more clients");
     held.get(0).close();
     client.lock(held.get(0).name()).acquire(WAIT).close();
   }
 
-  @Test void permitsOfAQueueTooLongForOneTransaction_areReduced() throws Exception {
+  @Test
+  void permitsOfAQueueTooLongForOneTransaction_areReduced() throws Exception {
     String name = "s".repeat(1000);
     DistributedSemaphore semaphore = client().semaphore(name);
     semaphore.trySetPermits(40);
     List<dev.holdfast.Permits> held = new ArrayList<>();
-    for (int i = 0; i < 40; i++) { held.add(semaphore.acquire(1, WAIT)); }
+    for (int i = 0; i < 40; i++) {
+      held.add(semaphore.acquire(1, WAIT));
+    }
     CompletableFuture<?> tooLarge = client().semaphore(name).acquireAsync(2, WAIT.multipliedBy(2));
     await(() -> semaphore.inspect().queue().size() == 1);
     client(QUIET + "&maxBuffer=65536").semaphore(name).addPermits(-39);

@@ -1,44 +1,53 @@
 package dev.holdfast.zookeeper;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.CompletableFuture;
-import dev.holdfast.DistributedLock;
-import java.time.Duration;
-import dev.holdfast.zookeeper.layout.EntryName;
-import java.util.stream.IntStream;
-import dev.holdfast.Lease;
-import java.util.List;
-import dev.holdfast.LockClient;
-import dev.holdfast.zookeeper.layout.NodePaths;
-import dev.holdfast.testing.proxy.TcpProxy;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.zookeeper.layout.EntryName;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
 /** Disconnects, expiry and lost responses (C012, C013, C036, C042, C043, C146). */
 class SessionLossTest extends ServerFixture {
-  @Test void shortDisconnect_keepsTheLease() throws Exception {
+  @Test
+  void shortDisconnect_keepsTheLease() throws Exception {
     TcpProxy proxy = proxy();
     LockClient client = client(proxy.port(), QUIET);
     Lease lease = client.lock("k").acquire(WAIT);
-    proxy.refuse(); proxy.cut();
+    proxy.refuse();
+    proxy.cut();
     await(() -> !client.status().sessions().get(0).attached());
     assertThat(client().lock("k").tryLock()).isFalse();
     proxy.restore();
     await(() -> client.status().sessions().get(0).attached());
     assertThat(lease.isHeld()).isTrue();
-    assertThat(client.lock("k").inspect().holders().get(0).fencingToken()).isEqualTo(lease.fencingToken());
+    assertThat(client.lock("k").inspect().holders().get(0).fencingToken())
+        .isEqualTo(lease.fencingToken());
   }
 
-  @Test void partitionedHolder_losesBeforeTheNextAcquires() throws Exception {
+  @Test
+  void partitionedHolder_losesBeforeTheNextAcquires() throws Exception {
     TcpProxy proxy = proxy();
     Lease lease = client(proxy.port(), "ttl=3s").lock("k").acquire(WAIT);
-    CompletableFuture<Boolean> overlapped = client().lock("k").acquireAsync(WAIT).thenApply(next -> lease.isHeld());
+    CompletableFuture<Boolean> overlapped =
+        client().lock("k").acquireAsync(WAIT).thenApply(next -> lease.isHeld());
     proxy.blackHole();
     assertThat(overlapped.get()).isFalse();
-    proxy.heal(); proxy.cut();
+    proxy.heal();
+    proxy.cut();
   }
 
-  @Test void nodeOfAnEarlierSession_isNotAdopted() throws Exception {
+  @Test
+  void nodeOfAnEarlierSession_isNotAdopted() throws Exception {
     LockClient client = client();
     Lease old = client.lock("k").acquire(WAIT);
     long session = EntryName.parse(children(path("k")).get(0)).orElseThrow().session();
@@ -56,10 +65,12 @@ class SessionLossTest extends ServerFixture {
     assertThat(again.get().fencingToken()).isGreaterThan(next.fencingToken());
   }
 
-  @Test void lostCreateResponse_findsTheSameNode() throws Exception {
+  @Test
+  void lostCreateResponse_findsTheSameNode() throws Exception {
     TcpProxy proxy = proxy();
     DistributedLock lock = client(proxy.port(), QUIET).lock("k");
-    lock.lock(); lock.unlock();
+    lock.lock();
+    lock.unlock();
     AtomicBoolean lost = loseNextResponse(proxy);
     lock.lock();
     assertThat(lost).isTrue();
@@ -68,26 +79,34 @@ class SessionLossTest extends ServerFixture {
     assertThat(children(path("k"))).isEmpty();
   }
 
-  @Test void interruptsWhileACreateIsInDoubt_leaveNoNode() throws Exception {
+  @Test
+  void interruptsWhileACreateIsInDoubt_leaveNoNode() throws Exception {
     TcpProxy proxy = proxy();
     DistributedLock lock = client(proxy.port(), QUIET).lock("k");
-    lock.lock(); lock.unlock();
+    lock.lock();
+    lock.unlock();
     Lease holder = client().lock("k").acquire(WAIT);
     AtomicBoolean lost = loseNextResponse(proxy);
     var attempt = new java.util.concurrent.FutureTask<>(() -> lock.acquire(WAIT));
     Thread thread = new Thread(attempt);
     thread.start();
     awaitChildren(path("k"), 2);
-    await(() -> { thread.interrupt(); return attempt.isDone(); });
+    await(
+        () -> {
+          thread.interrupt();
+          return attempt.isDone();
+        });
     assertThat(lost).isTrue();
     assertThatThrownBy(attempt::get).hasCauseInstanceOf(InterruptedException.class);
     holder.close();
     awaitChildren(path("k"), 0);
   }
 
-  @Test void concurrentFirstCalls_andFailingOnes_shareOneSession() throws Exception {
+  @Test
+  void concurrentFirstCalls_andFailingOnes_shareOneSession() throws Exception {
     LockClient first = client();
-    List<CompletableFuture<Lease>> leases = IntStream.range(0, 6).mapToObj(i -> first.lock("k" + i).acquireAsync(WAIT)).toList();
+    List<CompletableFuture<Lease>> leases =
+        IntStream.range(0, 6).mapToObj(i -> first.lock("k" + i).acquireAsync(WAIT)).toList();
     assertThat(leases).allMatch(lease -> lease.join().isHeld());
     LockClient second = client();
     for (int i = 0; i < 20; i++) {
@@ -96,7 +115,8 @@ class SessionLossTest extends ServerFixture {
     }
     awaitChildren(path("k0"), 1);
     await(() -> server.getSessionTracker().globalSessions().size() == 2);
-    first.close(); second.close();
+    first.close();
+    second.close();
     await(() -> server.getSessionTracker().globalSessions().isEmpty());
   }
 }

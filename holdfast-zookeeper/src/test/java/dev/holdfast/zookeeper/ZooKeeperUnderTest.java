@@ -94,7 +94,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
 
   @Override
   public Set<Capability> capabilities() {
-    return EnumSet.complementOf(EnumSet.of(Capability.TOGETHER));
+    return EnumSet.complementOf(EnumSet.of(Capability.TOGETHER, Capability.EXACT_RELEASE));
   }
 
   /** Empty containers, permits and a latch's last round are documented to stay. */

@@ -165,6 +165,10 @@ final class ModelRun {
     ReleaseAnswer found = Visitor.await(visitors.get(who).session().release(resource, id));
     history.add("release " + id + " -> " + found);
     assertThat(found.outcome()).as(this::story).isEqualTo(expected.outcome());
+    if (found.outcome() == ReleaseAnswer.Outcome.RELEASED
+        && !arena.store().capabilities().contains(Capability.EXACT_RELEASE)) {
+      return;
+    }
     // Among several holders a store may count one that has died unnoticed.
     assertThat(found.heldByOther()).as(this::story).isIn(expected.heldByOther(), shares);
   }

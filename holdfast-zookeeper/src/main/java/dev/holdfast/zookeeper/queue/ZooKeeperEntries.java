@@ -3,6 +3,7 @@ package dev.holdfast.zookeeper.queue;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
@@ -21,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.zookeeper.Op;
 
 /**
  * One session's queue entries, as ephemeral sequential nodes. Thread-safe.
@@ -71,7 +71,14 @@ public final class ZooKeeperEntries implements EntryStore {
     } else {
       return failedFuture(budget.exhausted());
     }
-    return position.thenApply(found -> noteContention(resource, found));
+    // A refusal promises that nothing is left behind.
+    return position
+        .thenApply(found -> noteContention(resource, found))
+        .exceptionallyCompose(
+            failure ->
+                calls.translate(failure, "") instanceof StoreRefusedException
+                    ? discard(resource, id).thenCompose(deleted -> failedFuture(failure))
+                    : failedFuture(failure));
   }
 
   private Position noteContention(ResourceId resource, Position position) {
@@ -152,25 +159,17 @@ public final class ZooKeeperEntries implements EntryStore {
   @Override
   public CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
-    if (calls.paths().curator()) {
-      return calls
-          .delete(entry.key(), Calls.ANY_VERSION, deadlineNanos)
-          .thenCombine(
-              isHeld(calls, resource, deadlineNanos),
-              (deleted, held) ->
-                  new ReleaseAnswer(deleted ? Outcome.RELEASED : Outcome.NOT_HOLDING, held));
-    }
+    // Counting the remaining children would slow every release, and only a failed one needs it.
     return calls
-        .multi(
-            List.of(
-                Op.delete(entry.key(), Calls.ANY_VERSION),
-                Calls.touch(NodePaths.parent(entry.key()))),
-            deadlineNanos)
+        .delete(entry.key(), Calls.ANY_VERSION, deadlineNanos)
         .thenCompose(
-            result ->
-                result.ok()
+            deleted ->
+                deleted
                     ? completedFuture(
-                        new ReleaseAnswer(Outcome.RELEASED, result.lastStat().getNumChildren() > 0))
+                        new ReleaseAnswer(
+                            Outcome.RELEASED,
+                            contended.contains(resource)
+                                || !QueueReader.isExclusive(resource, entry)))
                     : isHeld(calls, resource, deadlineNanos)
                         .thenApply(held -> new ReleaseAnswer(Outcome.NOT_HOLDING, held)));
   }

@@ -3,7 +3,6 @@ package dev.holdfast.zookeeper.session;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -22,7 +21,6 @@ import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.PendingReleases;
 import dev.holdfast.store.ordered.SessionGoneException;
-import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.Calls;
@@ -157,15 +155,7 @@ public final class ZooKeeperSession extends OrderedSession {
         && (resource.kind() != ResourceKind.LOCK || request.units() != Request.ALL)) {
       return onlyMutexes(resource);
     }
-    // A refusal promises that nothing is left behind.
-    return super.request(request)
-        .exceptionallyCompose(
-            failure ->
-                Futures.cause(failure) instanceof StoreRefusedException
-                        && held(request.id()).isEmpty()
-                    ? call(resource.name(), false, () -> entries.discard(resource, request.id()))
-                        .thenCompose(deleted -> failedFuture(failure))
-                    : failedFuture(failure));
+    return super.request(request);
   }
 
   @Override

@@ -1,10 +1,12 @@
 package dev.holdfast.zookeeper.session;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import dev.holdfast.spi.TimeSource;
-import static org.assertj.core.api.Assertions.assertThat;
+
 class LivenessProofTest implements TimeSource {
   private static final long SECOND = 1_000_000_000;
   private static final long ENSEMBLE_ZXID = 1L << 32;
@@ -13,8 +15,15 @@ class LivenessProofTest implements TimeSource {
   private long now;
   private long suspendedMillis;
 
-  @Override public long nanos() { return now; }
-  @Override public long wallMillis() { return now / 1_000_000 + suspendedMillis; }
+  @Override
+  public long nanos() {
+    return now;
+  }
+
+  @Override
+  public long wallMillis() {
+    return now / 1_000_000 + suspendedMillis;
+  }
 
   private long renewAt(int second, long zxid) {
     now = second * SECOND + 1;
@@ -22,19 +31,26 @@ class LivenessProofTest implements TimeSource {
     return proof.provenNanos() / SECOND;
   }
 
-  @Test void standaloneServer_countsAtOnce() { assertThat(renewAt(3, 7)).isEqualTo(3); }
-
-  @Test void ensemble_countsOnlyWhatTheLeaderMustHaveHeardOf() {
-    assertThat(Stream.of(1, 2, 3, 4, 5, 11).map(second -> renewAt(second, ENSEMBLE_ZXID))).containsExactly(0L, 0L, 0L, 1L, 2L, 5L);
+  @Test
+  void standaloneServer_countsAtOnce() {
+    assertThat(renewAt(3, 7)).isEqualTo(3);
   }
 
-  @Test void reconnect_countsOnceAWriteConfirmsIt() {
+  @Test
+  void ensemble_countsOnlyWhatTheLeaderMustHaveHeardOf() {
+    assertThat(Stream.of(1, 2, 3, 4, 5, 11).map(second -> renewAt(second, ENSEMBLE_ZXID)))
+        .containsExactly(0L, 0L, 0L, 1L, 2L, 5L);
+  }
+
+  @Test
+  void reconnect_countsOnceAWriteConfirmsIt() {
     proof.connectionLost(4 * SECOND);
     assertThat(proof.provenNanos()).isZero();
     assertThat(renewAt(5, ENSEMBLE_ZXID)).isEqualTo(4);
   }
 
-  @Test void activityBeforeASuspend_doesNotCount() {
+  @Test
+  void activityBeforeASuspend_doesNotCount() {
     renewAt(1, ENSEMBLE_ZXID);
     suspendedMillis = 5_000;
     assertThat(renewAt(4, ENSEMBLE_ZXID)).isZero();
