@@ -22,13 +22,15 @@ import io.lettuce.core.resource.EpollProvider;
 import io.lettuce.core.resource.EventLoopGroupProvider;
 import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** How the driver is set up: it connects once, repeats nothing, and shares nothing with others. */
@@ -40,7 +42,6 @@ final class Driver {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(3);
   private static final int KEEP_ALIVE_COUNT = 3;
   private static final int FLUSHES_JOINED_MAX = 256;
-  private static final ThreadLocal<Executor> LOOP = new ThreadLocal<>();
 
   private final RedisOptions options;
   private final String clientName;
@@ -78,15 +79,19 @@ final class Driver {
   }
 
   /** The event loop that runs the calling thread, if any. */
-  static Optional<Executor> currentLoop() {
-    return Optional.ofNullable(LOOP.get());
+  static Optional<EventLoop> currentLoop(ClientResources resources) {
+    return resources.nettyCustomizer() instanceof JoinedWrites writes
+        ? writes.used.stream().filter(EventLoop::inEventLoop).findAny()
+        : Optional.empty();
   }
 
   /** Commands that are sent at about the same time leave in one write to the socket. */
   private static final class JoinedWrites implements NettyCustomizer {
+    private final Set<EventLoop> used = ConcurrentHashMap.newKeySet();
+
     @Override
     public void afterChannelInitialized(Channel channel) {
-      LOOP.set(channel.eventLoop());
+      used.add(channel.eventLoop());
       channel.pipeline().addFirst(new FlushConsolidationHandler(FLUSHES_JOINED_MAX, true));
     }
   }

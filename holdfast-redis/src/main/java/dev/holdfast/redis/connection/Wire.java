@@ -279,7 +279,7 @@ final class Wire {
         new StatusOutput<>(TextCodec.INSTANCE) {
           @Override
           public void set(ByteBuffer bytes) {
-            Driver.currentLoop().ifPresent(current -> loop = current);
+            Driver.currentLoop(connection.getResources()).ifPresent(current -> loop = current);
             super.set(bytes);
           }
         };
