@@ -67,12 +67,11 @@ class CuratorTest extends ServerFixture {
   }
 
   @Test
-  void whatCuratorCannotShare_isRejected() {
+  void whatCuratorCannotShare_isRejected() throws Exception {
     for (String name : List.of("/", "a//b", "a/", "a/../b", "a\0")) {
       assertThatThrownBy(() -> client.lock(name)).hasMessageContaining("must be a ZooKeeper path");
     }
-    lock.lock();
-    lock.unlock();
+    lock.acquire(WAIT).close();
     server.tree().getNode(PATH).stat.setCversion(Integer.MAX_VALUE);
     assertThatThrownBy(lock::lock).hasMessageContaining("overflowed");
     assertThat(children(PATH)).isEmpty();

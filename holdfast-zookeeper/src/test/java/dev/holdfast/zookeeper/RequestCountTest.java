@@ -19,13 +19,11 @@ import org.junit.jupiter.api.Test;
 /** What the server sees of a free lock and of a handoff (C068). */
 class RequestCountTest extends ServerFixture {
   @Test
-  void freeLock_costsOneRequestEachWay() {
+  void freeLock_costsOneRequestEachWay() throws Exception {
     DistributedLock lock = client().lock("k");
-    lock.lock();
-    lock.unlock();
+    lock.acquire(WAIT).close();
     List<Integer> requests = recordRequests();
-    lock.lock();
-    lock.unlock();
+    lock.acquire(WAIT).close();
     assertThat(requests).hasSize(2);
   }
 

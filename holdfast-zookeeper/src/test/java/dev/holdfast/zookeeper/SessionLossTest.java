@@ -69,13 +69,12 @@ class SessionLossTest extends ServerFixture {
   void lostCreateResponse_findsTheSameNode() throws Exception {
     TcpProxy proxy = proxy();
     DistributedLock lock = client(proxy.port(), QUIET).lock("k");
-    lock.lock();
-    lock.unlock();
+    lock.acquire(WAIT).close();
     AtomicBoolean lost = loseNextResponse(proxy);
-    lock.lock();
+    Lease lease = lock.acquire(WAIT);
     assertThat(lost).isTrue();
     assertThat(children(path("k"))).singleElement().asString().endsWith("lock-0000000001");
-    lock.unlock();
+    lease.close();
     assertThat(children(path("k"))).isEmpty();
   }
 
@@ -83,8 +82,7 @@ class SessionLossTest extends ServerFixture {
   void interruptsWhileACreateIsInDoubt_leaveNoNode() throws Exception {
     TcpProxy proxy = proxy();
     DistributedLock lock = client(proxy.port(), QUIET).lock("k");
-    lock.lock();
-    lock.unlock();
+    lock.acquire(WAIT).close();
     Lease holder = client().lock("k").acquire(WAIT);
     AtomicBoolean lost = loseNextResponse(proxy);
     var attempt = new java.util.concurrent.FutureTask<>(() -> lock.acquire(WAIT));
