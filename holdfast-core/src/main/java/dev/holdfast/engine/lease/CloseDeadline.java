@@ -2,7 +2,7 @@ package dev.holdfast.engine.lease;
 
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.spi.Scheduler.Timer;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,8 +13,11 @@ final class CloseDeadline {
 
   private static final Term CLOSED = new Term(0);
 
-  // Null while the handle is open without a term.
-  private final AtomicReference<@Nullable Term> term = new AtomicReference<>();
+  private static final AtomicReferenceFieldUpdater<CloseDeadline, @Nullable Term> TERM =
+      AtomicReferenceFieldUpdater.newUpdater(CloseDeadline.class, Term.class, "term");
+
+  // Written atomically. Null while the handle is open without a term.
+  private volatile @Nullable Term term;
 
   /** A deadline and its timer. */
   private static final class Term {
@@ -37,7 +40,7 @@ final class CloseDeadline {
 
   /** Closes the handle; true for the one caller that must release the lease. */
   boolean close() {
-    Term before = term.getAndSet(CLOSED);
+    Term before = TERM.getAndSet(this, CLOSED);
     if (before != null) {
       before.cancel();
     }
@@ -46,7 +49,7 @@ final class CloseDeadline {
 
   /** Nanoseconds until the time that was set; zero once it has come or the handle is closed. */
   long remainingNanos(long nowNanos) {
-    return remainingNanos(term.get(), nowNanos);
+    return remainingNanos(term, nowNanos);
   }
 
   private static long remainingNanos(@Nullable Term term, long nowNanos) {
@@ -65,11 +68,11 @@ final class CloseDeadline {
     Term next = new Term(context.time().nanos() + delayNanos);
     Term before;
     do {
-      before = term.get();
+      before = term;
       if (remainingNanos(before, context.time().nanos()) == 0) {
         return false;
       }
-    } while (!term.compareAndSet(before, next));
+    } while (!TERM.compareAndSet(this, before, next));
     if (before != null) {
       before.cancel();
     }
@@ -78,12 +81,12 @@ final class CloseDeadline {
             .scheduler()
             .schedule(
                 () -> {
-                  if (term.compareAndSet(next, CLOSED)) {
+                  if (TERM.compareAndSet(this, next, CLOSED)) {
                     release.run();
                   }
                 },
                 delayNanos);
-    if (term.get() != next) {
+    if (term != next) {
       // Replaced or closed before the timer was published.
       next.cancel();
     }

@@ -4,6 +4,8 @@ import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,16 +60,9 @@ public record AcquireSpec(
     return units == Request.ALL ? LockMode.WRITE : LockMode.READ;
   }
 
-  Request toRequest(RequestId id, ResourceId resource) {
+  Request toRequest(RequestId id, ResourceId resource, Optional<Duration> leaseTime) {
     return new Request(
-        id,
-        resource,
-        units,
-        mayWait(),
-        options.fair(),
-        options.leaseTime(),
-        thread,
-        options.note());
+        id, resource, units, mayWait(), options.fair(), leaseTime, thread, options.note());
   }
 
   boolean isHandleOf(Thread acquirer) {

@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,10 +46,8 @@ public final class EngineLease {
     PARTIAL
   }
 
-  private final LocalQueue queue;
   private final StoreRequest request;
   private final AcquireSpec spec;
-  private final long token;
   private final int handoffs;
   private final long acquiredNanos;
 
@@ -69,24 +66,20 @@ public final class EngineLease {
   // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
   private boolean lossObserved;
 
-  private final ReentrantLock listenersMutex = new ReentrantLock();
-  // Guarded by listenersMutex; null once the lease was lost.
-  private @Nullable List<Runnable> listeners = new ArrayList<>(0);
+  // Guarded by the queue.
+  private List<Runnable> listeners = List.of();
   // Written once, by the thread that tells of the loss; completed on the callback executor.
   private volatile @Nullable CompletableFuture<?> lossCallbacks;
 
   private EngineLease(
-      LocalQueue queue,
       StoreRequest request,
       AcquireSpec spec,
       int handoffs,
       long acquiredNanos,
       boolean bounded,
       long deadlineNanos) {
-    this.queue = queue;
     this.request = request;
     this.spec = spec;
-    this.token = Token.of(request.budget().grant().sequence(), handoffs);
     this.handoffs = handoffs;
     this.units = request.units();
     this.acquiredNanos = acquiredNanos;
@@ -99,15 +92,10 @@ public final class EngineLease {
    * told of it at the earliest; a request that was queued is told now.
    */
   static EngineLease begin(
-      LocalQueue queue,
-      StoreRequest request,
-      AcquireSpec spec,
-      int handoffs,
-      long nowNanos,
-      Effects effects) {
+      StoreRequest request, AcquireSpec spec, int handoffs, long nowNanos, Effects effects) {
     Optional<Duration> leaseTime = spec.options().leaseTime();
     if (leaseTime.isEmpty()) {
-      return new EngineLease(queue, request, spec, handoffs, nowNanos, false, nowNanos);
+      return new EngineLease(request, spec, handoffs, nowNanos, false, nowNanos);
     }
     long fromNanos = nowNanos;
     if (request.boundedFromFirstSending()) {
@@ -116,12 +104,12 @@ public final class EngineLease {
       request.settle(leaseTime.get(), effects);
     }
     long deadlineNanos = deadlineNanos(fromNanos, leaseTime.get());
-    return new EngineLease(queue, request, spec, handoffs, nowNanos, true, deadlineNanos);
+    return new EngineLease(request, spec, handoffs, nowNanos, true, deadlineNanos);
   }
 
   /** Whether a lease of a request that is granted now would be over before anybody had it. */
   static boolean overOnArrival(StoreRequest request, long nowNanos) {
-    Optional<Duration> leaseTime = request.request().leaseTime();
+    Optional<Duration> leaseTime = request.leaseTime();
     return request.remainingNanos(nowNanos) <= 0
         || (request.boundedFromFirstSending()
             && leaseTime.isPresent()
@@ -136,12 +124,12 @@ public final class EngineLease {
 
   /** The queue of its lock. */
   public LocalQueue queue() {
-    return queue;
+    return request.queue();
   }
 
   /** The fencing token. */
   public long token() {
-    return token;
+    return Token.of(request.budget().sequence(), handoffs);
   }
 
   /** When it was given, on the monotonic clock. */
@@ -182,7 +170,7 @@ public final class EngineLease {
 
   /** Whether nobody else can hold the same while it is held, or could while it was. */
   public boolean exclusive() {
-    return queue.resource().kind() == ResourceKind.LOCK && units == Request.ALL;
+    return queue().resource().kind() == ResourceKind.LOCK && units == Request.ALL;
   }
 
   /** Whether it is known to be valid now. */
@@ -205,9 +193,9 @@ public final class EngineLease {
   /** How it stands, for people. */
   ClientStatus.Held status(long nowNanos) {
     return new ClientStatus.Held(
-        queue.resource().kind().shown(),
-        queue.resource().name(),
-        token,
+        queue().resource().kind().shown(),
+        queue().resource().name(),
+        token(),
         exclusive(),
         Duration.ofNanos(Math.max(0, nowNanos - acquiredNanos)),
         Duration.ofNanos(remainingNanos(nowNanos)),
@@ -222,22 +210,23 @@ public final class EngineLease {
 
   /** Why the last call to release it had no answer; null if every one had, or none was made. */
   public @Nullable HoldfastException releaseFailure() {
-    return request.releasing().failure();
+    return queue().read(request::releasing).failure();
   }
 
   /** Runs an action when the lease is lost; at once if it is. */
   public void onLost(Runnable listener, Callbacks callbacks) {
-    listenersMutex.lock();
-    try {
-      List<Runnable> waiting = listeners;
-      if (waiting != null) {
-        waiting.add(listener);
-        return;
-      }
-    } finally {
-      listenersMutex.unlock();
-    }
-    callbacks.run(listener);
+    queue()
+        .step(
+            effects -> {
+              if (state == State.LOST) {
+                effects.add(() -> callbacks.run(listener));
+                return;
+              }
+              if (listeners.isEmpty()) {
+                listeners = new ArrayList<>(1);
+              }
+              listeners.add(listener);
+            });
   }
 
   StoreRequest request() {
@@ -279,7 +268,7 @@ public final class EngineLease {
   /** Bounds a lease that had no bound so far. Called under the queue's mutex. */
   void bound(Duration leaseTime, Effects effects) {
     request.settle(leaseTime, effects);
-    deadlineNanos = deadlineNanos(queue.context().time().nanos(), leaseTime);
+    deadlineNanos = deadlineNanos(queue().context().time().nanos(), leaseTime);
     bounded = true;
   }
 
@@ -298,10 +287,12 @@ public final class EngineLease {
   void lose(LossReason reason, Effects effects) {
     lossReason = reason;
     state = State.LOST;
-    Callbacks callbacks = queue.context().callbacks();
+    List<Runnable> waiting = listeners;
+    listeners = List.of();
+    Callbacks callbacks = queue().context().callbacks();
     effects.add(
         () -> {
-          notifyLost(callbacks);
+          runListeners(waiting, callbacks);
           notifyLost(callbacks, reason);
         });
   }
@@ -316,11 +307,11 @@ public final class EngineLease {
 
   /** Tells listeners and the flight recorder that it was lost. */
   public void notifyLost(Callbacks callbacks, LossReason reason) {
-    LockKind kind = queue.resource().kind().shown();
-    String name = queue.resource().name();
-    Duration held = Duration.ofNanos(queue.context().time().nanos() - acquiredNanos);
-    Flight.lost(kind, name, token, held, reason);
-    callbacks.tell(listener -> listener.onLost(kind, name, token, held, reason));
+    LockKind kind = queue().resource().kind().shown();
+    String name = queue().resource().name();
+    Duration held = Duration.ofNanos(queue().context().time().nanos() - acquiredNanos);
+    Flight.lost(kind, name, token(), held, reason);
+    callbacks.tell(listener -> listener.onLost(kind, name, token(), held, reason));
   }
 
   /** Completes when the actions have run that were told of the loss; null if there was none. */
@@ -328,16 +319,8 @@ public final class EngineLease {
     return lossCallbacks;
   }
 
-  private void notifyLost(Callbacks callbacks) {
-    List<Runnable> waiting;
-    listenersMutex.lock();
-    try {
-      waiting = listeners;
-      listeners = null;
-    } finally {
-      listenersMutex.unlock();
-    }
-    if (waiting != null && !waiting.isEmpty()) {
+  private void runListeners(List<Runnable> waiting, Callbacks callbacks) {
+    if (!waiting.isEmpty()) {
       lossCallbacks =
           CompletableFuture.allOf(
               waiting.stream()

@@ -34,7 +34,7 @@ final class ExclusiveCore extends QueueCore {
 
   @Override
   void admit(Waiter waiter, Effects effects) {
-    if (client.closed()) {
+    if (queue.client().closed()) {
       waiter.fail(closed(), effects);
     } else if (!waiter.spec().mayWait() && (busy() || cores.sharedNow())) {
       waiter.refuse(effects);
@@ -52,7 +52,7 @@ final class ExclusiveCore extends QueueCore {
    */
   boolean busy() {
     EngineLease lease = current;
-    if (lease != null && lease.held(context.time().nanos())) {
+    if (lease != null && lease.held(queue.client().nanos())) {
       return true;
     }
     StoreRequest pending = waiting.pending();
@@ -64,7 +64,7 @@ final class ExclusiveCore extends QueueCore {
   void othersWait() {
     EngineLease lease = current;
     if (lease != null) {
-      lease.request().budget().othersWait(context.time().nanos());
+      lease.request().budget().othersWait(queue.client().nanos());
     }
   }
 
@@ -74,7 +74,7 @@ final class ExclusiveCore extends QueueCore {
     EngineLease lease = current;
     // What may be handed on is waited for; if it is not, its release sends the next request.
     boolean handoffLikely = lease != null && lease.open() && lease.mayBeHandedOn();
-    if (head != null && waiting.pending() == null && !handoffLikely && !client.closed()) {
+    if (head != null && waiting.pending() == null && !handoffLikely && !queue.client().closed()) {
       StoreRequest request = newRequest(head);
       waiting.setPending(request);
       request.advance(effects);
@@ -94,7 +94,7 @@ final class ExclusiveCore extends QueueCore {
 
   @Override
   CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
-    long nowNanos = context.time().nanos();
+    long nowNanos = queue.client().nanos();
     expireIfOver(lease, nowNanos, effects);
     CompletableFuture<ReleaseOutcome> released = lease.request().released();
     if (lease.open()) {
@@ -113,7 +113,7 @@ final class ExclusiveCore extends QueueCore {
 
   /** The thread goes on reading: its lease stays, and the store lets other readers in. */
   private CompletableFuture<ReleaseOutcome> downgrade(EngineLease lease, Effects effects) {
-    expireIfOver(lease, context.time().nanos(), effects);
+    expireIfOver(lease, queue.client().nanos(), effects);
     if (!lease.open()) {
       proceed(effects);
       return lease.request().released();
@@ -150,9 +150,8 @@ final class ExclusiveCore extends QueueCore {
   private void give(Waiter waiter, StoreRequest request, int handoffs, Effects effects) {
     expireStale(effects);
     cores.expireShared(effects);
-    long nowNanos = context.time().nanos();
-    EngineLease lease =
-        EngineLease.begin(queue, request, waiter.spec(), handoffs, nowNanos, effects);
+    long nowNanos = queue.client().nanos();
+    EngineLease lease = EngineLease.begin(request, waiter.spec(), handoffs, nowNanos, effects);
     current = lease;
     if (waiting.anyFair() || cores.sharersWait()) {
       request.budget().othersWait(nowNanos);
@@ -214,7 +213,7 @@ final class ExclusiveCore extends QueueCore {
 
   private static boolean fits(StoreRequest request, Waiter waiter) {
     return !request.boundedFromFirstSending()
-        || request.request().leaseTime().equals(waiter.spec().options().leaseTime());
+        || request.leaseTime().equals(waiter.spec().options().leaseTime());
   }
 
   // ---- the end -----------------------------------------------------------------------------

@@ -1,7 +1,6 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.spi.Grant;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What is known of one grant that decides how long it may be handed round here: when it came, and
@@ -9,15 +8,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandoffBudget {
 
-  private @Nullable Grant grant;
+  // Constant once granted, so leases read it without the mutex.
+  private long sequence;
   private long grantedNanos;
   private boolean othersWait;
   private long othersSinceNanos;
-  private int contendedHandoffs;
+  private short contendedHandoffs;
 
   /** The store has granted; what it says of others replaces what was assumed while waiting. */
   void begin(Grant given, long nowNanos) {
-    grant = given;
+    sequence = given.sequence();
     grantedNanos = nowNanos;
     othersWait = false;
     if (given.othersWait()) {
@@ -25,12 +25,8 @@ final class HandoffBudget {
     }
   }
 
-  Grant grant() {
-    Grant present = grant;
-    if (present == null) {
-      throw new IllegalStateException("Nothing is granted yet");
-    }
-    return present;
+  long sequence() {
+    return sequence;
   }
 
   /** Others wait, or nobody knows any more whether they do. */

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class LocalQueue {
 
   private final QueueServices client;
-  private final EngineContext context;
   private final ResourceId resource;
   private final long recordTtlNanos;
 
@@ -48,18 +47,17 @@ public final class LocalQueue {
   // Guarded by mutex: requests that the store may know of.
   private int openRequests;
   // Guarded by mutex: those of open requests.
-  private final List<MinimumHold> minimums = new ArrayList<>();
+  private List<MinimumHold> minimums = List.of();
   // Guarded by mutex.
   private boolean retired;
 
   /** An empty queue. */
   public LocalQueue(QueueServices client, ResourceId resource) {
     this.client = client;
-    this.context = client.context();
     this.resource = resource;
     this.cores = new Cores(this);
     this.recordTtlNanos =
-        context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
+        context().store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
   }
 
   QueueServices client() {
@@ -67,7 +65,7 @@ public final class LocalQueue {
   }
 
   EngineContext context() {
-    return context;
+    return client.context();
   }
 
   /** The lock. */
@@ -75,8 +73,15 @@ public final class LocalQueue {
     return resource;
   }
 
-  List<MinimumHold> minimums() {
-    return minimums;
+  void addMinimum(MinimumHold minimum) {
+    if (minimums.isEmpty()) {
+      minimums = new ArrayList<>(1);
+    }
+    minimums.add(minimum);
+  }
+
+  void removeMinimum(MinimumHold minimum) {
+    minimums.remove(minimum);
   }
 
   OutageTracker outage() {
@@ -374,9 +379,9 @@ public final class LocalQueue {
 
   /** Ends a lease at its own bound, and gives back what the store may still have of it. */
   void watchDeadline(EngineLease lease) {
-    long remaining = lease.untilDeadlineNanos(context.time().nanos());
+    long remaining = lease.untilDeadlineNanos(context().time().nanos());
     if (lease.open() && remaining > 0) {
-      var unused = context.scheduler().schedule(() -> watchDeadline(lease), remaining);
+      var unused = context().scheduler().schedule(() -> watchDeadline(lease), remaining);
     } else if (lease.open()) {
       expire(lease);
     }

@@ -4,7 +4,6 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.ReleaseAnswer;
-import dev.holdfast.spi.Request;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
@@ -52,7 +51,7 @@ final class PendingRelease {
   MinimumHold minimum() {
     if (minimum == null) {
       minimum = new MinimumHold(queue, request);
-      queue.minimums().add(minimum);
+      queue.addMinimum(minimum);
     }
     return minimum;
   }
@@ -104,9 +103,8 @@ final class PendingRelease {
     failure = cause;
   }
 
-  /** The units left after partial releases; {@link Request#ALL} if there were none. */
-  int unitsKept() {
-    return partials == null ? Request.ALL : request.units();
+  boolean anyPartial() {
+    return partials != null;
   }
 
   CompletableFuture<ReleaseOutcome> beginPartial(int left) {
@@ -134,7 +132,7 @@ final class PendingRelease {
     endPartials(0, outcome == ReleaseOutcome.RELEASED ? ReleaseOutcome.SHRUNK : outcome, effects);
     if (minimum != null) {
       minimum.endDelay(effects);
-      queue.minimums().remove(minimum);
+      queue.removeMinimum(minimum);
     }
   }
 }

@@ -3,9 +3,6 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.request.Effects;
-import dev.holdfast.engine.session.EngineContext;
-import dev.holdfast.spi.Request;
-import dev.holdfast.spi.ResourceId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,9 +19,6 @@ abstract class QueueCore {
 
   final LocalQueue queue;
   final Cores cores;
-  final QueueServices client;
-  final EngineContext context;
-  final ResourceId resource;
 
   final WaitList waiting = new WaitList();
   final ThreadHolds holds;
@@ -32,9 +26,6 @@ abstract class QueueCore {
   QueueCore(LocalQueue queue, Cores cores, LockMode mode) {
     this.queue = queue;
     this.cores = cores;
-    this.client = queue.client();
-    this.context = client.context();
-    this.resource = queue.resource();
     this.holds = new ThreadHolds(mode);
   }
 
@@ -64,10 +55,7 @@ abstract class QueueCore {
 
   final StoreRequest newRequest(Waiter waiter) {
     queue.requestBegins();
-    AcquireSpec spec = waiter.spec();
-    Request request = spec.toRequest(client.nextRequestId(), resource);
-    return new StoreRequest(
-        queue, this, waiter.boundLater() ? request.withoutLeaseTime() : request, spec.part());
+    return new StoreRequest(queue, this, waiter.spec(), waiter.boundLater());
   }
 
   /** Goes on for those who wait, when what was on its way for them has ended. */
@@ -139,7 +127,7 @@ abstract class QueueCore {
       return unlock;
     }
     if (!hold.lease().open()) {
-      effects.add(() -> client.unkept(hold));
+      effects.add(() -> queue.client().unkept(hold));
     }
     return ended(hold, effects);
   }
@@ -154,7 +142,7 @@ abstract class QueueCore {
   final void begin(Thread owner, EngineLease lease, Effects effects) {
     ThreadHold replaced = holds.begin(owner, lease);
     if (replaced != null) {
-      effects.add(() -> client.unkept(replaced));
+      effects.add(() -> queue.client().unkept(replaced));
     }
   }
 
@@ -190,9 +178,9 @@ abstract class QueueCore {
     lease.lose(reason, effects);
     List<ThreadHold> lost = cores.holdsOf(lease);
     for (ThreadHold hold : lost) {
-      effects.add(() -> client.remember(hold));
+      effects.add(() -> queue.client().remember(hold));
     }
-    if (!lost.isEmpty() && client.interruptOnLoss()) {
+    if (!lost.isEmpty() && queue.client().interruptOnLoss()) {
       // Under the mutex, so that it can't hit the thread after its unlock.
       lost.get(0).owner().interrupt();
     }
@@ -206,7 +194,7 @@ abstract class QueueCore {
    * once it is granted, so that a store which stays slow can't keep the caller out for ever.
    */
   final void onGranted(StoreRequest request, Effects effects) {
-    if (!EngineLease.overOnArrival(request, context.time().nanos())) {
+    if (!EngineLease.overOnArrival(request, queue.client().nanos())) {
       serve(request, effects);
       return;
     }
@@ -258,8 +246,9 @@ abstract class QueueCore {
   }
 
   final void onUnreachable(StoreRequest request, HoldfastException failure, Effects effects) {
-    long nowNanos = context.time().nanos();
-    effects.add(queue.outage().failed(context.store(), resource, nowNanos, failure));
+    long nowNanos = queue.client().nanos();
+    effects.add(
+        queue.outage().failed(queue.context().store(), queue.resource(), nowNanos, failure));
     for (Waiter waiter : waiting.servedBy(request)) {
       if (waiter.impatient() || (waiter.spec().unlimited() && queue.outage().tooLong(nowNanos))) {
         fail(waiter, effects);
@@ -270,7 +259,7 @@ abstract class QueueCore {
   /** There is still no connection, and so no failure either that would tell of it. */
   final void onStillDetached(StoreRequest request, Effects effects) {
     for (Waiter waiter : waiting.servedBy(request)) {
-      if (waiter.spec().unlimited() && queue.outage().tooLong(context.time().nanos())) {
+      if (waiter.spec().unlimited() && queue.outage().tooLong(queue.client().nanos())) {
         fail(waiter, effects);
       }
     }
@@ -336,10 +325,12 @@ abstract class QueueCore {
   abstract List<CompletableFuture<ReleaseOutcome>> close(Effects effects);
 
   final HoldfastException closed() {
-    return client.closedFailure(resource.name());
+    return queue.client().closedFailure(queue.resource().name());
   }
 
   private HoldfastException unreachable() {
-    return queue.outage().failure(context.store(), resource, ". Nothing was acquired.");
+    return queue
+        .outage()
+        .failure(queue.context().store(), queue.resource(), ". Nothing was acquired.");
   }
 }

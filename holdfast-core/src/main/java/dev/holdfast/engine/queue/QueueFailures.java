@@ -3,7 +3,6 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.CapacityExceededException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.PermitsNotSetException;
-import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 
 /** Words the failures that waiting can end with. */
@@ -12,12 +11,12 @@ final class QueueFailures {
   private QueueFailures() {}
 
   /** Why waiting for permits would be in vain. */
-  static HoldfastException unsatisfiable(RequestAnswer answer, Request request, String store) {
-    String name = request.resource().name();
+  static HoldfastException unsatisfiable(
+      RequestAnswer answer, String name, int units, String store) {
     if (answer instanceof RequestAnswer.TooLarge tooLarge) {
       return new CapacityExceededException(
           "Requested "
-              + request.units()
+              + units
               + " but the total number of permits is "
               + tooLarge.capacity()
               + ". Request fewer, or add permits.",

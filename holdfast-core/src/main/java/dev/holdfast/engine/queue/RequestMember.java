@@ -137,7 +137,7 @@ final class RequestMember implements SessionMember {
   private Optional<Known> snapshot() {
     RequestState state = request.state();
     return state.active()
-        ? Optional.of(new Known(id(), resource(), state.holds(), request.releasing().unitsKept()))
+        ? Optional.of(new Known(id(), resource(), state.holds(), request.unitsKept()))
         : Optional.empty();
   }
 }

@@ -36,7 +36,7 @@ final class SharedCore extends QueueCore {
 
   @Override
   void admit(Waiter waiter, Effects effects) {
-    if (client.closed()) {
+    if (queue.client().closed()) {
       waiter.fail(closed(), effects);
     } else if (!waiter.spec().mayWait() && cores.exclusive().busy()) {
       waiter.refuse(effects);
@@ -52,7 +52,7 @@ final class SharedCore extends QueueCore {
 
   /** Whether something is held here. */
   boolean anyHeld() {
-    long nowNanos = context.time().nanos();
+    long nowNanos = queue.client().nanos();
     return leases.values().stream().anyMatch(lease -> lease.held(nowNanos));
   }
 
@@ -91,7 +91,7 @@ final class SharedCore extends QueueCore {
 
   @Override
   CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
-    if (lease.open() && lease.remainingNanos(context.time().nanos()) <= 0) {
+    if (lease.open() && lease.remainingNanos(queue.client().nanos()) <= 0) {
       expire(lease, effects);
     }
     if (lease.open()) {
@@ -110,7 +110,7 @@ final class SharedCore extends QueueCore {
     if (left < 0) {
       return null;
     }
-    boolean valid = lease.remainingNanos(context.time().nanos()) > 0;
+    boolean valid = lease.remainingNanos(queue.client().nanos()) > 0;
     return valid && left > 0 ? lease.shrink(left, effects) : release(lease, effects);
   }
 
@@ -141,8 +141,8 @@ final class SharedCore extends QueueCore {
       return;
     }
     cores.exclusive().expireStale(effects);
-    long nowNanos = context.time().nanos();
-    EngineLease lease = EngineLease.begin(queue, request, waiter.spec(), 0, nowNanos, effects);
+    long nowNanos = queue.client().nanos();
+    EngineLease lease = EngineLease.begin(request, waiter.spec(), 0, nowNanos, effects);
     leases.put(request, lease);
     Thread owner = waiter.spec().owner();
     if (owner != null) {

@@ -16,6 +16,7 @@ import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreLease.OwnRequest;
 import dev.holdfast.spi.StoreSession;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,33 +37,38 @@ final class StoreRequest extends RequestDriver {
   }
 
   private final LocalQueue queue;
-  private final Request request;
-  private final BatchRequest.@Nullable Part part;
+  private final AcquireSpec spec;
+  private final boolean boundLater;
   private final RequestMember member;
-  private final PendingRelease releasing;
   private final HandoffBudget budget = new HandoffBudget();
 
   private volatile RequestState state = RequestState.REQUESTING;
   private volatile long recordNanos;
+  // Created on first use, which for most requests is their release.
+  private @Nullable PendingRelease releasing;
+
   private Route route = Route.UNSENT;
   private QueueCore core;
   private int units;
   private long firstSentNanos;
 
-  StoreRequest(
-      LocalQueue queue, QueueCore core, Request request, BatchRequest.@Nullable Part part) {
-    super(queue.client(), request.id(), request.resource(), queue.outage());
+  StoreRequest(LocalQueue queue, QueueCore core, AcquireSpec spec, boolean boundLater) {
+    super(queue.client(), queue.client().nextRequestId(), queue.resource(), queue.outage());
     this.queue = queue;
     this.core = core;
-    this.request = request;
-    this.part = part;
-    this.units = request.units();
+    this.spec = spec;
+    this.boundLater = boundLater;
+    this.units = spec.units();
     this.member = new RequestMember(queue, this);
-    this.releasing = new PendingRelease(queue, this);
   }
 
-  Request request() {
-    return request;
+  LocalQueue queue() {
+    return queue;
+  }
+
+  /** The lease time that the first call carries. */
+  Optional<Duration> leaseTime() {
+    return boundLater ? Optional.empty() : spec.options().leaseTime();
   }
 
   RequestState state() {
@@ -92,12 +98,20 @@ final class StoreRequest extends RequestDriver {
     return units;
   }
 
+  /** The units left after partial releases; {@link Request#ALL} if there were none. */
+  int unitsKept() {
+    return releasing != null && releasing.anyPartial() ? units : Request.ALL;
+  }
+
   PendingRelease releasing() {
+    if (releasing == null) {
+      releasing = new PendingRelease(queue, this);
+    }
     return releasing;
   }
 
   CompletableFuture<ReleaseOutcome> released() {
-    return releasing.done();
+    return releasing().done();
   }
 
   boolean firstAnswerPending() {
@@ -119,7 +133,7 @@ final class StoreRequest extends RequestDriver {
 
   /** Whether the lease time may run from the first call. Otherwise {@link #settle} starts it. */
   boolean boundedFromFirstSending() {
-    return request.leaseTime().isPresent() && route != Route.THROUGH_QUEUE;
+    return leaseTime().isPresent() && route != Route.THROUGH_QUEUE;
   }
 
   long firstSentNanos() {
@@ -156,7 +170,7 @@ final class StoreRequest extends RequestDriver {
       }
       case RELEASING -> {
         if (joined()) {
-          send(Call.RELEASE, releasing.nextCall(effects), this::onReleased, effects);
+          send(Call.RELEASE, releasing().nextCall(effects), this::onReleased, effects);
         } else {
           finish(ReleaseOutcome.RELEASED, effects);
         }
@@ -170,7 +184,7 @@ final class StoreRequest extends RequestDriver {
     if (call == Call.SHRINK && state == RequestState.RELEASING) {
       sendNext(effects);
     } else if (call == Call.SHRINK || call == Call.RELEASE) {
-      releasing.failed(failure, effects);
+      releasing().failed(failure, effects);
       retry();
     } else if (state == RequestState.SHRINKING || state == RequestState.RELEASING) {
       retry();
@@ -196,7 +210,9 @@ final class StoreRequest extends RequestDriver {
   private void sendRequest(Call call, Effects effects) {
     long sentNanos = client.nanos();
     // Only the first call carries the lease time: see boundedFromFirstSending.
-    Request sent = route == Route.UNSENT ? request : request.withoutLeaseTime();
+    Request sent =
+        spec.toRequest(id(), resource(), route == Route.UNSENT ? leaseTime() : Optional.empty());
+    BatchRequest.Part part = spec.part();
     if (route == Route.UNSENT) {
       route = Route.DIRECT;
       firstSentNanos = sentNanos;
@@ -229,7 +245,10 @@ final class StoreRequest extends RequestDriver {
       core.onRefused(this, effects);
     } else {
       finish(ReleaseOutcome.RELEASED, effects);
-      core.onFailed(this, QueueFailures.unsatisfiable(answer, request, client.store()), effects);
+      core.onFailed(
+          this,
+          QueueFailures.unsatisfiable(answer, resource().name(), spec.units(), client.store()),
+          effects);
     }
     if (!state.waits()) {
       // A full or partial release may have been waiting for this response.
@@ -266,7 +285,7 @@ final class StoreRequest extends RequestDriver {
       if (!session().suspect(nowNanos)) {
         confirmed(false, effects);
       }
-    } else if (state.holds() && grant.sequence() != budget.grant().sequence()) {
+    } else if (state.holds() && grant.sequence() != budget.sequence()) {
       // A second grant: the store lost the first, and others may have held the lock in between.
       loseAndRelease(effects);
     } else if (grant.othersWait()) {
@@ -315,7 +334,7 @@ final class StoreRequest extends RequestDriver {
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {
     boolean shared = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
-    finish(releasing.outcome(answer, shared), effects);
+    finish(releasing().outcome(answer, shared), effects);
     if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
       sessionGone(effects);
     }
@@ -329,12 +348,12 @@ final class StoreRequest extends RequestDriver {
     units = left;
     state = RequestState.SHRINKING;
     advance(effects);
-    return releasing.beginPartial(left);
+    return releasing().beginPartial(left);
   }
 
   private void onShrunk(ShrinkAnswer answer, int left, Effects effects) {
     if (answer == ShrinkAnswer.SHRUNK) {
-      releasing.confirmPartial(left, effects);
+      releasing().confirmPartial(left, effects);
     }
     if (state == RequestState.SHRINKING && answer == ShrinkAnswer.NOT_HOLDING) {
       lost(LossReason.STORE_SAID, effects);
@@ -363,11 +382,11 @@ final class StoreRequest extends RequestDriver {
   private void finish(ReleaseOutcome outcome, Effects effects) {
     state = RequestState.DONE;
     leaveSession();
-    releasing.finish(outcome, effects);
+    releasing().finish(outcome, effects);
     queue.requestEnds();
   }
 
   OwnRequest own() {
-    return new OwnRequest(session().store(), resource(), id(), budget.grant().sequence());
+    return new OwnRequest(session().store(), resource(), id(), budget.sequence());
   }
 }

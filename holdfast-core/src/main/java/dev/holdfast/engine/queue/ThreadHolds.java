@@ -14,15 +14,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class ThreadHolds {
 
+  // Never added to: see writable. A lock that is held by a handle needs no maps.
+  private static final IdentityHashMap<Thread, ThreadHold> NONE = new IdentityHashMap<>(0);
+
   private final LockMode mode;
   // By identity also where a subclass of Thread has an equality of its own.
-  private final IdentityHashMap<Thread, ThreadHold> holds = new IdentityHashMap<>(4);
+  private IdentityHashMap<Thread, ThreadHold> holds = NONE;
 
   // Lost holds whose thread has tried to lock again. Kept only so that their unlock still throws.
-  private final IdentityHashMap<Thread, ThreadHold> superseded = new IdentityHashMap<>(1);
+  private IdentityHashMap<Thread, ThreadHold> superseded = NONE;
 
   ThreadHolds(LockMode mode) {
     this.mode = mode;
+  }
+
+  private static IdentityHashMap<Thread, ThreadHold> writable(
+      IdentityHashMap<Thread, ThreadHold> map) {
+    return map == NONE ? new IdentityHashMap<>(1) : map;
   }
 
   boolean isEmpty() {
@@ -35,6 +43,7 @@ final class ThreadHolds {
    * @return the hold whose place it takes: its release had no answer yet; null if there was none
    */
   @Nullable ThreadHold begin(Thread owner, EngineLease lease) {
+    holds = writable(holds);
     return holds.put(owner, new ThreadHold(owner, lease, mode, 1));
   }
 
@@ -53,6 +62,7 @@ final class ThreadHolds {
       return null;
     }
     holds.remove(hold.owner());
+    superseded = writable(superseded);
     ThreadHold older = superseded.put(hold.owner(), hold);
     if (older != null) {
       hold.absorb(older);
@@ -106,6 +116,7 @@ final class ThreadHolds {
   /** Keeps a hold whose release has no answer yet, unless its thread owns the lock anew. */
   void keepUntilReported(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
     hold.releasedWithoutAnswer(release);
+    holds = writable(holds);
     holds.putIfAbsent(hold.owner(), hold);
   }
 

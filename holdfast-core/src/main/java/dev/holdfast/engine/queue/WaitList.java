@@ -2,6 +2,7 @@ package dev.holdfast.engine.queue;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitList {
 
-  private final ArrayDeque<Waiter> sharing = new ArrayDeque<>(4);
-  private final Map<StoreRequest, Waiter> owns = new HashMap<>(4);
+  // Never added to. A held lock that nobody waits for keeps no collections.
+  private static final ArrayDeque<Waiter> NOBODY = new ArrayDeque<>(0);
+
+  private ArrayDeque<Waiter> sharing = NOBODY;
+  private Map<StoreRequest, Waiter> owns = Collections.emptyMap();
   private @Nullable StoreRequest pending;
   private int fair;
 
@@ -38,6 +42,9 @@ final class WaitList {
   }
 
   void share(Waiter waiter) {
+    if (sharing == NOBODY) {
+      sharing = new ArrayDeque<>(4);
+    }
     sharing.addLast(waiter);
   }
 
@@ -47,6 +54,9 @@ final class WaitList {
 
   void removeHead() {
     sharing.removeFirst();
+    if (sharing.isEmpty()) {
+      sharing = NOBODY;
+    }
   }
 
   void remove(Waiter waiter) {
@@ -56,7 +66,7 @@ final class WaitList {
   /** Takes out everyone who shares. */
   List<Waiter> drain() {
     List<Waiter> all = List.copyOf(sharing);
-    sharing.clear();
+    sharing = NOBODY;
     return all;
   }
 
@@ -70,6 +80,9 @@ final class WaitList {
 
   void own(StoreRequest request, Waiter waiter) {
     waiter.setOwn(request);
+    if (owns.isEmpty()) {
+      owns = new HashMap<>(4);
+    }
     owns.put(request, waiter);
     fair += waiter.spec().mayWait() ? 1 : 0;
   }
@@ -80,6 +93,9 @@ final class WaitList {
     if (waiter != null) {
       fair -= waiter.spec().mayWait() ? 1 : 0;
       waiter.setOwn(null);
+      if (owns.isEmpty()) {
+        owns = Collections.emptyMap();
+      }
     }
     return waiter;
   }
