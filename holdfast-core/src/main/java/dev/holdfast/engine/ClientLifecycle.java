@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import dev.holdfast.engine.latch.Latches;
 import dev.holdfast.engine.queue.AcquireSpec;
+import dev.holdfast.engine.queue.ClosingReleases;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.session.ClosingTasks;
@@ -101,14 +102,14 @@ final class ClientLifecycle {
     } else if (closed.compareAndSet(false, true)) {
       closingTasks.run();
       long limitNanos = time.nanos() + CLOSE_NANOS;
-      List<CompletableFuture<?>> open = new ArrayList<>();
-      queues.forEach(queue -> open.addAll(queue.close()));
-      open.addAll(latches.close());
-      List<CompletableFuture<?>> minimums = new ArrayList<>();
-      queues.forEach(queue -> minimums.addAll(queue.settleMinimums()));
-      await("removing minimum holds", minimums, limitNanos);
+      ClosingReleases releases = new ClosingReleases(queues);
+List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
+await("removing minimum holds", releases.settleMinimums(), limitNanos);
       // Sent right behind the releases and executed after them: whatever they missed is free.
+List<CompletableFuture<?>> sessions = releases.closeSessions();
       keepers.forEach(keeper -> open.add(keeper.close()));
+await("ending sessions", sessions, Math.max(limitNanos, time.nanos() + LAST_STEP_NANOS));
+open.addAll(releases.finish());
       disconnect(open, limitNanos);
     }
   }

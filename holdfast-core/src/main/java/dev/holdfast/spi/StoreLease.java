@@ -9,8 +9,7 @@ import java.util.Optional;
 public interface StoreLease {
 
   /**
-   * Returns the lease's request and disables local handoff for it, so that no two leases expose the
-   * same request.
+   * Returns the lease's request and disables local handoff for it, so that no two exclusive leases expose the same request. Overlapping readers of one client may.
    *
    * @return the request; empty if the lease was released or lost
    */

@@ -64,7 +64,7 @@ final class Cores {
       leases.add(alone);
     }
     if (shared != null) {
-      leases.addAll(shared.leases());
+      shared.leases().forEach(leases::add);
     }
     return leases;
   }
@@ -147,6 +147,9 @@ final class Cores {
     return shared != null && shared.anyHeld();
   }
 
+/** Makes later readers queue in the store. */
+void stopSharing(Effects effects) { if (shared != null) { shared.stopSharing(effects); } }
+
   /** Whether somebody here waits to share the lock. */
   boolean sharersWait() {
     return shared != null && shared.anyWaits();
@@ -176,12 +179,10 @@ final class Cores {
     }
   }
 
-  /** Ends all waits and leases; returns the releases that are under way. */
-  List<CompletableFuture<ReleaseOutcome>> close(Effects effects) {
-    List<CompletableFuture<ReleaseOutcome>> releases = exclusive.close(effects);
-    if (shared != null) {
-      releases.addAll(shared.close(effects));
-    }
-    return releases;
-  }
-}
+  /** Ends all waits, and then all leases, so that none is handed off. */
+void close(ClosingReleases releases, Effects effects) {
+exclusive.endWaits(releases, effects);
+EngineLease writer = exclusive.current();
+if (writer != null) { releases.release(writer, effects); }
+if (shared != null) { shared.endWaits(releases, effects);
+shared.leases().toList().forEach(lease -> releases.release(lease, effects)); } } }

@@ -61,6 +61,7 @@ public final class EngineLease {
 
   // Guarded by the queue.
   private boolean keepsRequest;
+private boolean leftRequest;
   // Written by the acquisition; read by a shutdown.
   private volatile Use use = Use.WORKING;
   // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
@@ -85,6 +86,7 @@ public final class EngineLease {
     this.acquiredNanos = acquiredNanos;
     this.bounded = bounded;
     this.deadlineNanos = deadlineNanos;
+request.countLeases(1);
   }
 
   /**
@@ -274,8 +276,10 @@ public final class EngineLease {
 
   /** Called under the queue's mutex. */
   void release() {
-    state = State.RELEASED;
-  }
+    state = State.RELEASED; leaveRequest(); }
+
+/** Stops using the grant; true if no other lease does. Idempotent; needs the queue's mutex. */
+boolean leaveRequest() { if (!leftRequest) { leftRequest = true; request.countLeases(-1); } return request.leases() == 0; }
 
   /** Keeps fewer units. Called under the queue's mutex. */
   CompletableFuture<ReleaseOutcome> shrink(int left, Effects effects) {

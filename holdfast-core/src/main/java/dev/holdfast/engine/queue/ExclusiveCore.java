@@ -39,9 +39,11 @@ final class ExclusiveCore extends QueueCore {
     } else if (!waiter.spec().mayWait() && (busy() || cores.sharedNow())) {
       waiter.refuse(effects);
     } else if (!waiter.spec().mayWait() || waiter.spec().options().fair()) {
-      requestFor(waiter, effects);
+      cores.stopSharing(effects);
+requestFor(waiter, effects);
     } else {
-      waiting.share(waiter);
+      cores.stopSharing(effects);
+waiting.share(waiter);
       proceed(effects);
     }
   }
@@ -75,9 +77,7 @@ final class ExclusiveCore extends QueueCore {
     // What may be handed on is waited for; if it is not, its release sends the next request.
     boolean handoffLikely = lease != null && lease.open() && lease.mayBeHandedOn();
     if (head != null && waiting.pending() == null && !handoffLikely && !queue.client().closed()) {
-      StoreRequest request = newRequest(head);
-      waiting.setPending(request);
-      request.advance(effects);
+      requestForAll(head, effects);
     }
   }
 
@@ -176,9 +176,9 @@ final class ExclusiveCore extends QueueCore {
   }
 
   @Override
-  @Nullable EngineLease leaseOf(StoreRequest request) {
+  List<EngineLease> leasesOf(StoreRequest request) {
     EngineLease lease = current;
-    return lease != null && lease.request() == request ? lease : null;
+    return lease != null && lease.request() == request ? List.of(lease) : List.of();
   }
 
   @Override
@@ -216,16 +216,4 @@ final class ExclusiveCore extends QueueCore {
         || request.leaseTime().equals(waiter.spec().options().leaseTime());
   }
 
-  // ---- the end -----------------------------------------------------------------------------
-
-  @Override
-  List<CompletableFuture<ReleaseOutcome>> close(Effects effects) {
-    List<CompletableFuture<ReleaseOutcome>> releases = endWaits(effects);
-    EngineLease lease = current;
-    if (lease != null && lease.open()) {
-      // Nobody is left to whom it could be handed on.
-      releases.add(release(lease, effects));
-    }
-    return releases;
-  }
 }

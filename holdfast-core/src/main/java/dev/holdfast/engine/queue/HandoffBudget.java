@@ -12,6 +12,7 @@ final class HandoffBudget {
   private long sequence;
   private long grantedNanos;
   private boolean othersWait;
+private boolean waiterReported;
   private long othersSinceNanos;
   private short contendedHandoffs;
 
@@ -19,7 +20,7 @@ final class HandoffBudget {
   void begin(Grant given, long nowNanos) {
     sequence = given.sequence();
     grantedNanos = nowNanos;
-    othersWait = false;
+    othersWait = false; waiterReported = false;
     if (given.othersWait()) {
       othersWait(nowNanos);
     }
@@ -29,8 +30,16 @@ final class HandoffBudget {
     return sequence;
   }
 
-  /** Others wait, or nobody knows any more whether they do. */
-  void othersWait(long nowNanos) {
+  /** Whether others wait or may wait. */
+boolean contended() { return othersWait; }
+
+/** Like {@link #contended}, but a lost connection alone does not count. */
+boolean waiterReported() { return waiterReported; }
+
+void othersWait(long nowNanos) { waiterReported = true; othersMayWait(nowNanos); }
+
+/** Others wait, or nobody knows any more whether they do. */
+ void othersMayWait(long nowNanos) {
     if (!othersWait) {
       othersWait = true;
       othersSinceNanos = nowNanos;

@@ -6,6 +6,8 @@ import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.Scheduler.Timer;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,10 @@ public final class MinimumHold {
   private final LocalQueue queue;
   private final StoreRequest request;
   private CompletableFuture<?> lastCall = CompletableFuture.completedFuture(true);
+
+// When the minimum of each lease ends. Readers that share a grant get the latest.
+private final Map<EngineLease, Long> endNanos = new HashMap<>(2);
+
   private boolean committed;
   private boolean discarded;
   // In the past unless the store cannot enforce the minimum.
@@ -45,7 +51,7 @@ public final class MinimumHold {
               lease.keepRequest();
               // Threads that counted on a local handoff must queue in the store.
               lease.request().core().proceed(effects);
-              return lease.request().releasing().minimum().send(minimum, effects);
+              return lease.request().releasing().minimum().replace(lease, minimum, effects);
             });
   }
 
@@ -64,12 +70,14 @@ public final class MinimumHold {
 
   /** Makes the lease's release remove the minimum. Takes the mutex. */
   public static void discard(EngineLease lease) {
-    lease.queue().step(effects -> lease.request().releasing().discardMinimum());
+    lease.queue().step(effects -> lease.request().releasing().discardMinimumOf(lease));
   }
 
   void discard() {
     discarded = true;
   }
+
+boolean setBy(EngineLease lease) { return endNanos.containsKey(lease); }
 
   boolean kept() {
     return committed && !discarded;
@@ -78,6 +86,12 @@ public final class MinimumHold {
   CompletableFuture<ReleaseOutcome> released() {
     return request.released();
   }
+
+private CompletableFuture<HoldAnswer> replace(EngineLease lease, Duration minimum, Effects effects) {
+long nowNanos = queue.client().nanos();
+endNanos.put(lease, nowNanos + minimum.toNanos());
+long longest = endNanos.values().stream().mapToLong(end -> end - nowNanos).max().orElseThrow();
+return send(Duration.ofNanos(longest), effects); }
 
   private CompletableFuture<HoldAnswer> send(Duration minimum, Effects effects) {
     CompletableFuture<Boolean> unguarded = new CompletableFuture<>();

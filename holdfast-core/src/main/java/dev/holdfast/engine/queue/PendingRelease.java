@@ -62,6 +62,8 @@ final class PendingRelease {
     }
   }
 
+void discardMinimumOf(EngineLease lease) { if (minimum != null && minimum.setBy(lease)) { minimum.discard(); } }
+
   /** The holder releases its lease. */
   CompletableFuture<ReleaseOutcome> begin(Effects effects) {
     if (minimum != null && minimum.delayRelease()) {

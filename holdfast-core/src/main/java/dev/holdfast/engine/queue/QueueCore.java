@@ -53,7 +53,10 @@ abstract class QueueCore {
     request.advance(effects);
   }
 
-  final StoreRequest newRequest(Waiter waiter) {
+  /** Sends the pending request, which serves all waiters that have none of their own. */
+final void requestForAll(Waiter head, Effects effects) { StoreRequest request = newRequest(head); waiting.setPending(request); request.advance(effects); }
+
+private StoreRequest newRequest(Waiter waiter) {
     queue.requestBegins();
     return new StoreRequest(queue, this, waiter.spec(), waiter.boundLater());
   }
@@ -146,8 +149,8 @@ abstract class QueueCore {
     }
   }
 
-  /** The lease of a request, if it is kept here; null if there is none. */
-  abstract @Nullable EngineLease leaseOf(StoreRequest request);
+  /** A snapshot of the open leases of a request. Only readers have several. */
+abstract List<EngineLease> leasesOf(StoreRequest request);
 
   /** Keeps a lease no longer. */
   abstract void drop(EngineLease lease);
@@ -163,12 +166,12 @@ abstract class QueueCore {
   /** Ends a lease whose time is over, and gives back what the store may still have of it. */
   final void expire(EngineLease lease, Effects effects) {
     lose(lease, LossReason.EXPIRED, effects);
-    lease.request().withdraw(effects);
+endWork(lease, effects);
   }
 
-  /** Whoever gives back what an operator took away waits for no loss actions any more. */
+  /** Releases the grant of a lost lease, unless another reader may still be working under it. */
   final void endWork(EngineLease lease, Effects effects) {
-    if (lease.lossReason() != null) {
+    if (lease.lossReason() != null && lease.leaveRequest()) {
       lease.request().withdraw(effects);
     }
   }
@@ -214,7 +217,7 @@ abstract class QueueCore {
   /** Gives the lease of a granted request to whom it is for. */
   abstract void serve(StoreRequest request, Effects effects);
 
-  final void onQueued(StoreRequest request, Effects effects) {
+  void onQueued(StoreRequest request, Effects effects) {
     for (Waiter waiter : waiting.servedBy(request)) {
       if (waiter.late()) {
         drop(waiter, effects);
@@ -223,7 +226,7 @@ abstract class QueueCore {
     }
   }
 
-  final void onRefused(StoreRequest request, Effects effects) {
+  void onRefused(StoreRequest request, Effects effects) {
     for (Waiter waiter : part(request)) {
       waiter.refuse(effects);
     }
@@ -266,8 +269,7 @@ abstract class QueueCore {
   }
 
   final void onLost(StoreRequest request, LossReason reason, Effects effects) {
-    EngineLease lease = leaseOf(request);
-    if (lease != null) {
+    for (EngineLease lease : leasesOf(request)) {
       lose(lease, reason, effects);
     }
     replaceRequest(request, effects);
@@ -299,9 +301,9 @@ abstract class QueueCore {
     }
   }
 
-  /** Ends all who wait; returns the releases of what was asked for them. */
-  final List<CompletableFuture<ReleaseOutcome>> endWaits(Effects effects) {
-    List<CompletableFuture<ReleaseOutcome>> releases = new ArrayList<>();
+  /** Fails all waiters and withdraws their requests. */
+final void endWaits(ClosingReleases releases, Effects effects) {
+if (waiting.isEmpty()) { return; }
     List<Waiter> ended = new ArrayList<>(waiting.owners());
     for (Waiter owner : ended) {
       StoreRequest own = waiting.requestOf(owner);
@@ -318,11 +320,7 @@ abstract class QueueCore {
     }
     ended.addAll(waiting.drain());
     ended.forEach(waiter -> waiter.fail(closed(), effects));
-    return releases;
-  }
-
-  /** Ends all who wait and all that is held; returns the releases that are under way. */
-  abstract List<CompletableFuture<ReleaseOutcome>> close(Effects effects);
+}
 
   final HoldfastException closed() {
     return queue.client().closedFailure(queue.resource().name());

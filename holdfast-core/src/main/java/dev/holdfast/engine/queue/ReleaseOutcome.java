@@ -6,7 +6,7 @@ public enum ReleaseOutcome {
   RELEASED,
   /** The store has confirmed that a part of it was given back; the rest is held on. */
   SHRUNK,
-  /** It passed to another thread of this JVM. */
+  /** It passed to another thread of this JVM, or other readers still use its grant. */
   HANDED_ON,
   /** It had ended before, and nobody holds the lock. */
   EXPIRED,

@@ -65,7 +65,7 @@ final class RequestMember implements SessionMember {
       queue.step(
           effects -> {
             // A notification about other waiters may be lost from now on.
-            request.budget().othersWait(queue.client().nanos());
+            request.budget().othersMayWait(queue.client().nanos());
             queue.outage().begin(queue.client().nanos());
           });
     }

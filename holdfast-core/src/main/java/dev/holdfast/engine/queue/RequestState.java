@@ -14,6 +14,8 @@ enum RequestState {
   SHRINKING,
   /** Withdrawn. The release is sent as soon as no other call is in flight. */
   RELEASING,
+  /** Released locally by a closing client. The end of the session frees it in the store. */
+  CLOSING,
   DONE;
 
   boolean waits() {

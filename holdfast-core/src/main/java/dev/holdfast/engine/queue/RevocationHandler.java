@@ -7,6 +7,8 @@ import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.Scheduler.Timer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles the revocation of a request. Its lease is lost immediately, but released only after the
  * loss callbacks have run, so that they can stop the work first. The delay ends after half the
- * session TTL, or when the holder releases.
+ * session TTL, or when the holder releases. Readers that share the grant are revoked together.
  */
 final class RevocationHandler {
 
@@ -24,8 +26,8 @@ final class RevocationHandler {
 
   private final LocalQueue queue;
   private final StoreRequest request;
-  // Guarded by the queue's mutex. Null until a lease of the request has been revoked.
-  private @Nullable EngineLease revoked;
+  // Guarded by the queue's mutex. Empty until a lease of the request has been revoked.
+  private List<EngineLease> revoked = List.of();
 
   RevocationHandler(LocalQueue queue, StoreRequest request) {
     this.queue = queue;
@@ -34,18 +36,18 @@ final class RevocationHandler {
 
   /** Called under the mutex, possibly several times for one revocation. */
   void revoke(Revocation revocation, Runnable acknowledge, Effects effects) {
-    EngineLease lease = request.core().leaseOf(request);
-    if (lease != null && !revocation.means(lease.token())) {
+    List<EngineLease> leases = request.core().leasesOf(request);
+EngineLease lease = leases.stream().filter(open -> revocation.means(open.token())).findFirst().orElse(null);
+if (lease == null && !leases.isEmpty()) {
       // That lease has already ended with a local handoff.
       effects.add(acknowledge);
       return;
     }
     if (lease != null) {
-      lose(lease, revocation, effects);
-    } else if (revoked == null || revocation.force()) {
-      if (revoked != null) {
-        revoked.forced();
-      }
+      revoked = leases;
+lose(lease, revocation, effects);
+    } else if (revoked.isEmpty() || revocation.force()) {
+      revoked.forEach(EngineLease::forced);
       request.withdraw(effects);
       request.core().onLost(request, LossReason.REVOKED, effects);
     }
@@ -54,7 +56,6 @@ final class RevocationHandler {
   }
 
   private void lose(EngineLease lease, Revocation revocation, Effects effects) {
-    revoked = lease;
     request.releasing().discardMinimum();
     effects.add(() -> log(lease, revocation));
     if (revocation.force()) {
@@ -62,7 +63,8 @@ final class RevocationHandler {
       request.core().onLost(request, LossReason.REVOKED_BY_FORCE, effects);
     } else {
       request.core().onLost(request, LossReason.REVOKED, effects);
-      effects.add(() -> releaseAfterCallbacks(lease));
+      List<EngineLease> leases = revoked;
+effects.add(() -> releaseAfterCallbacks(leases));
     }
   }
 
@@ -76,10 +78,10 @@ final class RevocationHandler {
         revocation.force() ? " by force" : "");
   }
 
-  private void releaseAfterCallbacks(EngineLease lease) {
+  private void releaseAfterCallbacks(List<EngineLease> leases) {
     Runnable withdrawal = () -> queue.step(request::withdraw);
-    CompletableFuture<?> told = lease.lossCallbacks();
-    if (told == null) {
+    CompletableFuture<?> told = CompletableFuture.allOf(leases.stream().map(EngineLease::lossCallbacks).filter(Objects::nonNull).toArray(CompletableFuture<?>[]::new));
+    if (told.isDone()) {
       withdrawal.run();
       return;
     }

@@ -2,28 +2,35 @@ package dev.holdfast.engine.queue;
 
 import dev.holdfast.engine.queue.Unlock.Kind;
 import dev.holdfast.engine.request.Effects;
+import dev.holdfast.spi.ResourceKind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The transitions of those who share: the readers of a lock, or the holders of a semaphore's
  * permits. Guarded by the queue.
  *
- * <p>Everyone has a request of its own, and the store alone decides who comes next. So nothing is
- * handed on here and nobody joins a neighbour's lease: a writer elsewhere waits no longer for many
- * readers of one JVM than for those of many, and the numbers of grants stay in their order.
+ * <p>Overlapping readers share a grant within the limits of {@link HandoffPolicy}, but only while no
+ * writer is known to wait. Each has its own lease and token, and the last one releases the grant.
+ * Readers that arrive during a request await its response. If they cannot share it, each sends its
+ * own request, as permit holders always do.
  *
  * <p>A reader that owns the lock alone has no request here: it uses the writer's lease, and keeps
  * that when the writer unlocks first.
  */
 final class SharedCore extends QueueCore {
 
-  private final Map<StoreRequest, EngineLease> leases = new LinkedHashMap<>(4);
+  private final Map<StoreRequest, List<EngineLease>> leases = new LinkedHashMap<>(4);
+
+// The grant that new readers may join, and how many have joined it.
+private @Nullable StoreRequest joinable;
+private int joins;
 
   SharedCore(LocalQueue queue, Cores cores) {
     super(queue, cores, LockMode.READ);
@@ -40,10 +47,37 @@ final class SharedCore extends QueueCore {
       waiter.fail(closed(), effects);
     } else if (!waiter.spec().mayWait() && cores.exclusive().busy()) {
       waiter.refuse(effects);
-    } else {
-      requestFor(waiter, effects);
-    }
-  }
+    } else if (!mayShareGrant(waiter)) {
+separate(effects);
+requestFor(waiter, effects);
+} else if (!join(waiter, effects)) {
+waiting.share(waiter);
+if (waiting.pending() == null) { requestForAll(waiter, effects); }
+} }
+
+private boolean mayShareGrant(Waiter waiter) {
+ExclusiveCore writers = cores.exclusive();
+return queue.resource().kind() == ResourceKind.LOCK && waiter.spec().mayShareGrant() && writers.current() == null && writers.waiting.isEmpty(); }
+
+private boolean join(Waiter waiter, Effects effects) {
+StoreRequest request = joinable;
+long nowNanos = queue.client().nanos();
+if (request == null || request.budget().contended() || request.failing() || request.remainingNanos(nowNanos) <= 0 || !request.handoffAllowed(joins, nowNanos)) { return false; }
+give(waiter, request, ++joins, nowNanos, effects);
+return true; }
+
+/** A writer waits, or may: no reader may overtake it by sharing an earlier request. */
+void stopSharing(Effects effects) { joinable = null; separate(effects); }
+
+/** Gives the readers of the pending request one request each, in their order of arrival. */
+private void separate(Effects effects) {
+if (waiting.reservePendingForHead()) { proceed(effects); } }
+
+@Override
+void proceed(Effects effects) {
+if (waiting.pending() == null && waiting.anySharing()) {
+for (Waiter waiter : waiting.drain()) {
+if (!join(waiter, effects)) { requestFor(waiter, effects); } } } }
 
   /** Whether somebody waits here. */
   boolean anyWaits() {
@@ -53,18 +87,15 @@ final class SharedCore extends QueueCore {
   /** Whether something is held here. */
   boolean anyHeld() {
     long nowNanos = queue.client().nanos();
-    return leases.values().stream().anyMatch(lease -> lease.held(nowNanos));
+    return leases().anyMatch(lease -> lease.held(nowNanos));
   }
 
   /** What is held here. */
-  Collection<EngineLease> leases() {
-    return leases.values();
-  }
+  Stream<EngineLease> leases() { return leases.values().stream().flatMap(List::stream); }
 
   /** A lease that a thread has acquired as a handle; null if there is none. */
   @Nullable EngineLease handleOf(Thread caller) {
-    return leases.values().stream()
-        .filter(lease -> lease.spec().isHandleOf(caller))
+    return leases().filter(lease -> lease.spec().isHandleOf(caller))
         .findFirst()
         .orElse(null);
   }
@@ -78,7 +109,7 @@ final class SharedCore extends QueueCore {
 
   /** The writer's lease becomes a reader's. */
   void adopt(EngineLease lease) {
-    leases.put(lease.request(), lease);
+    add(lease);
     lease.request().moveTo(this);
   }
 
@@ -97,10 +128,10 @@ final class SharedCore extends QueueCore {
     if (lease.open()) {
       lease.release();
       drop(lease);
-      return lease.request().releasing().begin(effects);
+      if (lease.leaveRequest()) { return lease.request().releasing().begin(effects); }
     }
     endWork(lease, effects);
-    return lease.request().released();
+    return lease.leaveRequest() ? lease.request().released() : CompletableFuture.completedFuture(ReleaseOutcome.HANDED_ON);
   }
 
   /** Gives a part back; null if there is less, and then nothing is changed. */
@@ -116,52 +147,56 @@ final class SharedCore extends QueueCore {
 
   /** The store has given the whole lock to somebody, so all that is held is over, timers or not. */
   void expireAll(Effects effects) {
-    for (EngineLease lease : List.copyOf(leases.values())) {
+    for (EngineLease lease : leases().toList()) {
       expire(lease, effects);
     }
   }
 
   @Override
-  @Nullable EngineLease leaseOf(StoreRequest request) {
-    return leases.get(request);
-  }
+  List<EngineLease> leasesOf(StoreRequest request) { return List.copyOf(leases.getOrDefault(request, List.of())); }
+
+private void add(EngineLease lease) { leases.computeIfAbsent(lease.request(), request -> new ArrayList<>(1)).add(lease); }
 
   @Override
   void drop(EngineLease lease) {
-    leases.remove(lease.request(), lease);
+    List<EngineLease> ofGrant = leases.get(lease.request());
+if (ofGrant != null && ofGrant.remove(lease) && ofGrant.isEmpty()) {
+leases.remove(lease.request());
+if (joinable == lease.request()) { joinable = null; } }
   }
 
   // ---- events of requests ------------------------------------------------------------------
 
   @Override
-  void serve(StoreRequest request, Effects effects) {
+  void onQueued(StoreRequest request, Effects effects) { super.onQueued(request, effects); stopSharing(effects); }
+
+@Override
+void onRefused(StoreRequest request, Effects effects) { super.onRefused(request, effects); stopSharing(effects); }
+
+@Override
+void serve(StoreRequest request, Effects effects) {
+if (request == waiting.pending()) { waiting.reservePendingForHead(); }
     Waiter waiter = waiting.disown(request);
     if (waiter == null) {
       request.withdraw(effects);
       return;
     }
     cores.exclusive().expireStale(effects);
-    long nowNanos = queue.client().nanos();
-    EngineLease lease = EngineLease.begin(request, waiter.spec(), 0, nowNanos, effects);
-    leases.put(request, lease);
+give(waiter, request, 0, queue.client().nanos(), effects);
+if (mayShareGrant(waiter)) { joinable = request; joins = 0; }
+proceed(effects); }
+
+private void give(Waiter waiter, StoreRequest request, int number, long nowNanos, Effects effects) {
+EngineLease lease = EngineLease.begin(request, waiter.spec(), number, nowNanos, effects);
+add(lease);
     Thread owner = waiter.spec().owner();
     if (owner != null) {
       begin(owner, lease, effects);
     }
-    waiter.give(lease, false, effects);
+    waiter.give(lease, number > 0, effects);
     if (lease.bounded()) {
       effects.add(() -> queue.watchDeadline(lease));
     }
   }
 
-  // ---- the end -----------------------------------------------------------------------------
-
-  @Override
-  List<CompletableFuture<ReleaseOutcome>> close(Effects effects) {
-    List<CompletableFuture<ReleaseOutcome>> releases = new ArrayList<>(endWaits(effects));
-    for (EngineLease lease : List.copyOf(leases.values())) {
-      releases.add(release(lease, effects));
-    }
-    return releases;
-  }
 }

@@ -50,6 +50,7 @@ final class StoreRequest extends RequestDriver {
   private Route route = Route.UNSENT;
   private QueueCore core;
   private int units;
+  private int leases;
   private long firstSentNanos;
 
   StoreRequest(LocalQueue queue, QueueCore core, AcquireSpec spec, boolean boundLater) {
@@ -114,6 +115,11 @@ final class StoreRequest extends RequestDriver {
     return releasing().done();
   }
 
+/** How many leases use the grant. A revoked lease counts until its holder releases it. */
+int leases() { return leases; }
+
+void countLeases(int change) { leases += change; }
+
   boolean firstAnswerPending() {
     return state == RequestState.REQUESTING;
   }
@@ -175,7 +181,7 @@ final class StoreRequest extends RequestDriver {
           finish(ReleaseOutcome.RELEASED, effects);
         }
       }
-      case HELD_BACK, GRANTED, DONE -> {}
+      case HELD_BACK, GRANTED, CLOSING, DONE -> {}
     }
   }
 
@@ -331,6 +337,15 @@ final class StoreRequest extends RequestDriver {
       advance(effects);
     }
   }
+
+/** Leaves the release to the end of the session; false if it needs a call of its own. */
+boolean deferRelease() {
+// Stores do not report a semaphore's waiters. A minimum hold or downgrade has set releasing.
+if (state != RequestState.GRANTED || !idle() || leases > 1 || releasing != null || budget.waiterReported() || resource().kind() != ResourceKind.LOCK) { return false; }
+state = RequestState.CLOSING; return true; }
+
+/** Completes a deferred release. */
+void sessionClosed(ReleaseOutcome outcome, Effects effects) { if (state == RequestState.CLOSING) { finish(outcome, effects); } }
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {
     boolean shared = units != Request.ALL || resource().kind() != ResourceKind.LOCK;

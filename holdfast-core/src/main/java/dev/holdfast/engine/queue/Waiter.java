@@ -153,7 +153,7 @@ public final class Waiter {
 
   private void end(State ended, Effects effects) {
     state = ended;
-    if (parked != null) {
+    if (parked != null && parked != Thread.currentThread()) {
       effects.add(() -> LockSupport.unpark(parked));
     } else if (onDone != null) {
       effects.add(onDone);

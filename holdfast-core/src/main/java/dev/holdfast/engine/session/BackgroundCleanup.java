@@ -2,11 +2,13 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.StoreSession;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -65,16 +67,18 @@ final class BackgroundCleanup {
             });
   }
 
-  /** Ends the session; completes when the store has confirmed, or has failed to. */
-  CompletableFuture<@Nullable Void> close() {
-    return store
-        .close()
+  /** Ends the session; completes with whether the store has confirmed. */
+CompletableFuture<Boolean> close() { return confirmed(store.close()); }
+
+CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) { return confirmed(store.closeHolding(unreleased)); }
+
+private CompletableFuture<Boolean> confirmed(CompletionStage<Void> closing) { return closing
         .handle(
             (done, failure) -> {
               if (failure != null) {
                 LOGGER.log(Level.DEBUG, "Closing session " + store.id() + " failed", failure);
               }
-              return (@Nullable Void) null;
+              return failure == null;
             })
         .toCompletableFuture();
   }

@@ -248,7 +248,7 @@ public final class ClientSession implements SessionListener {
     context.callbacks().tell(listener -> listener.onSessionLost(reason));
     members.notifyLost(reason);
     // If it still lives in the store, nobody must wait for its TTL. A failure is logged there.
-    CompletableFuture<@Nullable Void> unused = cleanup.close();
+    var unused = cleanup.close();
   }
 
   /**
@@ -261,12 +261,20 @@ public final class ClientSession implements SessionListener {
       return CompletableFuture.completedFuture(null);
     }
     stop();
-    // What has no answer yet will get none that matters.
-    return cleanup
-        .close()
-        .thenRun(() -> members.notifyLost(LossReason.STORE_SAID))
-        .thenApply(done -> null);
-  }
+return cleanup.close().thenRun(this::endRequests).thenApply(done -> null); }
+
+/**
+ * Ends the session together with locks that it holds. The caller then calls {@link #endRequests}.
+ *
+ * @return completes with whether the store has confirmed
+ */
+public CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
+if (!end.compareAndSet(null, End.CLOSED)) { return CompletableFuture.completedFuture(false); }
+stop();
+return cleanup.closeHolding(unreleased); }
+
+/** Ends the requests that are left after closing; no response to them matters any more. */
+public void endRequests() { members.notifyLost(LossReason.STORE_SAID); }
 
   /** Reports every lease lost and stops renewing, but leaves the session to expire in the store. */
   CompletableFuture<@Nullable Void> abandon() {
