@@ -23,6 +23,7 @@ import dev.holdfast.engine.fixture.OneHalf;
 import dev.holdfast.engine.fixtureother.OtherHalf;
 import dev.holdfast.etcd.fixture.EtcdHalf;
 import dev.holdfast.etcd.fixture.StoreThatKnowsGrpc;
+import dev.holdfast.etcd.fixture.StoreThatKnowsZooKeeper;
 import dev.holdfast.etcd.fixtureother.OtherEtcdHalf;
 import dev.holdfast.guard.fixture.GuardThatKnowsAStore;
 import dev.holdfast.memory.fixture.MemoryClass;
@@ -152,6 +153,16 @@ enum Arrow {
           .dependOnClassesThat()
           .resideInAnyPackage("io.grpc..", "com.google.."),
       StoreThatKnowsGrpc.class),
+
+  /** The test servers use it too. */
+  ZOOKEEPER_CLIENT_IS_KNOWN_TO_ITS_STORE_ONLY(
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("dev.holdfast.zookeeper..", "dev.holdfast.testing..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("org.apache.zookeeper..", "org.apache.jute.."),
+      StoreThatKnowsZooKeeper.class),
 
   COMMAND_LINE_USES_THE_API(
       noClasses()
