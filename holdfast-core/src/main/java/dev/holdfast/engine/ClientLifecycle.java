@@ -103,13 +103,13 @@ final class ClientLifecycle {
       closingTasks.run();
       long limitNanos = time.nanos() + CLOSE_NANOS;
       ClosingReleases releases = new ClosingReleases(queues);
-List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
-await("removing minimum holds", releases.settleMinimums(), limitNanos);
+      List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
+      await("removing minimum holds", releases.settleMinimums(), limitNanos);
       // Sent right behind the releases and executed after them: whatever they missed is free.
-List<CompletableFuture<?>> sessions = releases.closeSessions();
+      List<CompletableFuture<?>> sessions = releases.closeSessions();
       keepers.forEach(keeper -> open.add(keeper.close()));
-await("ending sessions", sessions, Math.max(limitNanos, time.nanos() + LAST_STEP_NANOS));
-open.addAll(releases.finish());
+      await("ending sessions", sessions, Math.max(limitNanos, time.nanos() + LAST_STEP_NANOS));
+      open.addAll(releases.finish());
       disconnect(open, limitNanos);
     }
   }

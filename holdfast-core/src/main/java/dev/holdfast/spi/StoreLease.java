@@ -9,7 +9,8 @@ import java.util.Optional;
 public interface StoreLease {
 
   /**
-   * Returns the lease's request and disables local handoff for it, so that no two exclusive leases expose the same request. Overlapping readers of one client may.
+   * Returns the lease's request and disables local handoff for it, so that no two exclusive leases
+   * expose the same request. Overlapping readers of one client may.
    *
    * @return the request; empty if the lease was released or lost
    */

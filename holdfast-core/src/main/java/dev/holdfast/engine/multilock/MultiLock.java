@@ -257,8 +257,9 @@ public final class MultiLock extends AbstractLock {
       EngineLock member, long waitNanos, Optional<Duration> leaseTime, boolean owned) {
     Optional<Duration> bound = leaseTime.or(() -> member.options().leaseTime());
     Waits.checkedMinimum(member.options().atLeast(), bound);
-    // Without a wait the grants are nearly simultaneous, so the lease time is sent up front.
-    Optional<Duration> atOnce = waitNanos > NO_WAIT ? Optional.empty() : bound;
+    // The lease time is sent up front unless the member may have to wait for others.
+    Optional<Duration> atOnce =
+        waitNanos > NO_WAIT && members.size() > 1 ? Optional.empty() : bound;
     LockOptions options = member.options().withLeaseTime(atOnce);
     if (options.note().isEmpty()) {
       options = options.withNote(noteFor(member));

@@ -60,11 +60,14 @@ public record AcquireSpec(
     return units == Request.ALL ? LockMode.WRITE : LockMode.READ;
   }
 
-/**
- * Whether a reader may share a grant. Every option needs a store entry of its own; members of a
- * multi-lock always have a note. A caller that does not wait must never overtake a writer.
- */
-boolean mayShareGrant() { return mayWait() && options.equals(LockOptions.NONE); }
+  /**
+   * Whether a reader may share a grant. Every option needs a store entry of its own; a multi-lock
+   * member whose lease time starts later has a note. A caller that does not wait must never
+   * overtake a writer.
+   */
+  boolean mayShareGrant() {
+    return mayWait() && options.equals(LockOptions.NONE);
+  }
 
   Request toRequest(RequestId id, ResourceId resource, Optional<Duration> leaseTime) {
     return new Request(

@@ -11,61 +11,86 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Releases everything that a closing client holds. With many locks, the uncontended ones end locally
- * and are freed by closing their session, which a store can do in one step.
+ * Releases everything that a closing client holds. With many locks, the uncontended ones end
+ * locally and are freed by closing their session, which a store can do in one step.
  *
  * <p>Confined to the closing thread, which calls the public methods in order.
  */
 public final class ClosingReleases {
 
-/** Up to this many locks are released one by one, which leaves nothing to sweep. */
-private static final int ONE_BY_ONE_MAX = 1000;
+  /** Up to this many locks are released one by one, which leaves nothing to sweep. */
+  private static final int ONE_BY_ONE_MAX = 1000;
 
-private final boolean many;
-private final List<CompletableFuture<?>> calls = new ArrayList<>();
-private final List<LocalQueue> withMinimums = new ArrayList<>();
-private final Map<ClientSession, List<StoreRequest>> deferred = new HashMap<>();
-private final Map<ClientSession, CompletableFuture<Boolean>> closed = new HashMap<>();
+  private final boolean many;
+  private final List<CompletableFuture<?>> calls = new ArrayList<>();
+  private final List<LocalQueue> withMinimums = new ArrayList<>();
+  private final Map<ClientSession, List<StoreRequest>> deferred = new HashMap<>();
+  private final Map<ClientSession, CompletableFuture<Boolean>> closed = new HashMap<>();
 
-/** Fails all waiters and ends all leases, in one pass over the queues. */
-public ClosingReleases(Collection<LocalQueue> queues) {
-many = queues.size() > ONE_BY_ONE_MAX;
-queues.forEach(queue -> queue.close(this)); }
+  /** Fails all waiters and ends all leases, in one pass over the queues. */
+  public ClosingReleases(Collection<LocalQueue> queues) {
+    many = queues.size() > ONE_BY_ONE_MAX;
+    queues.forEach(queue -> queue.close(this));
+  }
 
-void add(CompletableFuture<?> call) { calls.add(call); }
+  void add(CompletableFuture<?> call) {
+    calls.add(call);
+  }
 
-void addMinimumsOf(LocalQueue queue) { withMinimums.add(queue); }
+  void addMinimumsOf(LocalQueue queue) {
+    withMinimums.add(queue);
+  }
 
-/** Called under the mutex of the lease's queue. */
-void release(EngineLease lease, Effects effects) {
-StoreRequest request = lease.request();
-if (many && lease.remainingNanos(lease.queue().client().nanos()) > 0 && request.deferRelease()) {
-lease.release();
-request.core().drop(lease);
-deferred.computeIfAbsent(request.session(), session -> new ArrayList<>()).add(request);
-} else { add(request.core().release(lease, effects)); } }
+  /** Called under the mutex of the lease's queue. */
+  void release(EngineLease lease, Effects effects) {
+    StoreRequest request = lease.request();
+    if (many
+        && lease.remainingNanos(lease.queue().client().nanos()) > 0
+        && request.deferRelease()) {
+      lease.release();
+      request.core().drop(lease);
+      deferred.computeIfAbsent(request.session(), session -> new ArrayList<>()).add(request);
+    } else {
+      add(request.core().release(lease, effects));
+    }
+  }
 
-/** The releases that must complete while the sessions are open. */
-public List<CompletableFuture<?>> settleMinimums() {
-List<CompletableFuture<?>> minimums = new ArrayList<>();
-withMinimums.forEach(queue -> minimums.addAll(queue.settleMinimums()));
-return minimums; }
+  /** The releases that must complete while the sessions are open. */
+  public List<CompletableFuture<?>> settleMinimums() {
+    List<CompletableFuture<?>> minimums = new ArrayList<>();
+    withMinimums.forEach(queue -> minimums.addAll(queue.settleMinimums()));
+    return minimums;
+  }
 
-/** Closes the sessions that have deferred releases, and returns those calls. */
-public List<CompletableFuture<?>> closeSessions() {
-deferred.forEach((session, requests) -> closed.put(session, session.closeHolding(() -> requests.stream().map(held -> new Known(held.id(), held.resource(), true)).iterator())));
-return List.copyOf(closed.values()); }
+  /** Closes the sessions that have deferred releases, and returns those calls. */
+  public List<CompletableFuture<?>> closeSessions() {
+    deferred.forEach(
+        (session, requests) ->
+            closed.put(
+                session,
+                session.closeHolding(
+                    () ->
+                        requests.stream()
+                            .map(held -> new Known(held.id(), held.resource(), true))
+                            .iterator())));
+    return List.copyOf(closed.values());
+  }
 
-/**
- * Completes the deferred releases, which would take too long on a network thread.
- *
- * @return the other releases
- */
-public List<CompletableFuture<?>> finish() {
-closed.forEach((session, confirmed) -> {
-ReleaseOutcome outcome = confirmed.getNow(false) ? ReleaseOutcome.RELEASED : ReleaseOutcome.UNKNOWN;
-for (StoreRequest request : deferred.getOrDefault(session, List.of())) {
-request.step(effects -> request.sessionClosed(outcome, effects)); }
-add(confirmed.thenRun(session::endRequests)); });
-return calls; }
+  /**
+   * Completes the deferred releases, which would take too long on a network thread.
+   *
+   * @return the other releases
+   */
+  public List<CompletableFuture<?>> finish() {
+    closed.forEach(
+        (session, confirmed) -> {
+          ReleaseOutcome outcome =
+              confirmed.getNow(false) ? ReleaseOutcome.RELEASED : ReleaseOutcome.UNKNOWN;
+          for (StoreRequest request : deferred.getOrDefault(session, List.of())) {
+            request.step(effects -> request.sessionClosed(outcome, effects));
+          }
+          add(confirmed.thenRun(session::endRequests));
+        });
+    return calls;
+  }
 }

@@ -6,7 +6,6 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -147,8 +146,12 @@ final class Cores {
     return shared != null && shared.anyHeld();
   }
 
-/** Makes later readers queue in the store. */
-void stopSharing(Effects effects) { if (shared != null) { shared.stopSharing(effects); } }
+  /** Makes later readers queue in the store. */
+  void stopSharing(Effects effects) {
+    if (shared != null) {
+      shared.stopSharing(effects);
+    }
+  }
 
   /** Whether somebody here waits to share the lock. */
   boolean sharersWait() {
@@ -180,9 +183,15 @@ void stopSharing(Effects effects) { if (shared != null) { shared.stopSharing(eff
   }
 
   /** Ends all waits, and then all leases, so that none is handed off. */
-void close(ClosingReleases releases, Effects effects) {
-exclusive.endWaits(releases, effects);
-EngineLease writer = exclusive.current();
-if (writer != null) { releases.release(writer, effects); }
-if (shared != null) { shared.endWaits(releases, effects);
-shared.leases().toList().forEach(lease -> releases.release(lease, effects)); } } }
+  void close(ClosingReleases releases, Effects effects) {
+    exclusive.endWaits(releases, effects);
+    EngineLease writer = exclusive.current();
+    if (writer != null) {
+      releases.release(writer, effects);
+    }
+    if (shared != null) {
+      shared.endWaits(releases, effects);
+      shared.leases().toList().forEach(lease -> releases.release(lease, effects));
+    }
+  }
+}

@@ -61,7 +61,7 @@ public final class EngineLease {
 
   // Guarded by the queue.
   private boolean keepsRequest;
-private boolean leftRequest;
+  private boolean leftRequest;
   // Written by the acquisition; read by a shutdown.
   private volatile Use use = Use.WORKING;
   // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
@@ -86,7 +86,7 @@ private boolean leftRequest;
     this.acquiredNanos = acquiredNanos;
     this.bounded = bounded;
     this.deadlineNanos = deadlineNanos;
-request.countLeases(1);
+    request.countLeases(1);
   }
 
   /**
@@ -276,10 +276,18 @@ request.countLeases(1);
 
   /** Called under the queue's mutex. */
   void release() {
-    state = State.RELEASED; leaveRequest(); }
+    state = State.RELEASED;
+    leaveRequest();
+  }
 
-/** Stops using the grant; true if no other lease does. Idempotent; needs the queue's mutex. */
-boolean leaveRequest() { if (!leftRequest) { leftRequest = true; request.countLeases(-1); } return request.leases() == 0; }
+  /** Stops using the grant; true if no other lease does. Idempotent; needs the queue's mutex. */
+  boolean leaveRequest() {
+    if (!leftRequest) {
+      leftRequest = true;
+      request.countLeases(-1);
+    }
+    return request.leases() == 0;
+  }
 
   /** Keeps fewer units. Called under the queue's mutex. */
   CompletableFuture<ReleaseOutcome> shrink(int left, Effects effects) {

@@ -40,10 +40,10 @@ final class ExclusiveCore extends QueueCore {
       waiter.refuse(effects);
     } else if (!waiter.spec().mayWait() || waiter.spec().options().fair()) {
       cores.stopSharing(effects);
-requestFor(waiter, effects);
+      requestFor(waiter, effects);
     } else {
       cores.stopSharing(effects);
-waiting.share(waiter);
+      waiting.share(waiter);
       proceed(effects);
     }
   }
@@ -215,5 +215,4 @@ waiting.share(waiter);
     return !request.boundedFromFirstSending()
         || request.leaseTime().equals(waiter.spec().options().leaseTime());
   }
-
 }

@@ -12,7 +12,7 @@ final class HandoffBudget {
   private long sequence;
   private long grantedNanos;
   private boolean othersWait;
-private boolean waiterReported;
+  private boolean waiterReported;
   private long othersSinceNanos;
   private short contendedHandoffs;
 
@@ -20,7 +20,8 @@ private boolean waiterReported;
   void begin(Grant given, long nowNanos) {
     sequence = given.sequence();
     grantedNanos = nowNanos;
-    othersWait = false; waiterReported = false;
+    othersWait = false;
+    waiterReported = false;
     if (given.othersWait()) {
       othersWait(nowNanos);
     }
@@ -31,15 +32,22 @@ private boolean waiterReported;
   }
 
   /** Whether others wait or may wait. */
-boolean contended() { return othersWait; }
+  boolean contended() {
+    return othersWait;
+  }
 
-/** Like {@link #contended}, but a lost connection alone does not count. */
-boolean waiterReported() { return waiterReported; }
+  /** Like {@link #contended}, but a lost connection alone does not count. */
+  boolean waiterReported() {
+    return waiterReported;
+  }
 
-void othersWait(long nowNanos) { waiterReported = true; othersMayWait(nowNanos); }
+  void othersWait(long nowNanos) {
+    waiterReported = true;
+    othersMayWait(nowNanos);
+  }
 
-/** Others wait, or nobody knows any more whether they do. */
- void othersMayWait(long nowNanos) {
+  /** Others wait, or nobody knows any more whether they do. */
+  void othersMayWait(long nowNanos) {
     if (!othersWait) {
       othersWait = true;
       othersSinceNanos = nowNanos;

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * <i>pending</i> one, so that a thousand waiting threads are one waiter there. At a release the
  * lease passes to the next of them without the store while {@link HandoffPolicy} allows it;
  * otherwise it goes back to the store and the next pending request joins the tail of the store's
- * queue. Callers who ask for strict order or don't wait have requests of their own. Readers and permit holders go through {@link SharedCore}.
+ * queue. Callers who ask for strict order or don't wait have requests of their own. Readers and
+ * permit holders go through {@link SharedCore}.
  *
  * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in {@link QueueCore}, held for
  * a few instructions and never while calling out: a transition collects {@link Effects}, which run
@@ -398,7 +399,8 @@ public final class LocalQueue {
 
   /** Whether the store may have more than {@link #leases}: a waiter, or a release in flight. */
   public boolean unsettled() {
-    return read(() -> openRequests > cores.leases().stream().map(EngineLease::request).distinct().count());
+    return read(
+        () -> openRequests > cores.leases().stream().map(EngineLease::request).distinct().count());
   }
 
   /** Fails the waiters that a shutdown does not admit. The predicate runs under the mutex. */
@@ -407,8 +409,14 @@ public final class LocalQueue {
   }
 
   /** The client closes: waiters fail, and leases are released. */
-void close(ClosingReleases releases) { step(effects -> { cores.close(releases, effects);
-if (!minimums.isEmpty()) { releases.addMinimumsOf(this); } });
+  void close(ClosingReleases releases) {
+    step(
+        effects -> {
+          cores.close(releases, effects);
+          if (!minimums.isEmpty()) {
+            releases.addMinimumsOf(this);
+          }
+        });
   }
 
   /**

@@ -24,8 +24,8 @@ public final class MinimumHold {
   private final StoreRequest request;
   private CompletableFuture<?> lastCall = CompletableFuture.completedFuture(true);
 
-// When the minimum of each lease ends. Readers that share a grant get the latest.
-private final Map<EngineLease, Long> endNanos = new HashMap<>(2);
+  // When the minimum of each lease ends. Readers that share a grant get the latest.
+  private final Map<EngineLease, Long> endNanos = new HashMap<>(2);
 
   private boolean committed;
   private boolean discarded;
@@ -77,7 +77,9 @@ private final Map<EngineLease, Long> endNanos = new HashMap<>(2);
     discarded = true;
   }
 
-boolean setBy(EngineLease lease) { return endNanos.containsKey(lease); }
+  boolean setBy(EngineLease lease) {
+    return endNanos.containsKey(lease);
+  }
 
   boolean kept() {
     return committed && !discarded;
@@ -87,11 +89,13 @@ boolean setBy(EngineLease lease) { return endNanos.containsKey(lease); }
     return request.released();
   }
 
-private CompletableFuture<HoldAnswer> replace(EngineLease lease, Duration minimum, Effects effects) {
-long nowNanos = queue.client().nanos();
-endNanos.put(lease, nowNanos + minimum.toNanos());
-long longest = endNanos.values().stream().mapToLong(end -> end - nowNanos).max().orElseThrow();
-return send(Duration.ofNanos(longest), effects); }
+  private CompletableFuture<HoldAnswer> replace(
+      EngineLease lease, Duration minimum, Effects effects) {
+    long nowNanos = queue.client().nanos();
+    endNanos.put(lease, nowNanos + minimum.toNanos());
+    long longest = endNanos.values().stream().mapToLong(end -> end - nowNanos).max().orElseThrow();
+    return send(Duration.ofNanos(longest), effects);
+  }
 
   private CompletableFuture<HoldAnswer> send(Duration minimum, Effects effects) {
     CompletableFuture<Boolean> unguarded = new CompletableFuture<>();

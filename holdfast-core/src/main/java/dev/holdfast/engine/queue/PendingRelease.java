@@ -62,7 +62,11 @@ final class PendingRelease {
     }
   }
 
-void discardMinimumOf(EngineLease lease) { if (minimum != null && minimum.setBy(lease)) { minimum.discard(); } }
+  void discardMinimumOf(EngineLease lease) {
+    if (minimum != null && minimum.setBy(lease)) {
+      minimum.discard();
+    }
+  }
 
   /** The holder releases its lease. */
   CompletableFuture<ReleaseOutcome> begin(Effects effects) {

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The transitions of one {@link LocalQueue}, as far as they are the same for those who want the
@@ -54,9 +53,13 @@ abstract class QueueCore {
   }
 
   /** Sends the pending request, which serves all waiters that have none of their own. */
-final void requestForAll(Waiter head, Effects effects) { StoreRequest request = newRequest(head); waiting.setPending(request); request.advance(effects); }
+  final void requestForAll(Waiter head, Effects effects) {
+    StoreRequest request = newRequest(head);
+    waiting.setPending(request);
+    request.advance(effects);
+  }
 
-private StoreRequest newRequest(Waiter waiter) {
+  private StoreRequest newRequest(Waiter waiter) {
     queue.requestBegins();
     return new StoreRequest(queue, this, waiter.spec(), waiter.boundLater());
   }
@@ -150,7 +153,7 @@ private StoreRequest newRequest(Waiter waiter) {
   }
 
   /** A snapshot of the open leases of a request. Only readers have several. */
-abstract List<EngineLease> leasesOf(StoreRequest request);
+  abstract List<EngineLease> leasesOf(StoreRequest request);
 
   /** Keeps a lease no longer. */
   abstract void drop(EngineLease lease);
@@ -166,7 +169,7 @@ abstract List<EngineLease> leasesOf(StoreRequest request);
   /** Ends a lease whose time is over, and gives back what the store may still have of it. */
   final void expire(EngineLease lease, Effects effects) {
     lose(lease, LossReason.EXPIRED, effects);
-endWork(lease, effects);
+    endWork(lease, effects);
   }
 
   /** Releases the grant of a lost lease, unless another reader may still be working under it. */
@@ -302,8 +305,10 @@ endWork(lease, effects);
   }
 
   /** Fails all waiters and withdraws their requests. */
-final void endWaits(ClosingReleases releases, Effects effects) {
-if (waiting.isEmpty()) { return; }
+  final void endWaits(ClosingReleases releases, Effects effects) {
+    if (waiting.isEmpty()) {
+      return;
+    }
     List<Waiter> ended = new ArrayList<>(waiting.owners());
     for (Waiter owner : ended) {
       StoreRequest own = waiting.requestOf(owner);
@@ -320,7 +325,7 @@ if (waiting.isEmpty()) { return; }
     }
     ended.addAll(waiting.drain());
     ended.forEach(waiter -> waiter.fail(closed(), effects));
-}
+  }
 
   final HoldfastException closed() {
     return queue.client().closedFailure(queue.resource().name());

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the revocation of a request. Its lease is lost immediately, but released only after the
@@ -37,15 +36,16 @@ final class RevocationHandler {
   /** Called under the mutex, possibly several times for one revocation. */
   void revoke(Revocation revocation, Runnable acknowledge, Effects effects) {
     List<EngineLease> leases = request.core().leasesOf(request);
-EngineLease lease = leases.stream().filter(open -> revocation.means(open.token())).findFirst().orElse(null);
-if (lease == null && !leases.isEmpty()) {
+    EngineLease lease =
+        leases.stream().filter(open -> revocation.means(open.token())).findFirst().orElse(null);
+    if (lease == null && !leases.isEmpty()) {
       // That lease has already ended with a local handoff.
       effects.add(acknowledge);
       return;
     }
     if (lease != null) {
       revoked = leases;
-lose(lease, revocation, effects);
+      lose(lease, revocation, effects);
     } else if (revoked.isEmpty() || revocation.force()) {
       revoked.forEach(EngineLease::forced);
       request.withdraw(effects);
@@ -64,7 +64,7 @@ lose(lease, revocation, effects);
     } else {
       request.core().onLost(request, LossReason.REVOKED, effects);
       List<EngineLease> leases = revoked;
-effects.add(() -> releaseAfterCallbacks(leases));
+      effects.add(() -> releaseAfterCallbacks(leases));
     }
   }
 
@@ -80,7 +80,12 @@ effects.add(() -> releaseAfterCallbacks(leases));
 
   private void releaseAfterCallbacks(List<EngineLease> leases) {
     Runnable withdrawal = () -> queue.step(request::withdraw);
-    CompletableFuture<?> told = CompletableFuture.allOf(leases.stream().map(EngineLease::lossCallbacks).filter(Objects::nonNull).toArray(CompletableFuture<?>[]::new));
+    CompletableFuture<?> told =
+        CompletableFuture.allOf(
+            leases.stream()
+                .map(EngineLease::lossCallbacks)
+                .filter(Objects::nonNull)
+                .toArray(CompletableFuture<?>[]::new));
     if (told.isDone()) {
       withdrawal.run();
       return;

@@ -4,7 +4,6 @@ import dev.holdfast.engine.queue.Unlock.Kind;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.ResourceKind;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * The transitions of those who share: the readers of a lock, or the holders of a semaphore's
  * permits. Guarded by the queue.
  *
- * <p>Overlapping readers share a grant within the limits of {@link HandoffPolicy}, but only while no
- * writer is known to wait. Each has its own lease and token, and the last one releases the grant.
- * Readers that arrive during a request await its response. If they cannot share it, each sends its
- * own request, as permit holders always do.
+ * <p>Overlapping readers share a grant within the limits of {@link HandoffPolicy}, but only while
+ * no writer is known to wait. Each has its own lease and token, and the last one releases the
+ * grant. Readers that arrive during a request await its response. If they cannot share it, each
+ * sends its own request, as permit holders always do.
  *
  * <p>A reader that owns the lock alone has no request here: it uses the writer's lease, and keeps
  * that when the writer unlocks first.
@@ -28,9 +27,9 @@ final class SharedCore extends QueueCore {
 
   private final Map<StoreRequest, List<EngineLease>> leases = new LinkedHashMap<>(4);
 
-// The grant that new readers may join, and how many have joined it.
-private @Nullable StoreRequest joinable;
-private int joins;
+  // The grant that new readers may join, and how many have joined it.
+  private @Nullable StoreRequest joinable;
+  private int joins;
 
   SharedCore(LocalQueue queue, Cores cores) {
     super(queue, cores, LockMode.READ);
@@ -48,36 +47,61 @@ private int joins;
     } else if (!waiter.spec().mayWait() && cores.exclusive().busy()) {
       waiter.refuse(effects);
     } else if (!mayShareGrant(waiter)) {
-separate(effects);
-requestFor(waiter, effects);
-} else if (!join(waiter, effects)) {
-waiting.share(waiter);
-if (waiting.pending() == null) { requestForAll(waiter, effects); }
-} }
+      separate(effects);
+      requestFor(waiter, effects);
+    } else if (!join(waiter, effects)) {
+      waiting.share(waiter);
+      if (waiting.pending() == null) {
+        requestForAll(waiter, effects);
+      }
+    }
+  }
 
-private boolean mayShareGrant(Waiter waiter) {
-ExclusiveCore writers = cores.exclusive();
-return queue.resource().kind() == ResourceKind.LOCK && waiter.spec().mayShareGrant() && writers.current() == null && writers.waiting.isEmpty(); }
+  private boolean mayShareGrant(Waiter waiter) {
+    ExclusiveCore writers = cores.exclusive();
+    return queue.resource().kind() == ResourceKind.LOCK
+        && waiter.spec().mayShareGrant()
+        && writers.current() == null
+        && writers.waiting.isEmpty();
+  }
 
-private boolean join(Waiter waiter, Effects effects) {
-StoreRequest request = joinable;
-long nowNanos = queue.client().nanos();
-if (request == null || request.budget().contended() || request.failing() || request.remainingNanos(nowNanos) <= 0 || !request.handoffAllowed(joins, nowNanos)) { return false; }
-give(waiter, request, ++joins, nowNanos, effects);
-return true; }
+  private boolean join(Waiter waiter, Effects effects) {
+    StoreRequest request = joinable;
+    long nowNanos = queue.client().nanos();
+    if (request == null
+        || request.budget().contended()
+        || request.failing()
+        || request.remainingNanos(nowNanos) <= 0
+        || !request.handoffAllowed(joins, nowNanos)) {
+      return false;
+    }
+    give(waiter, request, ++joins, nowNanos, effects);
+    return true;
+  }
 
-/** A writer waits, or may: no reader may overtake it by sharing an earlier request. */
-void stopSharing(Effects effects) { joinable = null; separate(effects); }
+  /** A writer waits, or may: no reader may overtake it by sharing an earlier request. */
+  void stopSharing(Effects effects) {
+    joinable = null;
+    separate(effects);
+  }
 
-/** Gives the readers of the pending request one request each, in their order of arrival. */
-private void separate(Effects effects) {
-if (waiting.reservePendingForHead()) { proceed(effects); } }
+  /** Gives the readers of the pending request one request each, in their order of arrival. */
+  private void separate(Effects effects) {
+    if (waiting.reservePendingForHead()) {
+      proceed(effects);
+    }
+  }
 
-@Override
-void proceed(Effects effects) {
-if (waiting.pending() == null && waiting.anySharing()) {
-for (Waiter waiter : waiting.drain()) {
-if (!join(waiter, effects)) { requestFor(waiter, effects); } } } }
+  @Override
+  void proceed(Effects effects) {
+    if (waiting.pending() == null && waiting.anySharing()) {
+      for (Waiter waiter : waiting.drain()) {
+        if (!join(waiter, effects)) {
+          requestFor(waiter, effects);
+        }
+      }
+    }
+  }
 
   /** Whether somebody waits here. */
   boolean anyWaits() {
@@ -91,13 +115,13 @@ if (!join(waiter, effects)) { requestFor(waiter, effects); } } } }
   }
 
   /** What is held here. */
-  Stream<EngineLease> leases() { return leases.values().stream().flatMap(List::stream); }
+  Stream<EngineLease> leases() {
+    return leases.values().stream().flatMap(List::stream);
+  }
 
   /** A lease that a thread has acquired as a handle; null if there is none. */
   @Nullable EngineLease handleOf(Thread caller) {
-    return leases().filter(lease -> lease.spec().isHandleOf(caller))
-        .findFirst()
-        .orElse(null);
+    return leases().filter(lease -> lease.spec().isHandleOf(caller)).findFirst().orElse(null);
   }
 
   // ---- leases ------------------------------------------------------------------------------
@@ -128,10 +152,14 @@ if (!join(waiter, effects)) { requestFor(waiter, effects); } } } }
     if (lease.open()) {
       lease.release();
       drop(lease);
-      if (lease.leaveRequest()) { return lease.request().releasing().begin(effects); }
+      if (lease.leaveRequest()) {
+        return lease.request().releasing().begin(effects);
+      }
     }
     endWork(lease, effects);
-    return lease.leaveRequest() ? lease.request().released() : CompletableFuture.completedFuture(ReleaseOutcome.HANDED_ON);
+    return lease.leaveRequest()
+        ? lease.request().released()
+        : CompletableFuture.completedFuture(ReleaseOutcome.HANDED_ON);
   }
 
   /** Gives a part back; null if there is less, and then nothing is changed. */
@@ -153,42 +181,62 @@ if (!join(waiter, effects)) { requestFor(waiter, effects); } } } }
   }
 
   @Override
-  List<EngineLease> leasesOf(StoreRequest request) { return List.copyOf(leases.getOrDefault(request, List.of())); }
+  List<EngineLease> leasesOf(StoreRequest request) {
+    return List.copyOf(leases.getOrDefault(request, List.of()));
+  }
 
-private void add(EngineLease lease) { leases.computeIfAbsent(lease.request(), request -> new ArrayList<>(1)).add(lease); }
+  private void add(EngineLease lease) {
+    leases.computeIfAbsent(lease.request(), request -> new ArrayList<>(1)).add(lease);
+  }
 
   @Override
   void drop(EngineLease lease) {
     List<EngineLease> ofGrant = leases.get(lease.request());
-if (ofGrant != null && ofGrant.remove(lease) && ofGrant.isEmpty()) {
-leases.remove(lease.request());
-if (joinable == lease.request()) { joinable = null; } }
+    if (ofGrant != null && ofGrant.remove(lease) && ofGrant.isEmpty()) {
+      leases.remove(lease.request());
+      if (joinable == lease.request()) {
+        joinable = null;
+      }
+    }
   }
 
   // ---- events of requests ------------------------------------------------------------------
 
   @Override
-  void onQueued(StoreRequest request, Effects effects) { super.onQueued(request, effects); stopSharing(effects); }
+  void onQueued(StoreRequest request, Effects effects) {
+    super.onQueued(request, effects);
+    stopSharing(effects);
+  }
 
-@Override
-void onRefused(StoreRequest request, Effects effects) { super.onRefused(request, effects); stopSharing(effects); }
+  @Override
+  void onRefused(StoreRequest request, Effects effects) {
+    super.onRefused(request, effects);
+    stopSharing(effects);
+  }
 
-@Override
-void serve(StoreRequest request, Effects effects) {
-if (request == waiting.pending()) { waiting.reservePendingForHead(); }
+  @Override
+  void serve(StoreRequest request, Effects effects) {
+    if (request == waiting.pending()) {
+      waiting.reservePendingForHead();
+    }
     Waiter waiter = waiting.disown(request);
     if (waiter == null) {
       request.withdraw(effects);
       return;
     }
     cores.exclusive().expireStale(effects);
-give(waiter, request, 0, queue.client().nanos(), effects);
-if (mayShareGrant(waiter)) { joinable = request; joins = 0; }
-proceed(effects); }
+    give(waiter, request, 0, queue.client().nanos(), effects);
+    if (mayShareGrant(waiter)) {
+      joinable = request;
+      joins = 0;
+    }
+    proceed(effects);
+  }
 
-private void give(Waiter waiter, StoreRequest request, int number, long nowNanos, Effects effects) {
-EngineLease lease = EngineLease.begin(request, waiter.spec(), number, nowNanos, effects);
-add(lease);
+  private void give(
+      Waiter waiter, StoreRequest request, int number, long nowNanos, Effects effects) {
+    EngineLease lease = EngineLease.begin(request, waiter.spec(), number, nowNanos, effects);
+    add(lease);
     Thread owner = waiter.spec().owner();
     if (owner != null) {
       begin(owner, lease, effects);
@@ -198,5 +246,4 @@ add(lease);
       effects.add(() -> queue.watchDeadline(lease));
     }
   }
-
 }

@@ -115,10 +115,14 @@ final class StoreRequest extends RequestDriver {
     return releasing().done();
   }
 
-/** How many leases use the grant. A revoked lease counts until its holder releases it. */
-int leases() { return leases; }
+  /** How many leases use the grant. A revoked lease counts until its holder releases it. */
+  int leases() {
+    return leases;
+  }
 
-void countLeases(int change) { leases += change; }
+  void countLeases(int change) {
+    leases += change;
+  }
 
   boolean firstAnswerPending() {
     return state == RequestState.REQUESTING;
@@ -338,14 +342,27 @@ void countLeases(int change) { leases += change; }
     }
   }
 
-/** Leaves the release to the end of the session; false if it needs a call of its own. */
-boolean deferRelease() {
-// Stores do not report a semaphore's waiters. A minimum hold or downgrade has set releasing.
-if (state != RequestState.GRANTED || !idle() || leases > 1 || releasing != null || budget.waiterReported() || resource().kind() != ResourceKind.LOCK) { return false; }
-state = RequestState.CLOSING; return true; }
+  /** Leaves the release to the end of the session; false if it needs a call of its own. */
+  boolean deferRelease() {
+    // Stores do not report a semaphore's waiters. A minimum hold or downgrade has set releasing.
+    if (state != RequestState.GRANTED
+        || !idle()
+        || leases > 1
+        || releasing != null
+        || budget.waiterReported()
+        || resource().kind() != ResourceKind.LOCK) {
+      return false;
+    }
+    state = RequestState.CLOSING;
+    return true;
+  }
 
-/** Completes a deferred release. */
-void sessionClosed(ReleaseOutcome outcome, Effects effects) { if (state == RequestState.CLOSING) { finish(outcome, effects); } }
+  /** Completes a deferred release. */
+  void sessionClosed(ReleaseOutcome outcome, Effects effects) {
+    if (state == RequestState.CLOSING) {
+      finish(outcome, effects);
+    }
+  }
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {
     boolean shared = units != Request.ALL || resource().kind() != ResourceKind.LOCK;

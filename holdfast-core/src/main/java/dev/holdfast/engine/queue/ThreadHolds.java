@@ -30,7 +30,7 @@ final class ThreadHolds {
 
   private static IdentityHashMap<Thread, ThreadHold> writable(
       IdentityHashMap<Thread, ThreadHold> map) {
-    return map == NONE ? new IdentityHashMap<>(1) : map;
+    return map.isEmpty() ? new IdentityHashMap<>(1) : map;
   }
 
   boolean isEmpty() {

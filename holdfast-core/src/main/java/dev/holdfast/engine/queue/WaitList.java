@@ -78,10 +78,16 @@ final class WaitList {
     pending = request;
   }
 
-/** Makes the pending request the first waiter's own; false if there is none. */
-boolean reservePendingForHead() {
-if (pending == null) { return false; }
-own(pending, sharing.getFirst()); pending = null; removeHead(); return true; }
+  /** Makes the pending request the first waiter's own; false if there is none. */
+  boolean reservePendingForHead() {
+    if (pending == null) {
+      return false;
+    }
+    own(pending, sharing.getFirst());
+    pending = null;
+    removeHead();
+    return true;
+  }
 
   void own(StoreRequest request, Waiter waiter) {
     waiter.setOwn(request);

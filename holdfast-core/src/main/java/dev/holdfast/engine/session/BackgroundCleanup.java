@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Best-effort calls. After a failure the store repeats its notification, or the session expires.
@@ -68,11 +67,16 @@ final class BackgroundCleanup {
   }
 
   /** Ends the session; completes with whether the store has confirmed. */
-CompletableFuture<Boolean> close() { return confirmed(store.close()); }
+  CompletableFuture<Boolean> close() {
+    return confirmed(store.close());
+  }
 
-CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) { return confirmed(store.closeHolding(unreleased)); }
+  CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
+    return confirmed(store.closeHolding(unreleased));
+  }
 
-private CompletableFuture<Boolean> confirmed(CompletionStage<Void> closing) { return closing
+  private CompletableFuture<Boolean> confirmed(CompletionStage<Void> closing) {
+    return closing
         .handle(
             (done, failure) -> {
               if (failure != null) {

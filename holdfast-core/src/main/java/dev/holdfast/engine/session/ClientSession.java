@@ -261,20 +261,26 @@ public final class ClientSession implements SessionListener {
       return CompletableFuture.completedFuture(null);
     }
     stop();
-return cleanup.close().thenRun(this::endRequests).thenApply(done -> null); }
+    return cleanup.close().thenRun(this::endRequests).thenApply(done -> null);
+  }
 
-/**
- * Ends the session together with locks that it holds. The caller then calls {@link #endRequests}.
- *
- * @return completes with whether the store has confirmed
- */
-public CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
-if (!end.compareAndSet(null, End.CLOSED)) { return CompletableFuture.completedFuture(false); }
-stop();
-return cleanup.closeHolding(unreleased); }
+  /**
+   * Ends the session together with locks that it holds. The caller then calls {@link #endRequests}.
+   *
+   * @return completes with whether the store has confirmed
+   */
+  public CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
+    if (!end.compareAndSet(null, End.CLOSED)) {
+      return CompletableFuture.completedFuture(false);
+    }
+    stop();
+    return cleanup.closeHolding(unreleased);
+  }
 
-/** Ends the requests that are left after closing; no response to them matters any more. */
-public void endRequests() { members.notifyLost(LossReason.STORE_SAID); }
+  /** Ends the requests that are left after closing; no response to them matters any more. */
+  public void endRequests() {
+    members.notifyLost(LossReason.STORE_SAID);
+  }
 
   /** Reports every lease lost and stops renewing, but leaves the session to expire in the store. */
   CompletableFuture<@Nullable Void> abandon() {

@@ -1,0 +1,49 @@
+package dev.holdfast.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Closing a client that holds enough locks to free them with its session. */
+class CloseManyLocksTest {
+
+  private static final Duration LONG = Duration.ofMinutes(1);
+
+  @Test
+  void close_freesAllButMinimumHolds_andHoldersCanStillRelease() throws Exception {
+    String uri = "memory://" + UUID.randomUUID();
+    LockClient client = LockClient.connect(uri);
+    try (LockClient other = LockClient.connect(uri)) {
+      DistributedLock read = client.readWriteLock("read").readLock();
+      List<Lease> leases =
+          Stream.concat(
+                  IntStream.range(0, 1100).mapToObj(i -> client.lock("k" + i)),
+                  Stream.of(read, read, client.lock("minimum").atLeast(LONG)))
+              .map(lock -> lock.acquireAsync(LONG).join())
+              .toList();
+      assertThat(client.lock("owned").tryLock()).isTrue();
+      CompletableFuture<Lease> local = client.lock("k1").acquireAsync(LONG);
+      CompletableFuture<Lease> remote = other.lock("k2").acquireAsync(LONG);
+
+      client.close();
+
+      remote.join().close();
+      assertThat(local).failsWithin(LONG);
+      assertThat(other.list("*").map(lock -> lock.name())).containsExactly("minimum");
+      assertThat(leases).noneMatch(Lease::isHeld);
+      leases.forEach(Lease::close);
+      client.lock("owned").unlock();
+    } finally {
+      client.close();
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package dev.holdfast.tck.readwrite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.spi.Token;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
+import dev.holdfast.tck.arena.Arena;
+import dev.holdfast.tck.arena.ContractExtension;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Overlapping readers of one client, which share a grant if the store reports waiters. */
+@ExtendWith(ContractExtension.class)
+@Needs({Capability.UNITS, Capability.QUEUE})
+final class OverlappingReadersContract {
+
+  private static final Duration LONG = Duration.ofSeconds(20);
+
+  private final Arena arena;
+  private final DistributedLock read;
+  private final DistributedLock write;
+
+  OverlappingReadersContract(Arena arena) {
+    this.arena = arena;
+    this.read =
+        arena
+            .client(options -> options.sessionTtl(Duration.ofMinutes(1)))
+            .readWriteLock(arena.name())
+            .readLock();
+    this.write = arena.client().lock(arena.name());
+  }
+
+  @Test
+  void writer_entersAfterTheLastReader_withAHigherToken() throws Exception {
+    Lease first = read.acquire(LONG);
+    Lease second = read.acquire(LONG);
+
+    first.close();
+    assertThat(first.isHeld()).isFalse();
+    assertThat(second.isHeld()).isTrue();
+    assertThat(write.tryLock()).isFalse();
+    second.close();
+
+    try (Lease writer = write.acquire(Duration.ZERO)) {
+      assertThat(writer.fencingToken()).isGreaterThan(second.fencingToken());
+    }
+  }
+
+  @Test
+  void minimumHold_isNotShortenedByAnotherReader() throws Exception {
+    try (Lease first = read.acquire(LONG);
+        Lease second = read.acquire(LONG)) {
+      assertThat(first.holdAtLeast(LONG)).isTrue();
+      assertThat(second.holdAtLeast(Duration.ZERO)).isTrue();
+      assertThat(read.inspect().holders())
+          .anyMatch(holder -> holder.minimumHoldUntil().isPresent());
+      assertThat(first.holdAtLeast(Duration.ZERO)).isTrue();
+    }
+
+    write.acquire(Duration.ZERO).close();
+  }
+
+  @Test
+  @Needs(Capability.OPERATOR)
+  void revokedGrant_isKeptUntilEveryReaderHasStopped() throws Exception {
+    Lease first = read.acquire(LONG);
+    Lease second = read.acquire(LONG);
+    CompletableFuture<Boolean> notified = new CompletableFuture<>();
+    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    second.onLost(
+        () -> {
+          notified.complete(true);
+          stopped.join();
+        });
+    LockClient operator = arena.client();
+
+    try {
+      operator.revoke(arena.name(), second.fencingToken(), RevokeMode.LEASE, Duration.ZERO);
+      notified.get(30, TimeUnit.SECONDS);
+      if (Token.sequence(first.fencingToken()) == Token.sequence(second.fencingToken())) {
+        assertThatThrownBy(first::close).hasMessageContaining("revoked");
+      } else {
+        first.close();
+      }
+      assertThat(write.tryLock()).isFalse();
+    } finally {
+      stopped.complete(true);
+    }
+
+    write.acquire(LONG).close();
+  }
+}

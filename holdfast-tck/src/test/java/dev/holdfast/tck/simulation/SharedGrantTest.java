@@ -1,0 +1,176 @@
+package dev.holdfast.tck.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.memory.MemorySpaceView;
+import dev.holdfast.spi.Token;
+import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.Faults;
+import dev.holdfast.tck.time.VirtualTime;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** When overlapping readers of one client share a grant, and when they must not. */
+class SharedGrantTest {
+
+  private static final Duration TTL = Duration.ofSeconds(30);
+  private static final Duration MOMENT = Duration.ofMillis(5);
+
+  private final VirtualTime time = new VirtualTime(7);
+  private final String name = "shared-grant-" + UUID.randomUUID();
+  private final MemorySpaceView space = MemorySpaceView.open(name, time);
+  private final BadNetwork network = BadNetwork.before("memory://" + name, new Faults(1));
+  private final LockClient client = client(network.uri());
+  private final DistributedLock read = client.readWriteLock("a").readLock();
+  private final DistributedLock remoteWrite = client("memory://" + name).lock("a");
+
+  @AfterEach
+  void end() {
+    network.close();
+    space.close();
+  }
+
+  @Test
+  void simultaneousReaders_shareOneGrant_untilTheLastReleases() {
+    List<CompletableFuture<Lease>> pending = Stream.generate(read::acquireAsync).limit(8).toList();
+    List<Lease> readers = pending.stream().map(this::await).toList();
+    assertThat(grants()).isEqualTo(1);
+    assertThat(readers).extracting(Lease::fencingToken).doesNotHaveDuplicates();
+
+    readers.subList(0, 7).forEach(this::release);
+    assertThat(grants()).isEqualTo(1);
+    release(readers.get(7));
+    assertThat(grants()).isZero();
+  }
+
+  @Test
+  void cancelledFirstReader_leavesItsRequestToTheNext() {
+    CompletableFuture<Lease> first = read.acquireAsync();
+    CompletableFuture<Lease> second = read.acquireAsync();
+    first.cancel(false);
+
+    release(await(second));
+    assertThat(grants()).isZero();
+  }
+
+  @Test
+  void optionsAndZeroWait_needTheirOwnGrant() {
+    acquire(read);
+    List.of(
+            read.fair(),
+            read.note("n"),
+            read.leaseTime(TTL),
+            read.atLeast(TTL),
+            client.multiLock(List.of(read)).leaseTime(TTL),
+            client.multiLock(read, client.lock("b")).leaseTime(TTL))
+        .forEach(this::acquire);
+    await(read.acquireAsync(Duration.ZERO));
+
+    assertThat(grants()).isEqualTo(8);
+  }
+
+  @Test
+  void localWriter_isNotOvertaken() {
+    Lease first = acquire(read);
+    assertWriterIsNext(first, client.lock("a").acquireAsync(TTL));
+  }
+
+  @Test
+  void remoteWriter_isNotOvertakenOnceReported() {
+    Lease first = acquire(read);
+    CompletableFuture<Lease> writer = remoteWrite.acquireAsync(TTL);
+    pass(MOMENT);
+    assertWriterIsNext(first, writer);
+  }
+
+  @Test
+  void unreportedWriter_isOvertakenForAThirdOfTheTtlAtMost() {
+    Lease first = acquire(read);
+    network.faults().spoilMessages(1, 0);
+    CompletableFuture<Lease> writer = remoteWrite.acquireAsync(TTL);
+    pass(TTL.dividedBy(3));
+    assertWriterIsNext(first, writer);
+  }
+
+  @Test
+  void grant_isJoinedOnlyAsOftenAsItHasTokens() {
+    for (int i = 0; i <= Token.HANDOFFS_MAX; i++) {
+      acquire(read);
+    }
+    assertThat(grants()).isEqualTo(1);
+    acquire(read);
+    assertThat(grants()).isEqualTo(2);
+  }
+
+  @Test
+  void reconnect_endsSharing() {
+    acquire(read);
+    network.store().disconnect(MOMENT);
+    pass(Duration.ofSeconds(1));
+    acquire(read);
+    assertThat(grants()).isEqualTo(2);
+  }
+
+  @Test
+  void expiryOfOneLease_keepsTheGrantForTheOthers() {
+    var first = InsideHandle.of(acquire(read));
+    Lease second = acquire(read);
+    first.queue().expire(first);
+    pass(MOMENT);
+    assertThat(grants()).isEqualTo(1);
+    release(second);
+    assertThat(grants()).isZero();
+  }
+
+  private void assertWriterIsNext(Lease reader, CompletableFuture<Lease> writer) {
+    CompletableFuture<Lease> late = read.acquireAsync(TTL);
+    release(reader);
+    assertThat(late).isNotDone();
+    release(await(writer));
+    assertThat(await(late).isHeld()).isTrue();
+  }
+
+  private LockClient client(String uri) {
+    return LockClient.builder(uri)
+        .sessionTtl(TTL)
+        .time(time, time)
+        .shutdownHook(false)
+        .callbackExecutor(time)
+        .lazyConnect(true)
+        .connect();
+  }
+
+  private int grants() {
+    return space.resources().stream()
+        .filter(lock -> lock.name().equals("a"))
+        .mapToInt(lock -> space.inspect(lock).holders().size())
+        .sum();
+  }
+
+  private Lease acquire(DistributedLock lock) {
+    return await(lock.acquireAsync(TTL));
+  }
+
+  private void release(Lease handle) {
+    var lease = InsideHandle.of(handle);
+    await(lease.queue().release(lease));
+    pass(MOMENT);
+  }
+
+  private <T> T await(CompletableFuture<T> future) {
+    assertThat(time.runUntil(future::isDone, TTL)).isTrue();
+    return future.join();
+  }
+
+  private void pass(Duration duration) {
+    boolean unused = time.runUntil(() -> false, duration);
+  }
+}
