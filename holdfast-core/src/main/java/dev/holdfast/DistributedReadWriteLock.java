@@ -8,8 +8,11 @@ import java.util.concurrent.locks.ReadWriteLock;
  *
  * <p><b>Ordering.</b> Readers and writers share one FIFO queue, and consecutive readers enter
  * together. To prevent writer starvation, a new reader queues behind a waiting writer, even if
- * other threads in its JVM are reading. Each reader is a separate request to the store; only
- * writers use local handoff.
+ * other threads in its JVM are reading.
+ *
+ * <p>Overlapping readers of one client share a grant until the client is notified of a waiting
+ * writer. They appear as one holder and are revoked together. A reader with a zero wait or any
+ * option, such as {@link DistributedLock#fair}, has its own grant.
  *
  * <p><b>Reentrancy.</b> Both locks are reentrant without a round trip.
  *

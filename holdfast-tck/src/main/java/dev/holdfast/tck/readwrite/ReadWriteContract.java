@@ -93,7 +93,7 @@ final class ReadWriteContract {
 
   @Test
   void release_letsTheWriterIn_andThenTheReaders() throws Exception {
-    Lease reading = lock.readLock().acquire(LONG);
+    Lease reading = lock.readLock().fair().acquire(LONG);
     Lease alsoReading = other.readLock().acquire(LONG);
     CompletableFuture<Lease> writing = arena.watch(other.writeLock().acquireAsync(LONG));
     arena.awaitQueue(1);

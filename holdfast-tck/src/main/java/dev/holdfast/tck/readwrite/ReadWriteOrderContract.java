@@ -52,7 +52,7 @@ final class ReadWriteOrderContract {
 
   @Test
   void waitingWriterThatGivesUp_letsTheReadersBehindItIn() throws Exception {
-    Lease reading = lock.readLock().acquire(LONG);
+    Lease reading = lock.readLock().fair().acquire(LONG);
     CompletableFuture<Lease> writing = arena.watch(other.writeLock().acquireAsync(LONG));
     arena.awaitQueue(1);
     CompletableFuture<Lease> late = arena.watch(lock.readLock().acquireAsync(LONG));

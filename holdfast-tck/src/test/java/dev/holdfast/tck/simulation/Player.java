@@ -59,12 +59,16 @@ final class Player {
     if (world.sharing() && world.happens(0.4)) {
       playWithPermits();
     } else {
-      playWithLock();
+      DistributedLock lock = someLock();
+      playWithLock(lock);
+      if (world.sharing() && world.happens(0.3)) {
+        // Overlapping readers share a request or a grant.
+        playWithLock(lock);
+      }
     }
   }
 
-  private void playWithLock() {
-    DistributedLock lock = someLock();
+  private void playWithLock(DistributedLock lock) {
     String description = lock.toString();
     if (world.happens(0.2)) {
       lock = lock.fair();
