@@ -2,8 +2,6 @@
  * Locks over several processes that stay correct when one of them pauses, crashes or loses the
  * network: the API, the SPI of stores, and the in-process store.
  */
-// The store modules are not on the module path when this one is compiled.
-@SuppressWarnings("module")
 module dev.holdfast.core {
   // For Lettuce, which as an automatic module can't require it.
   requires jdk.net;
@@ -12,15 +10,13 @@ module dev.holdfast.core {
 
   exports dev.holdfast;
   exports dev.holdfast.spi;
-  exports dev.holdfast.store.support to
-      dev.holdfast.etcd,
-      dev.holdfast.redis,
-      dev.holdfast.zookeeper;
 
-  exports dev.holdfast.store.codec to dev.holdfast.etcd, dev.holdfast.zookeeper;
-exports dev.holdfast.store.ordered to dev.holdfast.etcd, dev.holdfast.zookeeper;
+  // Internal. Unqualified, because Maven and IDEs leave the stores on the class path.
+  exports dev.holdfast.store.codec;
+  exports dev.holdfast.store.ordered;
+  exports dev.holdfast.store.support;
 
-uses dev.holdfast.spi.LockStoreProvider;
+  uses dev.holdfast.spi.LockStoreProvider;
 
   provides dev.holdfast.spi.LockStoreProvider with
       dev.holdfast.memory.MemoryStoreProvider;
