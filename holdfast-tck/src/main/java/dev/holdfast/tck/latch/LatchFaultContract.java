@@ -81,9 +81,12 @@ final class LatchFaultContract {
       throws Exception {
     other.trySetCount(1);
     Duration late = Duration.ofSeconds(1);
+    // A renewal that timed out behind the late call would cause a reconnect and a retry.
+    var client = arena.client(network.uri(), options -> options.sessionTtl(Arena.STEADY_TTL));
+    DistributedCountDownLatch delayed = client.countDownLatch(arena.name());
     afterTheLook(Fate.late(late));
     long startNanos = System.nanoTime();
-    CompletableFuture<Void> counting = arena.watch(latch.countDownAsync());
+    CompletableFuture<Void> counting = arena.watch(delayed.countDownAsync());
     Patience.await("the look").until(() -> network.faults().count(Call.LATCH) >= 2);
     other.countDown();
     assertThat(other.trySetCount(2)).isTrue();
