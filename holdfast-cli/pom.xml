@@ -13,7 +13,7 @@
   <artifactId>holdfast-cli</artifactId>
 
   <name>Holdfast command line</name>
-  <description>The holdfast command</description>
+  <description>The Holdfast command-line interface</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.cli</automatic.module.name>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-demo</artifactId>
 
   <name>Holdfast demos</name>
-  <description>What can go wrong with a lock, shown by holdfast demo with real processes and servers</description>
+  <description>Demonstrations of lock failures with real processes and servers</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.demo</automatic.module.name>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-embedded</artifactId>
 
   <name>Holdfast embedded server</name>
-  <description>A real Redis server out of an artifact, for the command line and for tests</description>
+  <description>An embedded Redis server for the CLI and tests</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.embedded</automatic.module.name>

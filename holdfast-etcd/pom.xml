@@ -13,7 +13,7 @@
   <artifactId>holdfast-etcd</artifactId>
 
   <name>Holdfast etcd</name>
-  <description>Locks kept in etcd</description>
+  <description>The etcd lock store</description>
 
   <properties>
     <doclint.packages>dev.holdfast.etcd</doclint.packages>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-guard</artifactId>
 
   <name>Holdfast guards</name>
-  <description>Refuses stale fencing tokens where the write happens: databases, files, Redis values</description>
+  <description>Rejects stale fencing tokens in databases, files and Redis values</description>
 
   <properties>
     <doclint.packages>dev.holdfast.guard,dev.holdfast.guard.jdbc,dev.holdfast.guard.spring,dev.holdfast.guard.redis,dev.holdfast.guard.file</doclint.packages>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-micrometer</artifactId>
 
   <name>Holdfast metrics</name>
-  <description>Meters of a lock client for Micrometer, and its waits as observations</description>
+  <description>Micrometer metrics and observations for lock clients</description>
 
   <properties>
     <doclint.packages>dev.holdfast.micrometer</doclint.packages>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-redis</artifactId>
 
   <name>Holdfast Redis</name>
-  <description>Locks kept in Redis</description>
+  <description>The Redis and Redlock lock stores</description>
 
   <properties>
     <doclint.packages>dev.holdfast.redis</doclint.packages>

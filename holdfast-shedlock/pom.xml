@@ -13,7 +13,7 @@
   <artifactId>holdfast-shedlock</artifactId>
 
   <name>Holdfast for ShedLock</name>
-  <description>A lock provider for ShedLock, by which scheduled jobs run once in a cluster</description>
+  <description>A ShedLock LockProvider backed by Holdfast</description>
 
   <properties>
     <doclint.packages>dev.holdfast.shedlock</doclint.packages>

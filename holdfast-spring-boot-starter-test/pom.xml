@@ -13,7 +13,7 @@
   <artifactId>holdfast-spring-boot-starter-test</artifactId>
 
   <name>Holdfast test starter for Spring Boot</name>
-  <description>Lets the locks of an application be kept in memory in its tests, for both lines of Spring Boot</description>
+  <description>In-memory locks for Spring Boot 3.5 and 4 tests</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.test</automatic.module.name>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-spring-boot-starter</artifactId>
 
   <name>Holdfast starter for Spring Boot 4</name>
-  <description>Locks in an application with Spring Boot 4, with everything that they need</description>
+  <description>Starter for Spring Boot 4</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot4</automatic.module.name>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-spring-boot3-starter</artifactId>
 
   <name>Holdfast starter for Spring Boot 3.5</name>
-  <description>Locks in an application with Spring Boot 3.5, with everything that they need</description>
+  <description>Starter for Spring Boot 3.5</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot3</automatic.module.name>

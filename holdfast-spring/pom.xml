@@ -13,7 +13,7 @@
   <artifactId>holdfast-spring</artifactId>
 
   <name>Holdfast for Spring</name>
-  <description>Locks around methods of Spring beans, and what both lines of Spring Boot share</description>
+  <description>The @Locked annotation and Spring Boot auto-configuration</description>
 
   <properties>
     <doclint.packages>dev.holdfast.spring,dev.holdfast.spring.boot</doclint.packages>

@@ -13,7 +13,7 @@
   <artifactId>holdfast-zookeeper</artifactId>
 
   <name>Holdfast ZooKeeper</name>
-  <description>Locks kept in ZooKeeper</description>
+  <description>The ZooKeeper lock store</description>
 
   <properties>
     <doclint.packages>dev.holdfast.zookeeper</doclint.packages>

@@ -6,11 +6,11 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.LinkageErrors;
+import dev.holdfast.store.support.Futures;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
@@ -89,7 +89,7 @@ public final class RedisErrors {
    * @param lockName the lock concerned; empty if none
    */
   public HoldfastException of(Throwable failure, String lockName) {
-    Throwable cause = root(failure);
+    Throwable cause = Futures.cause(failure);
     if (cause instanceof HoldfastException said) {
       return said;
     }
@@ -293,13 +293,5 @@ public final class RedisErrors {
       }
     }
     return text.toString();
-  }
-
-  private static Throwable root(Throwable failure) {
-    Throwable cause = failure;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause;
   }
 }
