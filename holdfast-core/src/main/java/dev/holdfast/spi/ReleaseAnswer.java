@@ -3,6 +3,8 @@ package dev.holdfast.spi;
 /**
  * The result of {@link StoreSession#release}.
  *
+ * <p>With {@link Outcome#RELEASED}, {@code heldByOther} may be an estimate.
+ *
  * @param outcome what the store found
  * @param heldByOther whether another request holds the resource after the call; may count a shared
  *     holder whose expiry has not been detected yet
