@@ -158,22 +158,24 @@ public final class BatchAcquire {
   private CompletableFuture<List<RequestAnswer>> conflicted(List<Found> steps, int tries) {
     SessionEpoch.requireAlive(steps.get(0));
     Set<Request> held = new HashSet<>();
-    int free = 0;
-    for (Request request : requests) {
-      Optional<QueueEntry> head = steps.get(free + 1).key().map(layout(free)::entry);
-      if (head.isPresent()) {
-        if (!head.get().id().equals(request.id())) {
-          break;
-        }
-        held.add(request);
+    int free = requests.size();
+    for (int i = 0; i < requests.size(); i++) {
+      Optional<QueueEntry> head = steps.get(i + 1).key().map(layout(i)::entry);
+      if (head.isPresent() && head.get().id().equals(requests.get(i).id())) {
+        held.add(requests.get(i));
+      } else if (head.isPresent()) {
+        free = Math.min(free, i);
       }
-      free++;
     }
     if (free < requests.size() && (allOrNone || free == 0)) {
       return rollBack(free, held);
     }
+    // An earlier attempt may hold locks after one that it has lost since.
+    List<Request> surplus = requests.stream().skip(free).filter(held::contains).toList();
+    surplus.forEach(held::remove);
+    int count = free;
     return tries > 1 && cluster.calls().leavesTime(deadlineNanos)
-        ? acquire(free, held, tries - 1)
+        ? rollBack(free, surplus).thenCompose(released -> acquire(count, held, tries - 1))
         : failedFuture(store.contended(requests.get(0).resource()));
   }
 

@@ -18,6 +18,7 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer.Gone;
 import dev.holdfast.spi.RequestAnswer.Granted;
+import dev.holdfast.spi.RequestAnswer.Refused;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -30,6 +31,7 @@ import dev.holdfast.testing.server.EtcdServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -137,6 +139,31 @@ class SessionEpochTest {
     assertThat(Visitor.await(one.request(request))).isEqualTo(new Gone());
     assertThat(Visitor.await(several.requestTogether(List.of(request), true)))
         .containsExactly(new Gone());
+  }
+
+  @Test
+  void retriedBatch_thatHasLostALock_leavesNoEntryForTheLocksAfterIt() {
+    for (boolean allOrNone : List.of(true, false)) {
+      List<Request> batch = Stream.of("a", "b", "c").map(n -> attempt(n, n)).toList();
+      assertThat(Visitor.await(session.requestTogether(batch, allOrNone)))
+          .hasOnlyElementsOfType(Granted.class);
+      // As after a lost response and a forced revocation.
+      Request other = attempt("other", "b");
+      Visitor.await(session.release(other.resource(), batch.get(1).id()));
+      assertThat(Visitor.await(session.request(other))).isInstanceOf(Granted.class);
+
+      assertThat(Visitor.await(session.requestTogether(batch, allOrNone)))
+          .hasExactlyElementsOfTypes(allOrNone ? Refused.class : Granted.class, Refused.class);
+
+      assertThat(server.raw().keys("hf/lock/a/")).hasSize(allOrNone ? 0 : 1);
+      assertThat(server.raw().keys("hf/lock/c/")).isEmpty();
+      Visitor.await(session.release(other.resource(), other.id()));
+    }
+  }
+
+  private static Request attempt(String id, String name) {
+    ResourceId lock = new ResourceId(ResourceKind.LOCK, name);
+    return new Request(new RequestId(id), lock, false, false, Optional.empty(), "", "");
   }
 
   private EtcdSession unwatched() {
