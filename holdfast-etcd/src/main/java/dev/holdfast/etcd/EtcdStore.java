@@ -76,7 +76,7 @@ final class EtcdStore implements LockStore {
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return cluster.diagnose(cluster.keys()::session, ttl);
+    return cluster.diagnose(ttl);
   }
 
   @Override

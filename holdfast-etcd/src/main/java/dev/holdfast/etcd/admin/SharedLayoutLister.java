@@ -42,8 +42,7 @@ public final class SharedLayoutLister {
   public CompletableFuture<ListPage> page(String cursor) {
     KeyRange rest = new KeyRange(cursor.isEmpty() ? all.first() : cursor, all.end());
     return cluster
-        .calls()
-        .repeat(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)), cluster.calls().deadline())
+        .call(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)))
         .thenCompose(answer -> page(answer.steps().get(0)));
   }
 

@@ -94,23 +94,12 @@ public final class Calls {
 
   private <T> CompletableFuture<T> repeat(
       Rpc<T> rpc, long deadlineNanos, long attemptNanos, int attempts) {
-    CompletableFuture<T> done = new CompletableFuture<>();
-    var unused =
-        at(members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptNanos), true)
-            .whenComplete(
-                (answer, failure) -> {
-                  if (failure == null) {
-                    done.complete(answer);
-                  } else if (attempts > 1
-                      && CallFailedException.passes(failure)
-                      && leavesTime(deadlineNanos)) {
-                    Futures.pass(
-                        () -> repeat(rpc, deadlineNanos, attemptNanos, attempts - 1), done);
-                  } else {
-                    done.completeExceptionally(failure);
-                  }
-                });
-    return done;
+    return at(members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptNanos), true)
+        .exceptionallyCompose(
+            failure ->
+                attempts > 1 && CallFailedException.passes(failure) && leavesTime(deadlineNanos)
+                    ? repeat(rpc, deadlineNanos, attemptNanos, attempts - 1)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /**

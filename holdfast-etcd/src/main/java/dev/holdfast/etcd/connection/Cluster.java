@@ -5,6 +5,7 @@ import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.etcd.layout.Keys;
 import dev.holdfast.etcd.wire.MemberStatus;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The connections to a cluster, from the first to the end. */
@@ -64,6 +64,16 @@ public final class Cluster {
   /** The calls. */
   public Calls calls() {
     return calls;
+  }
+
+  /** Makes an idempotent call with a deadline of its own. */
+  public <T> CompletableFuture<T> call(Rpc<T> rpc) {
+    return calls.repeat(rpc, calls.deadline());
+  }
+
+  /** Runs a task on the timer; it cannot be cancelled. */
+  public void schedule(Runnable task, long nanos) {
+    var unused = context.scheduler().schedule(task, nanos);
   }
 
   /** The watches. */
@@ -116,18 +126,10 @@ public final class Cluster {
     return warnings;
   }
 
-  /**
-   * Checks every member in the address.
-   *
-   * @param sessionKey maps a lease to a key that the user must be able to write
-   */
-  public CompletionStage<List<StoreFinding>> diagnose(
-      LongFunction<String> sessionKey, Duration ttl) {
+  /** Checks every member in the address. */
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
     return new EtcdDoctor(options, context, errors, members)
-        .run(
-            sessionKey.apply(0),
-            ttl,
-            new WatchProbe(this, errors, context.scheduler(), sessionKey));
+        .run(keys.session(0), ttl, new WatchProbe(this));
   }
 
   /**

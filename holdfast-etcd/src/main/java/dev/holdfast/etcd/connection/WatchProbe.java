@@ -4,18 +4,15 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Op;
-import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.WatchMessage.Event;
-import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.store.support.Futures;
-import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.LongFunction;
 
 /**
  * Writes a scratch key and waits for its watch event. A handoff alone does not prove delivery: its
@@ -23,22 +20,17 @@ import java.util.function.LongFunction;
  */
 final class WatchProbe implements Watches.Watcher {
 
-  private static final long LEASE_SECONDS = 60;
+  private static final Duration LEASE_TTL = Duration.ofMinutes(1);
 
   private final Cluster cluster;
-  private final EtcdErrors errors;
-  private final Scheduler scheduler;
-  private final long lease = new SecureRandom().nextLong() >>> 1 | 1;
+  private final long lease = Rpcs.newLeaseId();
   private final String key;
   private final CompletableFuture<Void> begun = new CompletableFuture<>();
   private final CompletableFuture<Void> delivered = new CompletableFuture<>();
 
-  WatchProbe(
-      Cluster cluster, EtcdErrors errors, Scheduler scheduler, LongFunction<String> sessionKey) {
+  WatchProbe(Cluster cluster) {
     this.cluster = cluster;
-    this.errors = errors;
-    this.scheduler = scheduler;
-    this.key = sessionKey.apply(lease);
+    this.key = cluster.keys().session(lease);
   }
 
   /** Runs {@code whileStored} with the key, between its write and its removal. */
@@ -46,10 +38,12 @@ final class WatchProbe implements Watches.Watcher {
     StoreCheck check = new StoreCheck("notifications", "");
     Watches.Watch watch = cluster.watches().watch(KeyRange.of(key), this);
     // The read reports a missing permission; a refused watch would only be retried.
-    return call(Rpcs.read(Op.look(key)))
-        .thenCompose(done -> call(Rpcs.grant(lease, LEASE_SECONDS)))
+    return cluster
+        .call(Rpcs.read(Op.look(key)))
+        .thenCompose(done -> cluster.call(Rpcs.grant(lease, LEASE_TTL)))
         .thenCompose(done -> bounded(begun, "did not start a watch"))
-        .thenCompose(done -> call(Rpcs.txn(List.of(), List.of(Op.put(key, "", lease)), List.of())))
+        .thenCompose(
+            done -> cluster.call(Rpcs.txn(List.of(), List.of(Op.put(key, "", lease)), List.of())))
         .thenCompose(done -> whileStored.apply(key))
         .thenCompose(done -> bounded(delivered, "did not deliver a watch event"))
         .handle(
@@ -59,23 +53,20 @@ final class WatchProbe implements Watches.Watcher {
                   ? check.ok("a watch event arrived")
                   : check.problem(
                       Status.FAILED,
-                      String.valueOf(errors.of(failure, "").getMessage()),
+                      String.valueOf(cluster.errors().of(failure, "").getMessage()),
                       "Waiters may not be notified of releases.",
                       "Correct this error, and check that any proxy forwards gRPC streams.");
             })
-        .thenCompose(finding -> call(Rpcs.revoke(lease)).handle((done, failure) -> finding));
-  }
-
-  private <T> CompletableFuture<T> call(Rpc<T> rpc) {
-    return cluster.calls().repeat(rpc, cluster.calls().deadline());
+        .thenCompose(
+            finding -> cluster.call(Rpcs.revoke(lease)).handle((done, failure) -> finding));
   }
 
   private CompletableFuture<Void> bounded(CompletableFuture<Void> event, String otherwise) {
     return Futures.within(
         event,
-        scheduler,
+        cluster.context().scheduler(),
         2 * cluster.calls().timeout().toNanos(),
-        () -> errors.unavailable(otherwise, "", null));
+        () -> cluster.errors().unavailable(otherwise, "", null));
   }
 
   @Override

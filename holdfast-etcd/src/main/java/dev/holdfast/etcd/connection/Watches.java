@@ -212,18 +212,14 @@ public final class Watches {
         from.member,
         reason);
     var unused =
-        context
-            .scheduler()
-            .schedule(
-                () ->
-                    serial.run(
-                        () -> {
-                          if (stream == from) {
-                            login.forget(from.token);
-                            replace(from);
-                          }
-                        }),
-                pause);
+        later(
+            pause,
+            () -> {
+              if (stream == from) {
+                login.forget(from.token);
+                replace(from);
+              }
+            });
   }
 
   private void replace(Stream old) {
@@ -242,17 +238,17 @@ public final class Watches {
     long pause = PAUSE_NANOS_MIN << Math.min(failures, PAUSE_DOUBLINGS_MAX);
     failures++;
     var unused =
-        context
-            .scheduler()
-            .schedule(
-                () ->
-                    serial.run(
-                        () -> {
-                          if (!closed && stream == null && !watches.isEmpty()) {
-                            connect();
-                          }
-                        }),
-                pause);
+        later(
+            pause,
+            () -> {
+              if (!closed && stream == null && !watches.isEmpty()) {
+                connect();
+              }
+            });
+  }
+
+  private Scheduler.Timer later(long nanos, Runnable task) {
+    return context.scheduler().schedule(() -> serial.run(task), nanos);
   }
 
   private void received(Stream from, WatchMessage message) {
@@ -330,7 +326,7 @@ public final class Watches {
     }
 
     private void listen() {
-      timer = context.scheduler().schedule(() -> serial.run(this::checkSilence), SILENCE_NANOS);
+      timer = later(SILENCE_NANOS, this::checkSilence);
     }
 
     private void checkSilence() {

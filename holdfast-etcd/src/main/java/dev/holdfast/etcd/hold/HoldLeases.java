@@ -9,15 +9,12 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnAnswer;
 import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.ordered.QueueEntry;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** The etcd leases of minimum holds, which nobody renews. One instance serves one operation. */
 public final class HoldLeases {
-
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private final Cluster cluster;
   private final long deadlineNanos;
@@ -34,11 +31,10 @@ public final class HoldLeases {
 
   /** Grants a lease that lasts at least so long, and writes under it. */
   <T> CompletableFuture<T> withLease(Duration time, Function<Long, CompletableFuture<T>> write) {
-    long lease = RANDOM.nextLong() >>> 1 | 1;
+    long lease = Rpcs.newLeaseId();
     return cluster
         .calls()
-        .once(
-            Rpcs.grant(lease, Math.max(1, time.plusNanos(999_999_999).toSeconds())), deadlineNanos)
+        .once(Rpcs.grant(lease, time), deadlineNanos)
         .thenCompose(granted -> write.apply(lease))
         // It must not be mistaken for the end of the session.
         .exceptionallyCompose(
@@ -94,16 +90,12 @@ public final class HoldLeases {
 
   /** Runs a cleanup when a hold has surely ended: etcd rounds leases up to seconds. */
   void after(Duration left, Function<HoldLeases, CompletableFuture<?>> cleanup) {
-    var unusedTimer =
-        cluster
-            .context()
-            .scheduler()
-            .schedule(
-                () -> {
-                  if (!cluster.closed()) {
-                    var unused = cleanup.apply(new HoldLeases(cluster, cluster.calls().deadline()));
-                  }
-                },
-                left.plus(left.dividedBy(100)).toNanos());
+    cluster.schedule(
+        () -> {
+          if (!cluster.closed()) {
+            var unused = cleanup.apply(new HoldLeases(cluster, cluster.calls().deadline()));
+          }
+        },
+        left.plus(left.dividedBy(100)).toNanos());
   }
 }

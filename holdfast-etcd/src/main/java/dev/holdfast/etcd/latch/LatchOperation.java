@@ -21,7 +21,6 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.codec.LatchText;
-import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -226,8 +225,8 @@ public final class LatchOperation {
                         deadlineNanos))
         .thenApply(
             answer -> {
-              if (!answer.held() && answer.steps().get(0).keys().isEmpty()) {
-                throw new SessionGoneException();
+              if (!answer.held()) {
+                SessionEpoch.requireAlive(answer.steps().get(0));
               }
               return new ReleaseAnswer(
                   answer.held() ? Outcome.RELEASED : Outcome.NOT_HOLDING, false);

@@ -110,8 +110,7 @@ final class LatchWatch implements Watches.Watcher {
     }
     var unused =
         cluster
-            .calls()
-            .repeat(Rpcs.read(LatchSnapshot.steps(keys)), cluster.calls().deadline())
+            .call(Rpcs.read(LatchSnapshot.steps(keys)))
             .whenComplete(
                 (answer, failure) ->
                     serial.run(
@@ -125,11 +124,7 @@ final class LatchWatch implements Watches.Watcher {
   }
 
   private void readLater(int forGeneration) {
-    var unused =
-        cluster
-            .context()
-            .scheduler()
-            .schedule(() -> serial.run(() -> read(forGeneration)), RETRY_NANOS);
+    cluster.schedule(() -> serial.run(() -> read(forGeneration)), RETRY_NANOS);
   }
 
   /** Reports rounds that reached zero. A deleted round is found by the next poll. */

@@ -2,7 +2,6 @@ package dev.holdfast.etcd.latch;
 
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.wire.Rpcs;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -13,8 +12,6 @@ final class RetentionLease {
 
   /** The minimum retention. */
   private static final Duration KEPT = Duration.ofDays(1);
-
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private record Granted(long lease, long untilNanos) {}
 
@@ -31,12 +28,12 @@ final class RetentionLease {
     if (present != null && cluster.context().time().nanos() - present.untilNanos() < 0) {
       return CompletableFuture.completedFuture(present.lease());
     }
-    long lease = RANDOM.nextLong() >>> 1 | 1;
+    long lease = Rpcs.newLeaseId();
     Granted fresh = new Granted(lease, cluster.context().time().nanos() + KEPT.toNanos());
     return cluster
         .calls()
         // Used for one day; the last record is retained for another.
-        .once(Rpcs.grant(lease, KEPT.multipliedBy(2).toSeconds()), deadlineNanos)
+        .once(Rpcs.grant(lease, KEPT.multipliedBy(2)), deadlineNanos)
         .thenApply(
             seconds -> {
               granted.set(fresh);

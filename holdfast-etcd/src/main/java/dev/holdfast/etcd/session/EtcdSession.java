@@ -200,8 +200,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   protected CompletableFuture<Boolean> isHeld(ResourceId resource) {
-    return calls
-        .repeat(Rpcs.read(new QueueLayout(cluster.keys(), resource).anyEntry()), calls.deadline())
+    return cluster
+        .call(Rpcs.read(new QueueLayout(cluster.keys(), resource).anyEntry()))
         .thenApply(answer -> !answer.steps().get(0).keys().isEmpty());
   }
 
@@ -236,10 +236,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
     Op delete = Op.delete(cluster.keys().revocation(lease(), id));
-    return call(
-            "",
-            0L,
-            () -> calls.repeat(Rpcs.read(delete), calls.deadline()).thenApply(TxnAnswer::revision))
+    return call("", 0L, () -> cluster.call(Rpcs.read(delete)).thenApply(TxnAnswer::revision))
         .thenAccept(revision -> revocations().deleted(id, revision));
   }
 
@@ -260,7 +257,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     return closeWith(
         () ->
             Futures.forEach(holds.values(), MinimumHold::detach)
-                .thenCompose(done -> calls.repeat(Rpcs.revoke(lease()), calls.deadline()))
+                .thenCompose(done -> cluster.call(Rpcs.revoke(lease())))
                 .thenAccept(revoked -> {}));
   }
 

@@ -16,7 +16,6 @@ import dev.holdfast.etcd.wire.TxnAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.ordered.PendingReleases;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +26,6 @@ import java.util.concurrent.CompletionStage;
  * it tries a new lease and lets the first expire. Thread-safe.
  */
 public final class SessionOpener {
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private final Cluster cluster;
   private final Calls calls;
@@ -44,15 +42,14 @@ public final class SessionOpener {
 
   /** Opens a session. Its TTL is rounded up to whole seconds. */
   public CompletionStage<StoreSession> open(Duration ttl, SessionListener listener) {
-    long seconds = Math.max(1, ttl.plusNanos(999_999_999).toSeconds());
-    return open(seconds, listener, calls.deadline(), calls.attempts());
+    return open(ttl, listener, calls.deadline(), calls.attempts());
   }
 
   private CompletableFuture<StoreSession> open(
-      long seconds, SessionListener listener, long deadlineNanos, int attempts) {
-    long lease = RANDOM.nextLong() >>> 1 | 1;
+      Duration ttl, SessionListener listener, long deadlineNanos, int attempts) {
+    long lease = Rpcs.newLeaseId();
     return calls
-        .once(Rpcs.grant(lease, seconds), deadlineNanos)
+        .once(Rpcs.grant(lease, ttl), deadlineNanos)
         .thenCompose(
             granted -> register(lease, Duration.ofSeconds(granted), listener, deadlineNanos))
         .exceptionallyCompose(
@@ -60,7 +57,7 @@ public final class SessionOpener {
                 attempts > 1
                         && CallFailedException.passes(failure)
                         && calls.leavesTime(deadlineNanos)
-                    ? open(seconds, listener, deadlineNanos, attempts - 1)
+                    ? open(ttl, listener, deadlineNanos, attempts - 1)
                     : failedFuture(failure));
   }
 

@@ -31,8 +31,7 @@ final class SessionWatcher implements Watches.Watcher {
   @Override
   public void onBegun(long revision) {
     cluster
-        .calls()
-        .repeat(Rpcs.read(Op.look(record), Op.inOrder(revocations, 0)), cluster.calls().deadline())
+        .call(Rpcs.read(Op.look(record), Op.inOrder(revocations, 0)))
         .thenAccept(
             answer -> {
               if (answer.steps().get(0).keys().isEmpty()) {

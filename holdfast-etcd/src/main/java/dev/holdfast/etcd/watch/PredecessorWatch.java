@@ -92,8 +92,7 @@ final class PredecessorWatch {
             : Op.inOrder(layout.range(), QueueLayout.READ_LIMIT);
     var unused =
         cluster
-            .calls()
-            .repeat(Rpcs.read(read), cluster.calls().deadline())
+            .call(Rpcs.read(read))
             .whenComplete(
                 (answer, failure) -> serial.run(() -> onRead(current, answer, changedAt, local)));
   }

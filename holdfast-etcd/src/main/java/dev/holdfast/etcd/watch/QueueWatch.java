@@ -155,19 +155,14 @@ final class QueueWatch implements Watches.Watcher {
     if (forGeneration == generation && watch != null) {
       var unused =
           cluster
-              .calls()
-              .repeat(Rpcs.read(layout.whole()), cluster.calls().deadline())
+              .call(Rpcs.read(layout.whole()))
               .whenComplete((answer, failure) -> serial.run(() -> load(forGeneration, answer)));
     }
   }
 
   private void load(int forGeneration, @Nullable TxnAnswer answer) {
     if (answer == null) {
-      var unused =
-          cluster
-              .context()
-              .scheduler()
-              .schedule(() -> serial.run(() -> read(forGeneration)), RETRY_NANOS);
+      cluster.schedule(() -> serial.run(() -> read(forGeneration)), RETRY_NANOS);
     } else if (forGeneration == generation) {
       mirror.begin(answer.revision(), answer.steps().get(0).keys());
       applyBuffered();

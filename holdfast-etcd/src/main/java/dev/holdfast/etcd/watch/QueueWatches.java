@@ -65,6 +65,6 @@ public final class QueueWatches {
             closeWhenIdle(resource, watch);
           }
         };
-    var unused = cluster.context().scheduler().schedule(() -> serial.run(check), SWEEP_NANOS);
+    cluster.schedule(() -> serial.run(check), SWEEP_NANOS);
   }
 }

@@ -51,8 +51,7 @@ final class WatchStallDetector {
     scheduled = true;
     long revision = mirror.revision();
     long nanos = LIMIT_NANOS + (long) (random.nextDouble() * LIMIT_NANOS);
-    var unused =
-        cluster.context().scheduler().schedule(() -> serial.run(() -> check(revision)), nanos);
+    cluster.schedule(() -> serial.run(() -> check(revision)), nanos);
   }
 
   private void check(long revision) {

@@ -1,5 +1,7 @@
 package dev.holdfast.etcd.wire;
 
+import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 
 /** The calls that we make. */
@@ -11,7 +13,14 @@ public final class Rpcs {
   /** The method of watches, a stream. */
   public static final String WATCH = "etcdserverpb.Watch/Watch";
 
+  private static final SecureRandom RANDOM = new SecureRandom();
+
   private Rpcs() {}
+
+  /** A random, positive lease id. */
+  public static long newLeaseId() {
+    return RANDOM.nextLong() >>> 1 | 1;
+  }
 
   /** A transaction: one branch or the other, as a whole. */
   public static Rpc<TxnAnswer> txn(List<Compare> conditions, List<Op> then, List<Op> otherwise) {
@@ -38,11 +47,12 @@ public final class Rpcs {
   }
 
   /**
-   * Grants a lease.
+   * Grants a lease. Its TTL is rounded up to whole seconds.
    *
    * @return the time to live in seconds that it has, at least the one asked for
    */
-  public static Rpc<Long> grant(long lease, long ttlSeconds) {
+  public static Rpc<Long> grant(long lease, Duration ttl) {
+    long ttlSeconds = Math.max(1, ttl.plusNanos(999_999_999).toSeconds());
     return new Rpc<>(
         "etcdserverpb.Lease/LeaseGrant",
         new ProtoWriter().number(1, ttlSeconds).number(2, lease),
