@@ -21,8 +21,8 @@ final class HandoffBudget {
     sequence = given.sequence();
     grantedNanos = nowNanos;
     othersWait = false;
-    waiterReported = false;
-    if (given.othersWait()) {
+    // A notification can overtake the grant, and the store does not repeat it.
+    if (given.othersWait() || waiterReported) {
       othersWait(nowNanos);
     }
   }

@@ -51,8 +51,16 @@ class HandoffBudgetTest {
   }
 
   @Test
-  void grantSaysNobodyWaits_replacesWhatWasAssumedBefore() {
+  void notificationThatOvertakesTheGrant_isKept() {
     budget.othersWait(START);
+    budget.begin(new Grant(1, false), START);
+    assertThat(budget.contended()).isTrue();
+    assertThat(budget.waiterReported()).isTrue();
+  }
+
+  @Test
+  void grantSaysNobodyWaits_replacesWhatWasAssumedBefore() {
+    budget.othersMayWait(START);
     budget.begin(new Grant(1, false), START);
     assertThat(budget.allows(100, START + TimeUnit.SECONDS.toNanos(1), TTL)).isTrue();
   }
