@@ -305,7 +305,8 @@ final class StoreRequest extends RequestDriver {
 
   /** The session is known to be alive: delivers a held-back grant, and refreshes an old record. */
   void confirmed(boolean recordDue, Effects effects) {
-    if (state == RequestState.HELD_BACK) {
+    // The renewal may count from before a suspension.
+    if (state == RequestState.HELD_BACK && !session().doubtful()) {
       state = RequestState.GRANTED;
       core.onGranted(this, effects);
     }

@@ -7,6 +7,8 @@ import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -48,6 +50,10 @@ final class Renewal {
   private int unanswered;
   // Guarded by mutex: whether the last attempt that has ended failed.
   private boolean failed;
+  // Guarded by mutex: both clocks at the start and at each attempt, as far back as is still needed.
+  private final Deque<Reading> readings = new ArrayDeque<>();
+
+  private record Reading(long nanos, long wallMillis) {}
 
   /** What became of an attempt. Called on a thread of the store. */
   interface Outcome {
@@ -75,6 +81,12 @@ final class Renewal {
     this.periodNanos = session.renewalInterval().toNanos();
     this.silenceNanos = ttl.toNanos() / 6;
     this.pauseNanos = Math.min(ttl.toNanos() / 30, Duration.ofSeconds(1).toNanos());
+    readings.add(readClocks());
+  }
+
+  private Reading readClocks() {
+    TimeSource time = context.time();
+    return new Reading(time.nanos(), time.wallMillis());
   }
 
   void start() {
@@ -106,6 +118,7 @@ final class Renewal {
 
   private void attempt() {
     boolean first;
+    Reading sent;
     mutex.lock();
     try {
       if (ended) {
@@ -113,23 +126,18 @@ final class Renewal {
       }
       first = unanswered == 0 && !failed;
       unanswered++;
+      sent = readClocks();
+      readings.addLast(sent);
     } finally {
       mutex.unlock();
     }
-    TimeSource time = context.time();
-    long sentNanos = time.nanos();
-    long sentWallMillis = time.wallMillis();
     timer.schedule(this::attempt, silenceNanos);
     session
         .renew(first ? held.get() : List.of())
-        .whenComplete((answer, failure) -> onAnswer(answer, failure, sentNanos, sentWallMillis));
+        .whenComplete((answer, failure) -> onAnswer(answer, failure, sent));
   }
 
-  private void onAnswer(
-      @Nullable RenewAnswer answer,
-      @Nullable Throwable failure,
-      long sentNanos,
-      long sentWallMillis) {
+  private void onAnswer(@Nullable RenewAnswer answer, @Nullable Throwable failure, Reading sent) {
     mutex.lock();
     try {
       unanswered--;
@@ -140,7 +148,7 @@ final class Renewal {
     } finally {
       mutex.unlock();
     }
-    long tookNanos = context.time().nanos() - sentNanos;
+    long tookNanos = context.time().nanos() - sent.nanos();
     boolean renewed = failure == null && answer == RenewAnswer.RENEWED;
     Duration took = Duration.ofNanos(tookNanos);
     Flight.renewed(session.id(), renewed, took);
@@ -149,10 +157,27 @@ final class Renewal {
       timer.schedule(this::attempt, pauseNanos);
     } else if (renewed) {
       timer.schedule(this::attempt, periodNanos - tookNanos);
-      long fromNanos = session.renewedFrom(sentNanos);
-      outcome.onRenewed(fromNanos, sentWallMillis - (sentNanos - fromNanos) / 1_000_000);
+      long fromNanos = session.renewedFrom(sent.nanos());
+      // Counting back from the sending would hide a suspension in between from the lease clock.
+      Reading base = lastReadingUpTo(fromNanos, sent);
+      outcome.onRenewed(fromNanos, base.wallMillis() + (fromNanos - base.nanos()) / 1_000_000);
     } else {
       outcome.onGone();
+    }
+  }
+
+  /** Drops the readings before it: a renewal that counts from earlier extends nothing. */
+  private Reading lastReadingUpTo(long nanos, Reading sent) {
+    mutex.lock();
+    try {
+      Reading last = readings.removeFirst();
+      while (!readings.isEmpty() && nanos - readings.getFirst().nanos() >= 0) {
+        last = readings.removeFirst();
+      }
+      readings.addFirst(last);
+      return nanos == sent.nanos() ? sent : last;
+    } finally {
+      mutex.unlock();
     }
   }
 }

@@ -88,6 +88,27 @@ class StoreRequestTest {
     assertThat(store.released).isEmpty();
   }
 
+  @Test
+  void renewalThatCountsFromBeforeASuspension_confirmsNothing() {
+    store.renewalLag = Duration.ofMillis(50);
+    EngineLease lease = acquire();
+    time.pass(Duration.ofMillis(100));
+    time.suspend(TTL.dividedBy(2));
+    Waiter heldBack =
+        Waiter.calling(
+            AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false),
+            () -> {});
+    new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "other")).enter(heldBack);
+
+    time.pass(Duration.ofMillis(1));
+    assertThat(lease.held(time.nanos())).isFalse();
+    assertThat(heldBack.state()).isEqualTo(Waiter.State.WAITING);
+
+    time.pass(TTL.dividedBy(2));
+    assertThat(lease.held(time.nanos())).isTrue();
+    assertThat(heldBack.state()).isEqualTo(Waiter.State.GIVEN);
+  }
+
   static Stream<RequestAnswer> otherAnswers() {
     return Stream.of(
         new RequestAnswer.Granted(new Grant(8, false)),
@@ -256,6 +277,7 @@ class StoreRequestTest {
     private volatile RequestAnswer answer = GRANT;
     private final List<String> calls = new ArrayList<>();
     private boolean manual;
+    private Duration renewalLag = Duration.ZERO;
     private SessionListener listener;
     private CompletableFuture<Object> inFlight = done(null);
     private Object usual;
@@ -285,6 +307,11 @@ class StoreRequestTest {
     public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
       released.add(id);
       return respond("release", new ReleaseAnswer(ReleaseAnswer.Outcome.NOT_HOLDING, false));
+    }
+
+    @Override
+    public long renewedFrom(long sentNanos) {
+      return sentNanos - renewalLag.toNanos();
     }
 
     @Override
