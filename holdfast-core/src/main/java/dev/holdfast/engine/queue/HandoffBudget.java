@@ -21,7 +21,7 @@ final class HandoffBudget {
     sequence = given.sequence();
     grantedNanos = nowNanos;
     othersWait = false;
-    // A notification can overtake the grant, and the store does not repeat it.
+    // A notification can overtake the grant, and is not repeated before the waiter polls.
     if (given.othersWait() || waiterReported) {
       othersWait(nowNanos);
     }
