@@ -25,6 +25,8 @@ public final class InProcessServer extends ZooKeeperServer implements AutoClosea
     super(folder.toFile(), folder.toFile(), 100);
     this.folder = folder;
     setMaxSessionTimeout(86_400_000);
+    // A server id above 127 makes session ids negative. The ensembles cover positive ones.
+    setCreateSessionTrackerServerId(200);
     connections =
         ServerCnxnFactory.createFactory(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

@@ -102,7 +102,11 @@ record QueueListing(
           node.version(),
           text);
     }
-    return new QueueEntry(
-        name.id(), path, node.stat().getEphemeralOwner(), czxid, node.version(), text);
+    // Servers with an id above 127 issue negative session ids, which the text parses as no owner.
+    long owner = node.stat().getEphemeralOwner();
+    Optional<EntryText.Minimum> minimum =
+        text.minimum()
+            .map(hold -> new EntryText.Minimum(hold.sequence(), owner, hold.endsMillis()));
+    return new QueueEntry(name.id(), path, owner, czxid, node.version(), text.withMinimum(minimum));
   }
 }
