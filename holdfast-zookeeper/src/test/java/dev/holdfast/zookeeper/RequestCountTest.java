@@ -60,4 +60,14 @@ class RequestCountTest extends ServerFixture {
     all.keySet().removeIf(watched -> !watched.startsWith(path("k")));
     return all;
   }
+
+  /** Otherwise the write could overtake the ping response that it vouches for. */
+  @Test
+  void renewalInAnEnsemble_syncsBeforeItWrites() throws Exception {
+    server.setZxid(1L << 32);
+    client("ttl=5s").lock("k").acquire(WAIT);
+    List<Integer> requests = recordRequests();
+    await(() -> Collections.frequency(requests, OpCode.multi) >= 2);
+    assertThat(List.copyOf(requests)).containsSubsequence(OpCode.multi, OpCode.sync, OpCode.multi);
+  }
 }

@@ -3,16 +3,20 @@ package dev.holdfast.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockSummary;
+import dev.holdfast.RevokeMode;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Token;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
@@ -129,5 +133,44 @@ class ServerLimitsTest extends ServerFixture {
     await(tooLarge::isCompletedExceptionally);
     assertThat(semaphore.inspect().holders()).hasSameSizeAs(held);
     assertThat(semaphore.inspect().queue()).isEmpty();
+  }
+
+  @Test
+  void holderWithANegativeSessionId_isNotMistakenForItsMinimumHold() throws Exception {
+    Lease lease = client().lock("k").atLeast(Duration.ofHours(1)).acquire(WAIT);
+    assertThat(server.tree().getSessions()).isNotEmpty().allMatch(id -> id < 0);
+    LockClient other = client();
+    CompletableFuture<Boolean> overlapped =
+        other.lock("k").acquireAsync(WAIT).thenApply(next -> lease.isHeld());
+    other.revoke("k", lease.fencingToken(), RevokeMode.LEASE, WAIT);
+    assertThat(overlapped.get()).isFalse();
+  }
+
+  @Test
+  void latchWaiters_countTowardsTheNodesOfASession() throws Exception {
+    LockClient client = client(QUIET + "&maxBuffer=16384");
+    List<DistributedCountDownLatch> latches =
+        IntStream.range(0, 5).mapToObj(i -> client.countDownLatch("/".repeat(1000) + i)).toList();
+    latches.forEach(latch -> latch.trySetCount(1));
+    List<CompletableFuture<Void>> waits =
+        latches.stream().limit(4).map(DistributedCountDownLatch::awaitAsync).toList();
+    await(() -> server.tree().getEphemeralsCount() == 2 + 4);
+    assertThatThrownBy(() -> latches.get(4).awaitAsync().get(10, TimeUnit.SECONDS))
+        .hasCauseInstanceOf(StoreRefusedException.class)
+        .hasMessageContaining("use more clients");
+    assertThat(server.tree().getEphemeralsCount()).isEqualTo(2 + 4);
+    latches.get(0).countDown();
+    assertThat(waits.get(0)).succeedsWithin(WAIT);
+    client.lock("/".repeat(1000)).acquire(WAIT).close();
+  }
+
+  @Test
+  void namesThatZooKeeperReserves_areOrdinaryLocks() {
+    List<String> names = List.of(".", "..", "%2E", "/", "//", "zookeeper", "lock-0000000001");
+    LockClient holder = client();
+    LockClient other = client();
+    assertThat(names).allMatch(name -> holder.lock(name).tryLock());
+    assertThat(names).noneMatch(name -> other.lock(name).tryLock());
+    assertThat(other.list("*")).extracting(LockSummary::name).hasSameElementsAs(names);
   }
 }

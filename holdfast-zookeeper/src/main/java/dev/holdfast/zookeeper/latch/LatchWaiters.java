@@ -10,6 +10,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.queue.NodeBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,12 +31,14 @@ public final class LatchWaiters implements Watcher {
   private record Wait(long round, String state, String marker, String path) {}
 
   private final Calls calls;
+  private final NodeBudget budget;
   private final SessionListener events;
   private final Map<RequestId, Wait> waits = new ConcurrentHashMap<>();
 
   /** Creates the waiters of a session. */
-  public LatchWaiters(Calls calls, SessionListener events) {
+  public LatchWaiters(Calls calls, NodeBudget budget, SessionListener events) {
     this.calls = calls;
+    this.budget = budget;
     this.events = events;
   }
 
@@ -53,6 +56,9 @@ public final class LatchWaiters implements Watcher {
     }
     if (wait == null) {
       return completedFuture(true);
+    }
+    if (before == null && !budget.reserve(id, wait.path())) {
+      return CompletableFuture.failedFuture(budget.exhausted());
     }
     waits.put(id, wait);
     return calls
@@ -109,7 +115,9 @@ public final class LatchWaiters implements Watcher {
         .delete(wait.path(), Calls.ANY_VERSION, deadlineNanos)
         .thenApply(
             deleted -> {
-              waits.remove(id, wait);
+              if (waits.remove(id, wait)) {
+                budget.free(id);
+              }
               return deleted;
             });
   }

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * one transaction, which its servers cannot read if the paths exceed {@code jute.maxbuffer}.
  * Thread-safe.
  */
-final class NodeBudget {
+public final class NodeBudget {
   // The counter and the length field of a path.
   private static final int OVERHEAD_BYTES = 16;
 
@@ -31,10 +31,10 @@ final class NodeBudget {
   }
 
   /** Registers a new request; false if the session has too many. */
-  boolean reserve(RequestId id, String path) {
+  public boolean reserve(RequestId id, String path) {
     int bytes = (options.chroot() + path).getBytes(UTF_8).length + OVERHEAD_BYTES;
     sizes.put(id, bytes);
-    // A tenth is left for the nodes of the session itself and of latches.
+    // A tenth is left for the session's own nodes and the transaction's header.
     if (total.addAndGet(bytes) > options.maxBuffer() * 9L / 10) {
       free(id);
       return false;
@@ -42,16 +42,18 @@ final class NodeBudget {
     return true;
   }
 
-  void free(RequestId id) {
+  /** Unregisters a request that has no node. */
+  public void free(RequestId id) {
     Integer bytes = sizes.remove(id);
     if (bytes != null) {
       total.addAndGet(-bytes);
     }
   }
 
-  CallException exhausted() {
+  /** The refusal of a request that does not fit. */
+  public CallException exhausted() {
     return CallException.refused(
-        "this client holds or awaits %s locks, as many as one session can with a jute.maxbuffer of %s bytes; use more clients, or raise the limit on all servers and here"
+        "this client holds or awaits %s locks and latches, as many as one session can with a jute.maxbuffer of %s bytes; use more clients, or raise the limit on all servers and here"
             .formatted(sizes.size(), options.maxBuffer()));
   }
 }

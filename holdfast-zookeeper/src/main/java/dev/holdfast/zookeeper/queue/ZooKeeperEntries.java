@@ -46,6 +46,11 @@ public final class ZooKeeperEntries implements EntryStore {
     this.watches = new QueueWatches(calls);
   }
 
+  /** The limit on this session's nodes, which latch waiters share. */
+  public NodeBudget budget() {
+    return budget;
+  }
+
   @Override
   public long session() {
     return calls.session();

@@ -5,15 +5,18 @@ import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.zookeeper.Op;
 
 /** Renews a session through the quorum. Thread-safe. */
 final class Heartbeat {
   private final Calls calls;
+  private final boolean standalone;
   private final Duration timeout;
   private final TimeSource time;
   private final LivenessProof proof;
@@ -27,8 +30,9 @@ final class Heartbeat {
    * The Apache client's pings keep a session alive forever, so {@code onIdle} must end one that is
    * no longer renewed.
    */
-  Heartbeat(Calls calls, Runnable onIdle) {
+  Heartbeat(Calls calls, boolean standalone, Runnable onIdle) {
     this.calls = calls;
+    this.standalone = standalone;
     this.timeout = calls.handle().sessionTimeout();
     this.time = calls.context().time();
     this.onIdle = onIdle;
@@ -71,12 +75,14 @@ final class Heartbeat {
     long sentNanos = time.nanos();
     lastSentNanos = sentNanos;
     NodePaths paths = calls.paths();
-    return calls
-        .multi(
-            List.of(
-                Op.check(paths.session(calls.session()), Calls.ANY_VERSION),
-                Calls.touch(paths.sessions())),
-            deadlineNanos)
+    Supplier<CompletableFuture<WriteResult>> write =
+        () ->
+            calls.multi(
+                List.of(
+                    Op.check(paths.session(calls.session()), Calls.ANY_VERSION),
+                    Calls.touch(paths.sessions())),
+                deadlineNanos);
+    return (standalone ? write.get() : calls.synced(deadlineNanos, write))
         .whenComplete(
             (result, failure) -> {
               if (CallException.isConnectionLoss(failure)) {

@@ -11,9 +11,11 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A committed write proves that the session is alive, but does not extend it: a follower reports
  * its clients' activity only when the leader pings it, every half tick. A session timeout is at
- * least two ticks. Ping responses and writes share one FIFO channel, so a write vouches for
- * requests that were answered a quarter of the timeout before it was sent. A reconnect restarts the
- * timeout at the leader directly.
+ * least two ticks. A renewal is a sync and then a write, on the FIFO channel that also carries the
+ * pings: the sync returns after the follower has responded to all earlier pings, and the write
+ * commits after the leader has those responses. A renewal therefore vouches for requests that were
+ * answered a quarter of the timeout before it began. A reconnect restarts the timeout at the leader
+ * directly.
  *
  * <p>Called on the event thread and the timer; the monitor guards all state.
  */

@@ -66,10 +66,10 @@ public final class ZooKeeperSession extends OrderedSession {
     this.sessions = sessions;
     this.ttl = calls.handle().sessionTimeout();
     this.standalone = LivenessProof.isStandalone(zxid);
-    this.heartbeat = new Heartbeat(calls, this::expireIdle);
+    this.heartbeat = new Heartbeat(calls, standalone, this::expireIdle);
     this.inbox = new Inbox(calls, this);
     this.holds = new MinimumHolds(calls);
-    this.latches = new LatchWaiters(calls, events());
+    this.latches = new LatchWaiters(calls, entries.budget(), events());
   }
 
   void start() {
