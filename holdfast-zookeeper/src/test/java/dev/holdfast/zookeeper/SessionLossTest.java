@@ -4,19 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Disconnects, expiry and lost responses (C012, C013, C036, C042, C043, C146). */
+/** Disconnects, expiry and lost responses (C012, C013, C036, C042, C043, C100, C146). */
 class SessionLossTest extends ServerFixture {
   @Test
   void shortDisconnect_keepsTheLease() throws Exception {
@@ -116,5 +120,43 @@ class SessionLossTest extends ServerFixture {
     first.close();
     second.close();
     await(() -> server.getSessionTracker().globalSessions().isEmpty());
+  }
+
+  @Test
+  void waiterThatMovesToANewSession_doesNotHoldThroughItsOldNode() throws Exception {
+    Lease holder = client().lock("k").acquire(WAIT);
+    LockClient client = client();
+    CompletableFuture<Lease> waiting = client.lock("k").acquireAsync(WAIT);
+    awaitChildren(path("k"), 2);
+    long old =
+        children(path("k")).stream()
+            .flatMap(name -> EntryName.parse(name).stream())
+            .max(Comparator.comparingInt(EntryName::counter))
+            .orElseThrow()
+            .session();
+    raw().delete("/hf/session/" + NodePaths.sessionId(old), -1);
+    awaitChildren(path("k"), 3);
+    holder.close();
+    long oldToken = client.lock("k").inspect().holders().get(0).fencingToken();
+    assertThat(waiting).isNotDone();
+    server.expire(old);
+    assertThat(waiting.get().fencingToken()).isGreaterThan(oldToken);
+  }
+
+  @Test
+  @Tag("slow")
+  void lostResponses_neitherLeakNorAddPermits() throws Exception {
+    TcpProxy proxy = proxy();
+    DistributedSemaphore semaphore = client(proxy.port(), QUIET).semaphore("k");
+    semaphore.trySetPermits(2);
+    AtomicBoolean lost = loseNextResponse(proxy);
+    Permits permit = semaphore.acquire(1, WAIT);
+    assertThat(lost).isTrue();
+    assertThat(semaphore.availablePermits()).isEqualTo(1);
+    lost = loseNextResponse(proxy);
+    semaphore.addPermits(1);
+    assertThat(lost).isTrue();
+    permit.close();
+    assertThat(semaphore.availablePermits()).isEqualTo(3);
   }
 }
