@@ -13,7 +13,7 @@ Further ones       the arguments of each operation's own script, from the reques
 Returns a list: the replies in order. An operation whose reply is empty or missing must be sent on
         its own, which also reports its error, if any
 
-Complexity  O(n) with n operations; stops after examining 1,000 waiters and sharers
+Complexity  O(n) with n operations; only releases run after examining 1,000 waiters and sharers
 Called by   BatchLocks
 Keeps       An error affects only its operation. Out of memory, only releases run: after their
             writes, Redis would no longer reject new requests.
@@ -35,7 +35,8 @@ local replies, from, zero = {}, 4, string.byte('0')
 local function run(acquire, release)
   for k = #replies + 1, #sizes do
     local size, ok, reply = string.byte(sizes, k) - zero, false, nil
-    if (writable or size == 1) and shard.examined < 1000 then
+    -- A postponed release would be overtaken by the next call, which may close the session.
+    if size == 1 or writable and shard.examined < 1000 then
       local record, queue, waiters, holders = unpack(KEYS, 4 * k - 2, 4 * k + 1)
       local request, about, units, patience, duration = unpack(ARGV, from, from + size - 1)
       ok, reply = pcall(size == 1 and release or acquire, record, queue, waiters, holders, request,

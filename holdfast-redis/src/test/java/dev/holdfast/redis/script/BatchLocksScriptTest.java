@@ -155,13 +155,14 @@ class BatchLocksScriptTest {
   }
 
   @Test
-  void expensiveOperations_endTheBatchEarly() {
+  void workLimit_postponesAcquires_butNoRelease() {
     stage.held("r", "s");
     for (int i = 0; i < 50; i++) {
       stage.waits("not-listening-" + i, "s");
     }
-    List<String> replies = batch("s 3", IntStream.range(0, 30).mapToObj(i -> "n r").toList());
-    assertThat(replies.subList(0, 20)).doesNotContain("");
-    assertThat(replies.subList(20, 30)).containsOnly("");
+    List<String> replies =
+        batch("s 3", IntStream.range(0, 30).mapToObj(i -> i < 25 ? "n r" : "a q t").toList());
+    assertThat(replies.subList(0, 25)).doesNotContain("");
+    assertThat(replies.subList(25, 30)).containsOnly("");
   }
 }
