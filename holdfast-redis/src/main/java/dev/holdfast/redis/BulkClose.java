@@ -5,9 +5,15 @@ import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.CloseSession;
 import dev.holdfast.redis.script.ReleaseLock;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.Futures;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,15 +23,20 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the waiters of locks that were freed by closing their session instead of one by one.
+ * Cleans up after locks that were freed by closing their session instead of one by one.
  *
- * <p>The caller releases the locks that it knows to be contended. A request may queue after that
- * decision, and would only be granted at its next poll. So the latest notifications of waiters are
- * kept, and the locks that they name are released afterwards, from a short-lived session.
+ * <p>A short-lived session releases them, because no other client may ever sweep their keys. That
+ * also serves requests that queued during the close. The time may not suffice for all locks, so
+ * those named by the latest notifications of waiters come first.
  *
  * <p>Runs on network threads; the ring and its position are atomic.
  */
 final class BulkClose {
+  private static final Logger LOGGER = System.getLogger(BulkClose.class.getName());
+
+  /** Less than a closing client waits for its sessions. */
+  private static final Duration TIME_MAX = Duration.ofSeconds(2);
+
   private static final int NOTIFICATIONS_KEPT = 1024;
   private static final String WAIT = "wait ";
 
@@ -40,32 +51,63 @@ final class BulkClose {
     }
   }
 
-  /** To be called once the session is closed and its last message has arrived. */
-  CompletionStage<Void> handOff(StoreParts parts, Link link, Iterable<Known> unreleased) {
-    List<Known> contended = contended(unreleased);
-    if (contended.isEmpty()) {
+  /**
+   * To be called once the session is closed and its last message has arrived. Never fails: the
+   * locks are already free.
+   */
+  CompletionStage<Void> cleanUp(StoreParts parts, Link link, Iterable<Known> unreleased) {
+    long deadlineNanos = parts.context.time().nanos() + TIME_MAX.toNanos();
+    Iterator<Known> locks = contendedFirst(unreleased);
+    if (!locks.hasNext()) {
       return CompletableFuture.completedFuture(null);
     }
     Caller caller = link.caller(parts.ids.next());
+    Releases releases = new Releases(parts, link, caller, deadlineNanos);
     return Opening.open(parts, link, caller.session(), Duration.ofSeconds(30))
-        .thenCompose(
-            opened ->
-                CompletableFuture.allOf(
-                    contended.stream()
-                        .map(
-                            held ->
-                                ReleaseLock.call(
-                                    link,
-                                    parts.keys.lock(held.resource()),
-                                    caller,
-                                    held.id().value()))
-                        .map(CompletionStage::toCompletableFuture)
-                        .toArray(CompletableFuture<?>[]::new)))
+        .thenCompose(opened -> releases.inChunks(locks))
         .thenCompose(released -> CloseSession.call(link, parts.keys, caller))
-        .thenAccept(closed -> {});
+        .handle(
+            (closed, failure) -> {
+              if (failure != null) {
+                LOGGER.log(
+                    Level.DEBUG, "Leaving the keys of a closed session to the sweep", failure);
+              }
+              return null;
+            });
   }
 
-  private List<Known> contended(Iterable<Known> unreleased) {
+  /** One chunk is in flight at a time, so only one thread uses the iterator. */
+  private record Releases(StoreParts parts, Link link, Caller caller, long deadlineNanos) {
+    CompletionStage<Void> inChunks(Iterator<Known> locks) {
+      List<Known> chunk = new ArrayList<>();
+      while (chunk.size() < NOTIFICATIONS_KEPT && locks.hasNext()) {
+        chunk.add(locks.next());
+      }
+      return Futures.forEach(chunk, this::release)
+          .thenCompose(
+              released ->
+                  locks.hasNext() && inTime()
+                      ? inChunks(locks)
+                      : CompletableFuture.completedFuture(null));
+    }
+
+    private CompletionStage<Void> release(Known held) {
+      return ReleaseLock.call(link, parts.keys.lock(held.resource()), caller, held.id().value())
+          .thenCompose(
+              answer ->
+                  answer instanceof ReleaseLock.Answer.Done done
+                          && done.after() == ReleaseLock.After.MORE
+                          && inTime()
+                      ? release(held)
+                      : CompletableFuture.completedFuture(null));
+    }
+
+    private boolean inTime() {
+      return parts.context.time().nanos() - deadlineNanos < 0;
+    }
+  }
+
+  private Iterator<Known> contendedFirst(Iterable<Known> unreleased) {
     Set<String> notified = new HashSet<>();
     for (int i = 0; i < NOTIFICATIONS_KEPT; i++) {
       String message = ring.get(i);
@@ -73,14 +115,17 @@ final class BulkClose {
         notified.addAll(List.of(message.substring(WAIT.length()).split(" ", -1)));
       }
     }
-    List<Known> contended = new ArrayList<>();
-    if (!notified.isEmpty()) {
-      for (Known held : unreleased) {
-        if (notified.contains(held.id().value())) {
-          contended.add(held);
-        }
+    if (notified.isEmpty()) {
+      return unreleased.iterator();
+    }
+    Deque<Known> ordered = new ArrayDeque<>();
+    for (Known held : unreleased) {
+      if (notified.contains(held.id().value())) {
+        ordered.addFirst(held);
+      } else {
+        ordered.addLast(held);
       }
     }
-    return contended;
+    return ordered.iterator();
   }
 }

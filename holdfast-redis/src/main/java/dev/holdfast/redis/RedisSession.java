@@ -330,7 +330,7 @@ final class RedisSession implements StoreSession {
                   return link.awaitMessages();
                 })
             .whenComplete((closed, failure) -> link.unsubscribe(parts.keys.channel(before.id())))
-            .thenCompose(closed -> parts.bulkClose.handOff(parts, link, unreleased)));
+            .thenCompose(closed -> parts.bulkClose.cleanUp(parts, link, unreleased)));
   }
 
   /** Calls over the present link; when the session has ended, the answer is known. */

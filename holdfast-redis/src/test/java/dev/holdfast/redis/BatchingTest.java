@@ -2,6 +2,7 @@ package dev.holdfast.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.RequestAnswer;
@@ -13,7 +14,6 @@ import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,15 +41,6 @@ class BatchingTest {
     server.close();
   }
 
-  /** Makes calls from the network thread, so that all are waiting when it sends the first. */
-  private <T> T together(Supplier<T> calls) throws Exception {
-    raw.resetStats();
-    raw.command("CLIENT", "PAUSE", "20000", "WRITE");
-    CompletionStage<T> made = peer.session().renew().thenApply(renewed -> calls.get());
-    raw.command("CLIENT", "UNPAUSE");
-    return Peer.get(made);
-  }
-
   private static List<CompletionStage<RequestAnswer>> acquire(Peer client, int count) {
     return IntStream.range(0, count)
         .mapToObj(i -> client.session().request(Peer.waiting("r" + i, "n" + i)))
@@ -64,14 +55,17 @@ class BatchingTest {
 
   @Test
   void waitingCalls_areSentInBoundedBatches() throws Exception {
-    assertGranted(together(() -> acquire(peer, 640)));
-    assertThat(raw.commandStats()).as("ten batches and the renewal").containsEntry("evalsha", 11L);
+    assertGranted(peer.together(raw, () -> acquire(peer, 640)));
+    assertThat(raw.commandStats())
+        .as("ten batches and the call before them")
+        .containsEntry("evalsha", 11L);
   }
 
   @Test
   void otherScripts_doNotOvertakeABatch() throws Exception {
     assertGranted(
-        together(
+        peer.together(
+            raw,
             () -> {
               List<CompletionStage<RequestAnswer>> replies = acquire(peer, 10);
               peer.session().close();
@@ -82,7 +76,7 @@ class BatchingTest {
   @Test
   void flushedScript_isSentAgain() throws Exception {
     raw.command("SCRIPT", "FLUSH");
-    assertGranted(together(() -> acquire(peer, 10)));
+    assertGranted(peer.together(raw, () -> acquire(peer, 10)));
     assertThat(raw.commandStats()).containsEntry("eval", 2L);
   }
 
@@ -90,7 +84,7 @@ class BatchingTest {
   @CsvSource({"LPUSH {hf:0}:l:n9 x, WRONGTYPE", "ACL SETUSER default resetkeys ~*[^9], NOPERM"})
   void error_reachesOnlyItsCaller(String command, String code) throws Exception {
     raw.command(command.split(" ", -1));
-    List<CompletionStage<RequestAnswer>> replies = together(() -> acquire(peer, 10));
+    List<CompletionStage<RequestAnswer>> replies = peer.together(raw, () -> acquire(peer, 10));
     assertGranted(replies.subList(0, 9));
     assertThatThrownBy(() -> Peer.get(replies.get(9)))
         .isInstanceOf(StoreRefusedException.class)
@@ -115,10 +109,46 @@ class BatchingTest {
                       .mapToObj(i -> new Known(new RequestId("r" + i), Peer.lock("n" + i), true))
                       .toList()));
 
-      assertThat(raw.commandStats()).containsEntry("evalsha", 4L);
+      assertThat((List<?>) raw.command("KEYS", "{hf:0}:l:*"))
+          .map(String::valueOf)
+          .containsExactlyInAnyOrder("{hf:0}:l:n1", "{hf:0}:l:n2");
+      assertThat(raw.commandStats().get("evalsha")).as("batched").isLessThan(250);
       peer.awaitEvents(SessionLog.Event.Granted.class, 1);
       assertThat(peer.request(Peer.once("x", "n2"))).isInstanceOf(RequestAnswer.Refused.class);
       assertThat(peer.request(Peer.once("y", "n3"))).isInstanceOf(RequestAnswer.Granted.class);
+    }
+  }
+
+  @Test
+  void closeHolding_succeeds_whenItsKeysCannotBeDeleted() throws Exception {
+    assertGranted(acquire(peer, 1));
+    raw.command("ACL", "SETUSER", "default", "-del");
+    Peer.get(
+        peer.session()
+            .closeHolding(List.of(new Known(new RequestId("r0"), Peer.lock("n0"), true))));
+    assertThat(Peer.get(peer.store().inspect(Peer.lock("n0"))).holders()).isEmpty();
+  }
+
+  @Test
+  void minReplicas_noGrantOfABatchIsReturnedBeforeItIsReplicated() throws Exception {
+    raw.command("CONFIG", "SET", "repl-diskless-sync-delay", "0");
+    try (RedisServer replica = RedisServer.builder().replicaOf(server).start()) {
+      server.awaitReplicas(1);
+      try (Peer confirming =
+          Peer.connect(server.uri() + Peer.PATIENT + "&minReplicas=1&minReplicasTimeout=1m", "b")) {
+        List<CompletionStage<RequestAnswer>> replies;
+        replica.pause();
+        try {
+          replies = confirming.together(raw, () -> acquire(confirming, 10));
+          await().until(() -> raw.info("clients").get("blocked_clients").equals("1"));
+          assertThat((List<?>) raw.command("KEYS", "{hf:0}:l:*")).hasSize(10);
+          assertThat(raw.commandStats().get("time")).as("batched").isLessThan(10);
+          assertThat(replies).noneMatch(reply -> reply.toCompletableFuture().isDone());
+        } finally {
+          replica.resume();
+        }
+        assertGranted(replies);
+      }
     }
   }
 }

@@ -16,12 +16,14 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.testing.server.RawRedis;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /** A client of a Redis as the engine is one: a store, a session, and what the store told. */
 final class Peer implements AutoCloseable {
@@ -115,6 +117,16 @@ final class Peer implements AutoCloseable {
         .atMost(ANSWER_WAIT_MAX)
         .ignoreExceptions()
         .until(() -> request(request), answer -> answer != null);
+  }
+
+  /** Makes calls from the network thread, so that all are waiting when it sends the first. */
+  <T> T together(RawRedis raw, Supplier<T> calls) throws Exception {
+    raw.resetStats();
+    raw.command("CLIENT", "PAUSE", "20000", "WRITE");
+    CompletionStage<T> made =
+        session.acknowledge(new RequestId("none")).thenApply(done -> calls.get());
+    raw.command("CLIENT", "UNPAUSE");
+    return get(made);
   }
 
   void awaitEvents(Class<? extends SessionLog.Event> kind, long count) {
