@@ -32,6 +32,8 @@ import dev.holdfast.testing.server.SlotMove;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -219,6 +221,62 @@ class ClusterTest {
         replica.resume();
         move.end();
       }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Moved.class)
+  void batch_inAMigratingSlot_changesNothing_andSucceedsAfterwards(Moved moved) throws Exception {
+    String name = name("batch-" + moved);
+    a.request(waiting("r1", name));
+    a.log.claim(held("r1", name));
+    List<Request> requests =
+        IntStream.range(0, 8)
+            .mapToObj(i -> once("b" + i, i == 0 ? name : name(name + "-" + i)))
+            .toList();
+    RedisServer from = primary();
+    RedisServer to = another(from);
+    SlotMove move = cluster.move(TABLE, from, to).begin();
+    try (RawRedis raw = from.raw()) {
+      // Blocks the network thread, so that the keys move after its last reply and before the batch.
+      List<CompletionStage<RequestAnswer>> replies =
+          b.together(
+              raw,
+              () -> {
+                switch (moved) {
+                  case NOTHING -> {}
+                  case SESSIONS -> move.keys(TABLE);
+                  case LOCK -> move.keys(record(name));
+                  case ALL -> move.end();
+                }
+                return requests.stream().map(b.session()::request).toList();
+              });
+      for (CompletionStage<RequestAnswer> reply : replies) {
+        assertThatThrownBy(() -> get(reply))
+            .isInstanceOf(StoreUnavailableException.class)
+            .matches(
+                failure ->
+                    moved == Moved.ALL || b.store().isMoving((StoreUnavailableException) failure));
+      }
+      if (moved != Moved.ALL) {
+        assertThat(raw.info("commandstats").get("cmdstat_evalsha"))
+            .as("the batch, then each call")
+            .contains("rejected_calls=9,");
+      }
+    } finally {
+      if (moved != Moved.ALL) {
+        move.end();
+      }
+    }
+    assertThat(b.requestUntilAnswered(requests.get(0))).isEqualTo(new Refused());
+    assertThat(releaseUntilAnswered(a, "r1", name)).isEqualTo(Outcome.RELEASED);
+    try (RawRedis raw = to.raw()) {
+      assertThat((List<?>) raw.command("KEYS", record(name) + "*")).isEmpty();
+      for (CompletionStage<RequestAnswer> reply :
+          b.together(raw, () -> requests.stream().map(b.session()::request).toList())) {
+        assertThat(get(reply)).isInstanceOf(Granted.class);
+      }
+      assertThat(raw.commandStats().get("time")).as("batched").isLessThan(8);
     }
   }
 

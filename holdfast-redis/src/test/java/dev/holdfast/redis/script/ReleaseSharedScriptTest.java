@@ -191,4 +191,25 @@ class ReleaseSharedScriptTest {
     assertThat(release("s", "r")).isEqualTo("released held");
     assertThat(stage.sharers()).containsOnlyKeys("r1");
   }
+
+  @ParameterizedTest
+  @CsvSource({"all, false", "all, true", "1, false", "1, true", "free, false"})
+  void expiredSharer_whoseUnitsWereGrantedAgain_isNotReportedReleased(
+      String units, boolean releasedAgain) {
+    if (!units.equals("all")) {
+      stage.semaphore().permits(1);
+    }
+    stage.session("s").session("t").shares("r", "s", 1).expired("s");
+    assertThat(
+            (String)
+                stage.run(
+                    Script.REQUEST_LOCK, stage.lock().forRequests(), "t", "3", "q", "", units))
+        .matches("(granted|shared) .*");
+    if (releasedAgain) {
+      assertThat(release("t", "q")).isEqualTo("released free");
+    }
+    Map<String, String> before = stage.everything();
+    assertThat(release("s", "r")).isEqualTo("gone");
+    assertThat(stage.everything()).isEqualTo(before);
+  }
 }

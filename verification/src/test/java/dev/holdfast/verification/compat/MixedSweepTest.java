@@ -44,6 +44,25 @@ class MixedSweepTest {
     }
   }
 
+  @Test
+  void closeWithManyLocks_servesReleasedWaiters() throws Exception {
+    try (RedisServer server = RedisServer.start();
+        LockClient released = Version.RELEASED.connect(uri(server));
+        LockClient current = LockClient.connect(uri(server))) {
+      for (int i = 0; i < 1100; i++) {
+        var unused = current.lock("k" + i).acquire(ZERO);
+      }
+      Future<Lease> queued = released.lock("k0").acquireAsync();
+      await().until(() -> current.lock("k0").inspect().queue().size() == 1);
+      Future<Lease> racing = released.lock("k1").acquireAsync();
+      current.close();
+      // The TTL puts the fallback poll beyond these waits.
+      queued.get(30, TimeUnit.SECONDS).close();
+      racing.get(30, TimeUnit.SECONDS).close();
+      assertThat(released.lock("k2").tryAcquire(ZERO)).isPresent();
+    }
+  }
+
   private static String uri(RedisServer server) {
     return server.uri() + "?ttl=10m&timeout=30s&connectTimeout=1m";
   }
