@@ -171,12 +171,12 @@ public final class SvgPicture {
     for (int i = 1; i < Style.HOLDERS; i++) {
       svg.rect(x + 8 * (i - 1), top - 9, 7, 11, "holder" + ('A' + i) % Style.HOLDERS);
     }
-    x = legendBar(x + 16, top, "holder" + 'A' % Style.HOLDERS, "has it, says the store");
+    x = legendBar(x + 16, top, "holder" + 'A' % Style.HOLDERS, "holder, per lock store");
     x = legendBar(x, top, "stopped", "process stopped");
-    legendBar(x, top, "both", "two believe that they have it");
+    legendBar(x, top, "both", "two holders at once");
     x = legendMark(10, top + 20, "writes", "write");
-    x = legendMark(x, top + 20, "damages", "write over what it has not seen");
-    legendMark(x, top + 20, "refused", "refused, or told of the loss");
+    x = legendMark(x, top + 20, "damages", "write that causes a lost update");
+    legendMark(x, top + 20, "refused", "write rejected, or lease lost");
   }
 
   private double legendBar(double x, double y, String style, String text) {
