@@ -80,8 +80,8 @@ class UnreachableServerTest {
       String at = "127.0.0.1:" + silent.getLocalPort();
       assertUnreachable(
           scheme + "://" + at + "?connectTimeout=300ms",
-          "Redis at %s can't be reached: no answer in 300ms; check the address, %s"
-              .formatted(at, hint == null ? "and the network" : "the network, " + hint));
+          "Redis at %s can't be reached: no answer in 300ms; check the address%s"
+              .formatted(at, hint == null ? " and the network" : ", the network, " + hint));
     }
   }
 
