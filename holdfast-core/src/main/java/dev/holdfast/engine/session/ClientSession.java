@@ -401,7 +401,9 @@ public final class ClientSession implements SessionListener {
     missing.forEach(id -> members.tell(id, member -> member.onMissing(DetectedBy.RECONNECT)));
     // What the wall clock showed when it was sent, if it was not stepped since.
     long sinceMillis = (context.time().nanos() - sentNanos) / 1_000_000;
-    boolean news = confirmed(sentNanos, context.time().wallMillis() - sinceMillis);
+    long sentWallMillis = context.time().wallMillis() - sinceMillis;
+    // The attach may have been sent before a suspension, so only a renewal resolves one.
+    boolean news = !clock.doubtful() && confirmed(sentNanos, sentWallMillis);
     for (Phase phase : Phase.values()) {
       for (SessionMember member : members.all()) {
         member.onAttached(phase, processChanged);

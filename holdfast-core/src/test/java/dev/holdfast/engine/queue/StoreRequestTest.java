@@ -109,6 +109,21 @@ class StoreRequestTest {
     assertThat(heldBack.state()).isEqualTo(Waiter.State.GIVEN);
   }
 
+  @Test
+  void attachSentBeforeASuspension_confirmsNothing() {
+    EngineLease lease = acquire();
+    time.pass(Duration.ofMillis(100));
+    long sentNanos = time.nanos();
+    time.suspend(TTL.dividedBy(2));
+    store.renewal = new CompletableFuture<>();
+
+    store.listener.onAttached(sentNanos, false, Set.of());
+    assertThat(lease.held(time.nanos())).isFalse();
+
+    store.renewal.complete(RenewAnswer.RENEWED);
+    assertThat(lease.held(time.nanos())).as("after a renewal").isTrue();
+  }
+
   static Stream<RequestAnswer> otherAnswers() {
     return Stream.of(
         new RequestAnswer.Granted(new Grant(8, false)),
@@ -277,6 +292,7 @@ class StoreRequestTest {
     private volatile RequestAnswer answer = GRANT;
     private final List<String> calls = new ArrayList<>();
     private boolean manual;
+    private CompletableFuture<RenewAnswer> renewal = done(RenewAnswer.RENEWED);
     private Duration renewalLag = Duration.ZERO;
     private SessionListener listener;
     private CompletableFuture<Object> inFlight = done(null);
@@ -316,7 +332,7 @@ class StoreRequestTest {
 
     @Override
     public CompletionStage<RenewAnswer> renew(List<Known> held) {
-      return done(RenewAnswer.RENEWED);
+      return renewal;
     }
 
     @Override
