@@ -108,7 +108,7 @@ final class ClientLifecycle {
       // Sent right behind the releases and executed after them: whatever they missed is free.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
       keepers.forEach(keeper -> open.add(keeper.close()));
-      await("ending sessions", sessions, Math.max(limitNanos, time.nanos() + LAST_STEP_NANOS));
+      await("ending sessions", sessions, time.nanos() + CLOSE_NANOS);
       open.addAll(releases.finish());
       disconnect(open, limitNanos);
     }
