@@ -6,9 +6,10 @@ import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.util.Random;
-import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.RepetitionInfo;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random commands, one after the other, to the store and to the model of what a store does: both
@@ -26,25 +27,33 @@ final class ModelContract {
     this.arena = arena;
   }
 
-  @RepeatedTest(12)
+  /** Sixteen, scaled by {@code -Dseeds} like the simulations' 300. */
+  static IntStream seeds() {
+    return IntStream.rangeClosed(1, Math.max(3, 16 * Integer.getInteger("seeds", 300) / 300));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
   @Needs(Capability.PLACES)
-  void mutex_isWhatTheModelSays(RepetitionInfo repetition) {
+  void mutex_isWhatTheModelSays(int seed) {
     new ModelRun(arena, arena.resource(), false, random -> Request.ALL)
-        .play(new Random(repetition.getCurrentRepetition()), COMMANDS);
+        .play(new Random(seed), COMMANDS);
   }
 
-  @RepeatedTest(16)
+  @ParameterizedTest
+  @MethodSource("seeds")
   @Needs(Capability.UNITS)
-  void readersAndWriters_areWhatTheModelSays(RepetitionInfo repetition) {
+  void readersAndWriters_areWhatTheModelSays(int seed) {
     new ModelRun(arena, arena.resource(), true, random -> random.nextInt(3) == 0 ? Request.ALL : 1)
-        .play(new Random(repetition.getCurrentRepetition()), COMMANDS);
+        .play(new Random(seed), COMMANDS);
   }
 
-  @RepeatedTest(16)
+  @ParameterizedTest
+  @MethodSource("seeds")
   @Needs(Capability.UNITS)
-  void semaphore_isWhatTheModelSays(RepetitionInfo repetition) {
+  void semaphore_isWhatTheModelSays(int seed) {
     // Up to five of about four permits, now and then all that is free.
     new ModelRun(arena, arena.semaphore(), true, random -> random.nextInt(6))
-        .play(new Random(repetition.getCurrentRepetition()), COMMANDS);
+        .play(new Random(seed), COMMANDS);
   }
 }
