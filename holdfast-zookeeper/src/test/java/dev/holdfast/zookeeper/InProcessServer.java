@@ -7,8 +7,10 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.server.ContainerManager;
 import org.apache.zookeeper.server.DataTree;
 import org.apache.zookeeper.server.Request;
@@ -20,6 +22,8 @@ public final class InProcessServer extends ZooKeeperServer implements AutoClosea
   private final Path folder;
   private final ServerCnxnFactory connections;
   private volatile Consumer<Request> observer = request -> {};
+  private volatile CompletableFuture<Runnable> delayed =
+      CompletableFuture.completedFuture(() -> {});
 
   private InProcessServer(Path folder) throws IOException {
     super(folder.toFile(), folder.toFile(), 100);
@@ -56,10 +60,18 @@ public final class InProcessServer extends ZooKeeperServer implements AutoClosea
     observer = next;
   }
 
+  /** Holds back the next transaction, until the result is run. */
+  public CompletableFuture<Runnable> delayNextTransaction() {
+    delayed = new CompletableFuture<>();
+    return delayed;
+  }
+
   @Override
   public void submitRequestNow(Request request) {
     observer.accept(request);
-    super.submitRequestNow(request);
+    if (request.type != OpCode.multi || !delayed.complete(() -> super.submitRequestNow(request))) {
+      super.submitRequestNow(request);
+    }
   }
 
   /** Runs one pass of the server's container cleanup. */

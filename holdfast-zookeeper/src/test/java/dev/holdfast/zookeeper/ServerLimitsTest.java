@@ -173,4 +173,35 @@ class ServerLimitsTest extends ServerFixture {
     assertThat(names).noneMatch(name -> other.lock(name).tryLock());
     assertThat(other.list("*")).extracting(LockSummary::name).hasSameElementsAs(names);
   }
+
+  @Test
+  void shorterTimeoutAfterAReconnect_endsTheSession() throws Exception {
+    var proxy = proxy();
+    Lease lease = client(proxy.port(), QUIET).lock("k").acquire(WAIT);
+    server.setMaxSessionTimeout(300_000);
+    proxy.cutClientSide();
+    await(() -> !lease.isHeld());
+    assertThat(children(path("k"))).hasSize(1);
+  }
+
+  @Test
+  void numberOnlyWrite_doesNotOverwriteARecreatedSemaphore() throws Exception {
+    String name = "s".repeat(1000);
+    DistributedSemaphore semaphore = client().semaphore(name);
+    semaphore.trySetPermits(40);
+    for (int i = 0; i < 10; i++) {
+      semaphore.acquire(1, WAIT);
+    }
+    LockClient slow = client(QUIET + "&maxBuffer=16384");
+    slow.lock("k").acquire(WAIT).close();
+    CompletableFuture<Runnable> write = server.delayNextTransaction();
+    CompletableFuture<?> added =
+        CompletableFuture.runAsync(() -> slow.semaphore(name).addPermits(1));
+    assertThat(write).succeedsWithin(WAIT);
+    semaphore.delete();
+    assertThat(semaphore.trySetPermits(20)).isTrue();
+    write.get().run();
+    assertThat(added).succeedsWithin(WAIT);
+    assertThat(semaphore.availablePermits()).isEqualTo(20 + 1 - 10);
+  }
 }

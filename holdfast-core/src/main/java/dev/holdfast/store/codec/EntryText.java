@@ -33,7 +33,7 @@ public record EntryText(
    *
    * @param sequence the grant that it belongs to
    * @param owner the holder's session; 0 if nobody works under this entry
-   * @param endsMillis when it ends, by its client's wall clock; for display only
+   * @param endsMillis its end: enforced on ZooKeeper's leader clock, only displayed on etcd
    */
   public record Minimum(long sequence, long owner, long endsMillis) {}
 

@@ -15,6 +15,7 @@ import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.zookeeper.CreateMode;
@@ -64,33 +65,37 @@ public final class PermitsWriter {
                                         write(
                                             new PermitsUpdate(change, queue),
                                             parent,
-                                            listing.permits(),
+                                            listing,
                                             conflicts))));
   }
 
   private CompletableFuture<PermitsAnswer> write(
-      PermitsUpdate update, Optional<Node> parent, Optional<Node> stored, int conflicts) {
+      PermitsUpdate update, Optional<Node> parent, QueueListing listing, int conflicts) {
     Optional<PermitsAnswer> known = update.answerWithoutWrite();
     if (known.isPresent()) {
       return completedFuture(known.get());
     }
+    Optional<Node> stored = listing.permits();
     CompletableFuture<WriteResult> written;
     if (stored.isEmpty()) {
-      // The parent's version also tells this node from an earlier one with the same path.
+      String marker = listing.parent() + "/" + QueueListing.MARKER + UUID.randomUUID();
       written =
           calls.multiWithParents(
               List.of(
                   calls.create(path, update.after().format(), CreateMode.PERSISTENT),
-                  Calls.touch(NodePaths.parent(path))),
+                  calls.create(marker, "", CreateMode.PERSISTENT)),
               deadlineNanos);
     } else {
       int version = stored.get().version();
-      List<Op> ops =
+      // Versions restart when a semaphore is deleted and created again.
+      List<Op> ops = new ArrayList<>();
+      listing.markers().forEach(marker -> ops.add(Op.check(marker, Calls.ANY_VERSION)));
+      ops.addAll(
           parent
               .filter(node -> conflicts < ATOMIC_ATTEMPTS)
-              .map(node -> withQueue(update, node, version))
+              .map(node -> withQueue(update, node, version, listing.markers()))
               .filter(this::fits)
-              .orElseGet(() -> numberOnly(update, version));
+              .orElseGet(() -> numberOnly(update, version)));
       written = calls.multi(ops, deadlineNanos);
     }
     return written.thenCompose(
@@ -102,7 +107,7 @@ public final class PermitsWriter {
   }
 
   /** Fails if anybody has arrived, or if a waiter may have been promoted. */
-  private List<Op> withQueue(PermitsUpdate update, Node parent, int version) {
+  private List<Op> withQueue(PermitsUpdate update, Node parent, int version, List<String> markers) {
     QueueSnapshot queue = update.queue();
     List<Op> ops = new ArrayList<>();
     ops.add(Op.check(parent.path(), parent.version()));
@@ -113,6 +118,9 @@ public final class PermitsWriter {
     // Without the node every entry holds, so remaining waiters need a tombstone.
     boolean removes = update.after().deleted() && refused.size() == queue.waiters().size();
     ops.add(removes ? Op.delete(path, version) : Calls.set(path, update.after().format(), version));
+    if (removes) {
+      markers.forEach(marker -> ops.add(Op.delete(marker, Calls.ANY_VERSION)));
+    }
     return ops;
   }
 

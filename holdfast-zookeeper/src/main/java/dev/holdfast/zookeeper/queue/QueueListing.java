@@ -24,18 +24,32 @@ import org.jspecify.annotations.Nullable;
  * @param parent its path
  * @param names its queue nodes, ordered by counter
  * @param permits the node with a semaphore's capacity
+ * @param markers the paths of the nodes that distinguish a semaphore from others of the same name
  */
 record QueueListing(
-    ResourceId resource, String parent, List<EntryName> names, Optional<Node> permits) {
+    ResourceId resource,
+    String parent,
+    List<EntryName> names,
+    Optional<Node> permits,
+    List<String> markers) {
+  static final String MARKER = "instance~";
+
   /** As {@link PermitsText#unsettled}: every entry that is older than this write. */
   static final long UNSETTLED_UNTIL_WRITTEN = Token.SEQUENCE_MAX;
 
   static QueueListing of(
       ResourceId resource, String parent, List<String> children, Optional<Node> permits) {
     List<EntryName> names = new ArrayList<>(children.size());
-    children.forEach(child -> EntryName.parse(child).ifPresent(names::add));
+    List<String> markers = new ArrayList<>();
+    for (String child : children) {
+      if (permits.isPresent() && child.startsWith(MARKER)) {
+        markers.add(parent + "/" + child);
+      } else {
+        EntryName.parse(child).ifPresent(names::add);
+      }
+    }
     names.sort(Comparator.comparingInt(EntryName::counter));
-    return new QueueListing(resource, parent, names, permits);
+    return new QueueListing(resource, parent, names, permits, markers);
   }
 
   String path(EntryName name) {
@@ -44,7 +58,11 @@ record QueueListing(
 
   QueueListing retain(Predicate<String> paths) {
     return new QueueListing(
-        resource, parent, names.stream().filter(name -> paths.test(path(name))).toList(), permits);
+        resource,
+        parent,
+        names.stream().filter(name -> paths.test(path(name))).toList(),
+        permits,
+        markers);
   }
 
   boolean overflowed() {
@@ -63,7 +81,10 @@ record QueueListing(
                         && other.id().equals(name.id()));
   }
 
-  /** Derives the queue. After an overflow, all nodes but the newest must be among those loaded. */
+  /**
+   * Derives the queue. After an overflow, all nodes but the newest must be among those loaded. The
+   * others are omitted, because their order is unknown.
+   */
   QueueSnapshot snapshot(Map<String, Node> loaded) {
     List<QueueEntry> entries = new ArrayList<>(names.size());
     for (EntryName name : names) {
@@ -72,11 +93,20 @@ record QueueListing(
         entries.add(entry(name, path, loaded.get(path)));
       }
     }
+    boolean partial = false;
     if (overflowed()) {
-      entries.sort(
-          Comparator.comparingLong(entry -> entry.isLoaded() ? entry.sequence() : Long.MAX_VALUE));
+      partial = entries.removeIf(entry -> !entry.isLoaded());
+      entries.sort(Comparator.comparingLong(QueueEntry::sequence));
     }
-    return QueueSnapshot.of(resource, permits.map(QueueListing::permitsOf), entries);
+    QueueSnapshot queue = QueueSnapshot.of(resource, permits.map(QueueListing::permitsOf), entries);
+    return new QueueSnapshot(
+        queue.capacity(),
+        queue.permits(),
+        queue.holders(),
+        queue.waiters(),
+        queue.free(),
+        partial,
+        0);
   }
 
   static PermitsText permitsOf(Node node) {

@@ -36,8 +36,9 @@ class StoredTreeTest extends ServerFixture {
             + PARTY);
     assertLeaves(
         "/hf/semaphore/26/" + NAME,
+        "/instance~* ",
         "/permits v=1 permits=3 granted=0 changes=*",
-        "/v1~*~2~*~lock-0000000001 v=1 request=* units=2 since=#" + PARTY);
+        "/v1~*~2~*~lock-0000000002 v=1 request=* units=2 since=#" + PARTY);
     assertLeaves(
         "/hf/latch/26/" + NAME,
         "/await~#~* ",
