@@ -113,7 +113,8 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     for (String child : children) {
       if (!child.contains("~")) {
         collect(path + "/" + child, left);
-      } else if (!child.startsWith("round~")) {
+      } else if (!child.startsWith("round~")
+          && !(child.startsWith("instance~") && children.contains("permits"))) {
         left.add(path + "/" + child);
       }
     }
