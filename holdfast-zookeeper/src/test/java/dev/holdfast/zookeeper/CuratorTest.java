@@ -67,8 +67,16 @@ class CuratorTest extends ServerFixture {
   }
 
   @Test
+  void nameThatResemblesARequest_isListedAsALock() throws Exception {
+    String name = "/chain/block-1700000000";
+    client.lock(name).acquire(WAIT);
+    assertThat(client.list("/chain*")).extracting(LockSummary::name).containsExactly(name);
+  }
+
+  @Test
   void whatCuratorCannotShare_isRejected() throws Exception {
-    for (String name : List.of("/", "a//b", "a/", "a/../b", "a\0")) {
+    for (String name :
+        List.of("/", "a//b", "a/", "a/../b", "a/lock-0000000001", "hf:session", "a\0")) {
       assertThatThrownBy(() -> client.lock(name)).hasMessageContaining("must be a ZooKeeper path");
     }
     lock.acquire(WAIT).close();

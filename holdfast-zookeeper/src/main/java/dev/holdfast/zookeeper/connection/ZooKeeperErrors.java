@@ -75,6 +75,12 @@ public final class ZooKeeperErrors {
       case EPHEMERALONLOCALSESSION ->
           refused(
               "local sessions cannot hold locks; set localSessionsUpgradingEnabled=true", lockName);
+      case NOCHILDRENFOREPHEMERALS ->
+          refused(
+              "cannot create "
+                  + node
+                  + " below an ephemeral node; use another chroot, prefix or name",
+              lockName);
       case UNIMPLEMENTED ->
           refused("unsupported operation; upgrade to ZooKeeper 3.6 or later", lockName);
       default -> refused(code + " for " + node, lockName);

@@ -7,8 +7,8 @@ import java.util.Optional;
 
 /**
  * The name of a queue node, {@code v1~SESSION~UNITS~REQUEST~lock-COUNTER}, which lets one listing
- * decide who holds. Any other name that ends in {@code lock-COUNTER}, such as Curator's or a later
- * version's, is an exclusive request.
+ * decide who holds. Any other name that ends in the word {@code lock-COUNTER}, such as Curator's or
+ * a later version's, is an exclusive request.
  *
  * @param name the whole name
  * @param id the request
@@ -47,7 +47,8 @@ public record EntryName(String name, RequestId id, long session, int units, int 
   public static Optional<EntryName> parse(String name) {
     int mark = name.lastIndexOf(MARK);
     int digits = mark + MARK.length();
-    if (mark < 0 || name.length() - digits < COUNTER_DIGITS) {
+    boolean insideWord = mark > 0 && Character.isLetter(name.charAt(mark - 1));
+    if (mark < 0 || insideWord || name.length() - digits < COUNTER_DIGITS) {
       return Optional.empty();
     }
     try {

@@ -58,14 +58,23 @@ public record NodePaths(String root, boolean curator) {
     return "0x" + Long.toHexString(id);
   }
 
-  /** Rejects a name that Curator could not use as a path. */
+  /** Rejects a name that Curator could not use as a path, or that collides with other nodes. */
   public void checkName(String name) {
     if (!curator) {
       return;
     }
+    String path = of(new ResourceId(ResourceKind.LOCK, name));
     try {
-      // The suffix also rules out the root.
-      PathUtils.validatePath(of(new ResourceId(ResourceKind.LOCK, name)) + "/lock-");
+      PathUtils.validatePath(path);
+      if (path.equals("/") || (path + "/").startsWith(sessions() + "/")) {
+        throw new IllegalArgumentException(path + " is reserved");
+      }
+      for (String segment : path.split("/", -1)) {
+        if (EntryName.parse(segment).isPresent()) {
+          throw new IllegalArgumentException(
+              "'" + segment + "' would be read as a request for its parent");
+        }
+      }
     } catch (IllegalArgumentException invalid) {
       throw new IllegalArgumentException(
           "With layout=curator a lock's name must be a ZooKeeper path such as /locks/orders: "
