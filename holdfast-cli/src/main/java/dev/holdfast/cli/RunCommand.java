@@ -200,6 +200,9 @@ final class RunCommand implements Callable<Integer> {
     check(!(quiet && verbose), "--quiet and --verbose are mutually exclusive");
     checkLimits();
     Optional<String> store = StoreOptions.address(url, environment, notices);
+    check(
+        atLeast.isZero() || !store.orElse("").matches("(?is).*[?&]layout=curator\\b.*"),
+        "--at-least is not supported with layout=curator, whose locks end when holdfast exits");
     if (!Printable.masked(name).equals(name)) {
       notices.exclusionWarning(
           "NAME contains a password, which every client of the store can read. To select a store,"

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ZooKeeperTest {
 
-  @AutoClose private static final ZooKeeperNode SERVER = ZooKeeperNode.start();
+  @AutoClose
+  private static final ZooKeeperNode SERVER = ZooKeeperNode.start("maxSessionTimeout=60000");
+
   private static final String URL = SERVER.uri() + Holdfast.PATIENT;
 
   @TempDir Path folder;
@@ -72,6 +74,21 @@ class ZooKeeperTest {
 
     command("run plain --wait 0", "--", "true").run().expect(0);
     command("run cron --wait 0", "--", "true").run().expect(75);
+  }
+
+  @Test
+  void optionsThatCannotBeHonoured_areReported() throws IOException {
+    assertThat(command("run long --ttl 1h", "--", "true").run().expect(0).err())
+        .contains("shortened the session TTL from 1h to");
+
+    String curator = SERVER.uri() + "?layout=curator";
+    assertThat(
+            Holdfast.command(
+                    folder, "run", "job", "-q", "--at-least", "5m", "--url", curator, "--", "true")
+                .run()
+                .expect(64)
+                .err())
+        .contains("not supported with layout=curator");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.holdfast.zookeeper.session;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * users.
  */
 public final class Sessions {
+  private static final System.Logger LOG = System.getLogger(Sessions.class.getName());
   private static final Duration SPARE_TIMEOUT = Duration.ofSeconds(10);
 
   private final Connector connector;
@@ -65,12 +67,23 @@ public final class Sessions {
                           ZooKeeperSession session =
                               new ZooKeeperSession(
                                   calls, new ZooKeeperEntries(calls), this, listener, zxid);
+                          warnIfShortened(ttl, calls.handle().sessionTimeout());
                           open.add(session);
                           session.start();
                           relay.target.complete(session);
                           closeIdleSpare();
                           return session;
                         }));
+  }
+
+  private static void warnIfShortened(Duration ttl, Duration granted) {
+    if (granted.toMillis() < ttl.toMillis()) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "ZooKeeper shortened the session TTL from {0} to {1}; raise its maxSessionTimeout",
+          DurationText.of(ttl),
+          DurationText.of(granted));
+    }
   }
 
   private static CompletableFuture<Long> register(Calls calls) {
