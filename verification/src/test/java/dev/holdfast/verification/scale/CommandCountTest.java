@@ -82,18 +82,20 @@ class CommandCountTest {
       }
       DistributedLock together = client.multiLock(members);
       warmUp(together);
-      int cycles = 100;
-      raw.resetStats();
-      for (int i = 0; i < cycles; i++) {
+      for (int i = 0; i < 100; i++) {
+        raw.resetStats();
         assertThat(together.tryLock()).isTrue();
+        assertThat(scriptCalls()).isEqualTo(1);
         together.unlock();
+        // Releases that are waiting at the same time share a call.
+        assertThat(scriptCalls()).isBetween(2L, 1L + members.size());
+
+        raw.resetStats();
+        Lease all = together.acquire(Duration.ofSeconds(1));
+        assertThat(scriptCalls()).isEqualTo(1);
+        all.close();
+        assertThat(scriptCalls()).isBetween(2L, 1L + members.size());
       }
-      assertThat(scriptCalls()).isEqualTo((1L + members.size()) * cycles);
-      raw.resetStats();
-      for (int i = 0; i < cycles; i++) {
-        together.acquire(Duration.ofSeconds(1)).close();
-      }
-      assertThat(scriptCalls()).isEqualTo((1L + members.size()) * cycles);
       try (Lease busy = members.get(3).acquire(Duration.ofSeconds(1));
           LockClient other = connect(TTL)) {
         DistributedLock theirs =
