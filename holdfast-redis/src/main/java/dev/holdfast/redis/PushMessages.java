@@ -126,7 +126,12 @@ final class PushMessages {
   }
 
   private static boolean isSequence(String word) {
-    long number = word.matches("\\d{16}") ? Long.parseLong(word) : 0;
+    for (int i = 0; i < word.length(); i++) {
+      if (word.charAt(i) < '0' || word.charAt(i) > '9') {
+        return false;
+      }
+    }
+    long number = word.length() == 16 ? Long.parseLong(word) : 0;
     return number > 0 && number <= Token.SEQUENCE_MAX;
   }
 

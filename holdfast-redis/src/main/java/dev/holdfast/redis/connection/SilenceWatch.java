@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>A server answers in the order of the commands. So it is enough to count: nine times per
  * time-out the number of commands sent so far is noted, and when the number of answers has not
  * reached the note before the last eight, a command has waited for at least eight ninths of the
- * time-out, and not longer than the whole. While nothing is awaited no timer runs.
+ * time-out, and not longer than the whole. An idle connection has no timer.
  *
  * <p>When a look comes late, this process was paused, and the answers may lie here unread: then the
  * notes are begun anew.
@@ -90,7 +90,8 @@ final class SilenceWatch {
     }
     System.arraycopy(notes, 1, notes, 0, NOTES - 1);
     notes[NOTES - 1] = sent.get();
-    if (answers == notes[NOTES - 1]) {
+    // Stopping between two commands would make each of them wake the scheduler's thread.
+    if (answers == notes[NOTES - 1] && answers == notes[NOTES - 2]) {
       running.set(false);
       // A command that was sent since, and saw us running, must not go unwatched.
       if (sent.get() != answered.get()) {

@@ -85,6 +85,16 @@ class SilenceWatchTest {
   }
 
   @Test
+  void quickAnswers_keepOneTimer_insteadOfStartingOneEach() {
+    for (int i = 0; i < 50; i++) {
+      watch.sending();
+      watch.answered();
+      pass(10);
+      assertThat(time.pending()).isOne();
+    }
+  }
+
+  @Test
   void nothingAwaited_noTimerRuns() {
     watch.sending();
     watch.answered();
