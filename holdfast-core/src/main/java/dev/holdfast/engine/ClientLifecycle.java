@@ -102,7 +102,7 @@ final class ClientLifecycle {
     } else if (closed.compareAndSet(false, true)) {
       closingTasks.run();
       long limitNanos = time.nanos() + CLOSE_NANOS;
-      ClosingReleases releases = new ClosingReleases(queues);
+      ClosingReleases releases = new ClosingReleases(queues, parts.context().time().nanos());
       List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
       await("removing minimum holds", releases.settleMinimums(), limitNanos);
       // Sent right behind the releases and executed after them: whatever they missed is free.

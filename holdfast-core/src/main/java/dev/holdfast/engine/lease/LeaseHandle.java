@@ -86,6 +86,7 @@ public final class LeaseHandle implements Lease, StoreLease {
   @Override
   public void close() {
     if (end.close()) {
+      lease.queue().yieldToPreviousHolder();
       long limit = LeaseRelease.limitNanos(lease, client.context().time());
       LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
     }

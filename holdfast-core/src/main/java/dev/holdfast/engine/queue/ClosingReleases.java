@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Releases everything that a closing client holds. With many locks, the uncontended ones end
- * locally and are freed by closing their session, which a store can do in one step.
+ * Releases everything that a closing client holds. With many locks, the uncontended ones end with
+ * their session: first locally, then in the store, which can free them in one step.
  *
  * <p>Confined to the closing thread, which calls the public methods in order.
  */
@@ -27,10 +27,22 @@ public final class ClosingReleases {
   private final Map<ClientSession, List<StoreRequest>> deferred = new HashMap<>();
   private final Map<ClientSession, CompletableFuture<Boolean>> closed = new HashMap<>();
 
-  /** Fails all waiters and ends all leases, in one pass over the queues. */
-  public ClosingReleases(Collection<LocalQueue> queues) {
+  /** Fails all waiters and ends or claims all leases, in one pass over the queues. */
+  public ClosingReleases(Collection<LocalQueue> queues, long nowNanos) {
     many = queues.size() > ONE_BY_ONE_MAX;
-    queues.forEach(queue -> queue.close(this));
+    for (LocalQueue queue : queues) {
+      // A transition touches a dozen objects, which would take a second for a million locks.
+      StoreRequest claimed = many ? queue.claim(nowNanos) : null;
+      if (claimed == null) {
+        queue.close(this);
+      } else {
+        defer(claimed);
+      }
+    }
+  }
+
+  private void defer(StoreRequest request) {
+    deferred.computeIfAbsent(request.session(), session -> new ArrayList<>()).add(request);
   }
 
   void add(CompletableFuture<?> call) {
@@ -44,12 +56,9 @@ public final class ClosingReleases {
   /** Called under the mutex of the lease's queue. */
   void release(EngineLease lease, Effects effects) {
     StoreRequest request = lease.request();
-    if (many
-        && lease.remainingNanos(lease.queue().client().nanos()) > 0
-        && request.deferRelease()) {
-      lease.release();
-      request.core().drop(lease);
-      deferred.computeIfAbsent(request.session(), session -> new ArrayList<>()).add(request);
+    if (many && lease.remainingNanos(lease.queue().client().nanos()) > 0 && request.deferrable()) {
+      lease.releaseWithSession();
+      defer(request);
     } else {
       add(request.core().release(lease, effects));
     }

@@ -31,12 +31,10 @@ final class Cores {
   }
 
   SharedCore shared() {
-    SharedCore present = shared;
-    if (present == null) {
-      present = new SharedCore(queue, this);
-      shared = present;
+    if (shared == null) {
+      shared = new SharedCore(queue, this);
     }
-    return present;
+    return shared;
   }
 
   /** Who serves such an ask. */
@@ -73,9 +71,9 @@ final class Cores {
   /** The threads that own it in a mode; null if none ever did. */
   @Nullable ThreadHolds holds(LockMode mode) {
     if (mode == LockMode.WRITE) {
-      return exclusive.holds();
+      return exclusive.holds;
     }
-    return shared == null ? null : shared.holds();
+    return shared == null ? null : shared.holds;
   }
 
   /** The hold of a thread, held or lost; null if there is none or it is only being released. */
@@ -99,12 +97,9 @@ final class Cores {
 
   /** The threads that have ended without unlocking; each is returned once. */
   List<ThreadHold> leaked() {
-    List<ThreadHold> leaked = new ArrayList<>();
-    for (LockMode mode : LockMode.values()) {
-      ThreadHolds holds = holds(mode);
-      if (holds != null) {
-        leaked.addAll(holds.leaked(queue.context()));
-      }
+    List<ThreadHold> leaked = exclusive.holds.leaked(queue.context());
+    if (shared != null) {
+      leaked.addAll(shared.holds.leaked(queue.context()));
     }
     return leaked;
   }
@@ -155,7 +150,7 @@ final class Cores {
 
   /** Whether somebody here waits to share the lock. */
   boolean sharersWait() {
-    return shared != null && shared.anyWaits();
+    return shared != null && shared.waiting.anyFair();
   }
 
   /** The store has given the lock to one alone, so whoever shares it here does no more. */

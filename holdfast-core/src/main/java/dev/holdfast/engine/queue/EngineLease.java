@@ -280,6 +280,13 @@ public final class EngineLease {
     leaveRequest();
   }
 
+  /** Ends the lease without a store call. Called under the queue's mutex. */
+  void releaseWithSession() {
+    request.deferRelease();
+    release();
+    request.core().drop(this);
+  }
+
   /** Stops using the grant; true if no other lease does. Idempotent; needs the queue's mutex. */
   boolean leaveRequest() {
     if (!leftRequest) {

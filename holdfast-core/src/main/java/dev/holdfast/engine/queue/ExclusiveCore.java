@@ -17,12 +17,23 @@ final class ExclusiveCore extends QueueCore {
 
   private @Nullable EngineLease current;
 
+  // A hint that needs no lock: the previous holder is still waking the current one.
+  volatile boolean handingOff;
+
   ExclusiveCore(LocalQueue queue, Cores cores) {
     super(queue, cores, LockMode.WRITE);
   }
 
   @Nullable EngineLease current() {
     return current;
+  }
+
+  /** Clears the hint, and returns whether only a waiter is missing for another handoff. */
+  boolean takeYield() {
+    handingOff = false;
+    return current != null
+        && waiting.isEmpty()
+        && current.request().handoffAllowed(current.handoffs(), queue.client().nanos());
   }
 
   @Override
@@ -125,12 +136,6 @@ final class ExclusiveCore extends QueueCore {
     return shrunk;
   }
 
-  private void expireIfOver(EngineLease lease, long nowNanos, Effects effects) {
-    if (lease.open() && lease.remainingNanos(nowNanos) <= 0) {
-      expire(lease, effects);
-    }
-  }
-
   private boolean handedOn(EngineLease lease, long nowNanos, Effects effects) {
     Waiter next = waiting.head();
     StoreRequest request = lease.request();
@@ -144,6 +149,8 @@ final class ExclusiveCore extends QueueCore {
     waiting.removeHead();
     request.budget().count();
     give(next, request, lease.handoffs() + 1, effects);
+    handingOff = true;
+    effects.add(() -> handingOff = false);
     return true;
   }
 

@@ -9,8 +9,10 @@ import dev.holdfast.spi.StoreLease.OwnRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -32,9 +34,11 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in {@link QueueCore}, held for
  * a few instructions and never while calling out: a transition collects {@link Effects}, which run
  * after it is left. Callers, threads of the store and the timer all take it. Inside it only the
- * mutexes of the session's helpers are taken, which take none themselves.
+ * mutexes of the session's helpers are taken, which never take this one.
  */
 public final class LocalQueue {
+  private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest> CLAIMABLE =
+      AtomicReferenceFieldUpdater.newUpdater(LocalQueue.class, StoreRequest.class, "claimable");
 
   private final QueueServices client;
   private final ResourceId resource;
@@ -50,6 +54,11 @@ public final class LocalQueue {
   private List<MinimumHold> minimums = List.of();
   // Guarded by mutex.
   private boolean retired;
+
+  // Written atomically: a transition sets it, and the next one or claim() takes it.
+  private volatile @Nullable StoreRequest claimable;
+  // Guarded by mutex: whether the last transition set claimable.
+  private boolean offered;
 
   /** An empty queue. */
   public LocalQueue(QueueServices client, ResourceId resource) {
@@ -122,7 +131,12 @@ public final class LocalQueue {
     T result;
     mutex.lock();
     try {
+      if (offered && CLAIMABLE.getAndSet(this, null) == null) {
+        Objects.requireNonNull(cores.exclusive().current()).releaseWithSession();
+      }
+      offered = false;
       result = transition.apply(effects);
+      offerClaim();
       if (!retired && openRequests == 0 && cores.idle()) {
         retired = true;
         effects.add(() -> client.retire(this));
@@ -134,7 +148,29 @@ public final class LocalQueue {
     return result;
   }
 
-  <T> T read(Supplier<T> reading) {
+  private void offerClaim() {
+    EngineLease lease = cores.exclusive().current();
+    if (lease != null
+        && !lease.bounded()
+        && lease.request().deferrable()
+        && openRequests == 1
+        && cores.waiting() == 0) {
+      offered = true;
+      CLAIMABLE.lazySet(this, lease.request());
+    }
+  }
+
+  /**
+   * Takes the request of a valid, uncontended exclusive lease without the mutex, or returns null.
+   * The lease ends with its session or before the next transition, whichever comes first.
+   */
+  @Nullable StoreRequest claim(long nowNanos) {
+    StoreRequest request = claimable;
+    boolean valid = request != null && request.remainingNanos(nowNanos) > 0;
+    return valid && CLAIMABLE.compareAndSet(this, request, null) ? request : null;
+  }
+
+  <T extends @Nullable Object> T read(Supplier<T> reading) {
     mutex.lock();
     try {
       return reading.get();
@@ -218,11 +254,8 @@ public final class LocalQueue {
 
   /** How often the thread has locked. */
   public int holdCount(Thread thread, LockMode mode) {
-    return read(
-        () -> {
-          ThreadHold hold = cores.hold(thread, mode);
-          return hold == null ? 0 : hold.count();
-        });
+    return read(() -> Optional.ofNullable(cores.hold(thread, mode)).map(ThreadHold::count))
+        .orElse(0);
   }
 
   /**
@@ -266,22 +299,12 @@ public final class LocalQueue {
 
   /** The exclusive lease that is held through this client now, if any. */
   public @Nullable EngineLease current() {
-    mutex.lock();
-    try {
-      return cores.exclusive().current();
-    } finally {
-      mutex.unlock();
-    }
+    return read(cores.exclusive()::current);
   }
 
   /** The lease that its thread has acquired as a handle and now waits for to end; null if none. */
   public @Nullable EngineLease handleInTheWay(AcquireSpec spec) {
-    mutex.lock();
-    try {
-      return cores.handleInTheWay(spec);
-    } finally {
-      mutex.unlock();
-    }
+    return read(() -> cores.handleInTheWay(spec));
   }
 
   /** Forgets a hold that is over and that nobody unlocks. */
@@ -313,7 +336,19 @@ public final class LocalQueue {
 
   /** A thread gives up one hold; the last one gives the lease back. */
   public Unlock unlock(Thread thread, LockMode mode) {
+    yieldToPreviousHolder();
     return call(effects -> cores.unlock(thread, mode, effects));
+  }
+
+  /**
+   * For an application thread that is about to release. A woken thread often preempts the one that
+   * handed off to it, which then cannot queue again in time for the next local handoff.
+   */
+  @SuppressWarnings("ThreadPriorityCheck") // Only throughput depends on it.
+  public void yieldToPreviousHolder() {
+    if (cores.exclusive().handingOff && read(cores.exclusive()::takeYield)) {
+      Thread.yield();
+    }
   }
 
   /** The store has not answered in time: the thread's next unlock joins the release. */

@@ -3,7 +3,6 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.request.Effects;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -26,10 +25,6 @@ abstract class QueueCore {
     this.queue = queue;
     this.cores = cores;
     this.holds = new ThreadHolds(mode);
-  }
-
-  ThreadHolds holds() {
-    return holds;
   }
 
   /** Whether nobody waits or owns here, in the mode of this core. */
@@ -163,6 +158,12 @@ abstract class QueueCore {
     if (lease.open()) {
       expire(lease, effects);
       proceed(effects);
+    }
+  }
+
+  final void expireIfOver(EngineLease lease, long nowNanos, Effects effects) {
+    if (lease.open() && lease.remainingNanos(nowNanos) <= 0) {
+      expire(lease, effects);
     }
   }
 
@@ -309,22 +310,8 @@ abstract class QueueCore {
     if (waiting.isEmpty()) {
       return;
     }
-    List<Waiter> ended = new ArrayList<>(waiting.owners());
-    for (Waiter owner : ended) {
-      StoreRequest own = waiting.requestOf(owner);
-      if (own != null) {
-        releases.add(own.released());
-      }
-      drop(owner, effects);
-    }
-    StoreRequest pending = waiting.pending();
-    if (pending != null) {
-      waiting.setPending(null);
-      pending.withdraw(effects);
-      releases.add(pending.released());
-    }
-    ended.addAll(waiting.drain());
-    ended.forEach(waiter -> waiter.fail(closed(), effects));
+    waiting.requests().forEach(request -> releases.add(request.released()));
+    reject(spec -> false, effects);
   }
 
   final HoldfastException closed() {

@@ -103,11 +103,6 @@ final class SharedCore extends QueueCore {
     }
   }
 
-  /** Whether somebody waits here. */
-  boolean anyWaits() {
-    return waiting.anyFair();
-  }
-
   /** Whether something is held here. */
   boolean anyHeld() {
     long nowNanos = queue.client().nanos();
@@ -146,9 +141,7 @@ final class SharedCore extends QueueCore {
 
   @Override
   CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
-    if (lease.open() && lease.remainingNanos(queue.client().nanos()) <= 0) {
-      expire(lease, effects);
-    }
+    expireIfOver(lease, queue.client().nanos(), effects);
     if (lease.open()) {
       lease.release();
       drop(lease);

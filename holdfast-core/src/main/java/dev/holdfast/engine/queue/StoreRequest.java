@@ -343,19 +343,19 @@ final class StoreRequest extends RequestDriver {
     }
   }
 
-  /** Leaves the release to the end of the session; false if it needs a call of its own. */
-  boolean deferRelease() {
+  /** Whether the release may be left to the end of the session. */
+  boolean deferrable() {
     // Stores do not report a semaphore's waiters. A minimum hold or downgrade has set releasing.
-    if (state != RequestState.GRANTED
-        || !idle()
-        || leases > 1
-        || releasing != null
-        || budget.waiterReported()
-        || resource().kind() != ResourceKind.LOCK) {
-      return false;
-    }
+    return state == RequestState.GRANTED
+        && idle()
+        && leases <= 1
+        && releasing == null
+        && !budget.waiterReported()
+        && resource().kind() == ResourceKind.LOCK;
+  }
+
+  void deferRelease() {
     state = RequestState.CLOSING;
-    return true;
   }
 
   /** Completes a deferred release. */

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,9 +119,8 @@ final class WaitList {
     return all;
   }
 
-  /** The waiters that have requests of their own. */
-  List<Waiter> owners() {
-    return List.copyOf(owns.values());
+  Stream<StoreRequest> requests() {
+    return Stream.concat(owns.keySet().stream(), Stream.ofNullable(pending));
   }
 
   /** The request that serves a waiter; null if none is on its way. */

@@ -15,9 +15,6 @@ public final class Effects {
 
   private final List<Runnable> list = new ArrayList<>(4);
 
-  /** Nothing yet. */
-  public Effects() {}
-
   /** Adds something to be done. */
   public void add(Runnable effect) {
     list.add(effect);

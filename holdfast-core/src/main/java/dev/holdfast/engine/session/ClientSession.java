@@ -141,11 +141,6 @@ public final class ClientSession implements SessionListener {
     return store.ttl();
   }
 
-  /** Whether it has not ended and its validity has not run out. */
-  public boolean valid(long nowNanos) {
-    return end.get() == null && clock.remainingNanos(nowNanos) > 0;
-  }
-
   /** Whether the machine may have been suspended, so that only the store knows. Asks it. */
   public boolean doubtful() {
     if (!clock.doubtful()) {

@@ -3,7 +3,6 @@ package dev.holdfast.engine.session;
 import dev.holdfast.LossReason;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -39,11 +38,7 @@ final class Members {
 
   /** What the members know of themselves for a new connection. */
   List<Known> known() {
-    List<Known> known = new ArrayList<>();
-    for (SessionMember member : members.values()) {
-      member.known().ifPresent(known::add);
-    }
-    return known;
+    return all().stream().flatMap(member -> member.known().stream()).toList();
   }
 
   void tell(RequestId id, Consumer<SessionMember> event) {

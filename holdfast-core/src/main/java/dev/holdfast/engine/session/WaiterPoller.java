@@ -1,7 +1,7 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.spi.Scheduler.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Polls queued requests, because a notification can be lost and a dead holder is only detected by
@@ -28,17 +27,17 @@ final class WaiterPoller {
   private final Map<RequestId, Due> due = new ConcurrentHashMap<>();
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex.
-  private @Nullable Timer timer;
-  // Guarded by mutex; meaningful while timer is not null.
+  private final TimerSlot timer;
+
+  // Guarded by mutex: whether the timer is set, and for when.
+  private boolean armed;
   private long timerNanos;
-  // Guarded by mutex.
-  private boolean ended;
 
   private record Due(SessionMember member, long atNanos) {}
 
   WaiterPoller(EngineContext context, Duration ttl) {
     this.context = context;
+    this.timer = new TimerSlot(context.scheduler());
     this.intervalNanosMax = ttl.toNanos() / 3;
   }
 
@@ -63,30 +62,18 @@ final class WaiterPoller {
   }
 
   void end() {
-    mutex.lock();
-    try {
-      ended = true;
-      if (timer != null) {
-        timer.cancel();
-        timer = null;
-      }
-    } finally {
-      mutex.unlock();
-    }
+    timer.close();
     due.clear();
   }
 
   private void arm(long atNanos) {
     mutex.lock();
     try {
-      if (ended || (timer != null && timerNanos - atNanos <= 0)) {
-        return;
+      if (!armed || atNanos - timerNanos < 0) {
+        armed = true;
+        timerNanos = atNanos;
+        timer.schedule(this::tick, atNanos - context.time().nanos());
       }
-      if (timer != null) {
-        timer.cancel();
-      }
-      timerNanos = atNanos;
-      timer = context.scheduler().schedule(this::tick, atNanos - context.time().nanos());
     } finally {
       mutex.unlock();
     }
@@ -95,7 +82,7 @@ final class WaiterPoller {
   private void tick() {
     mutex.lock();
     try {
-      timer = null;
+      armed = false;
     } finally {
       mutex.unlock();
     }

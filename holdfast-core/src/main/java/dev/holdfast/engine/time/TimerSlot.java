@@ -3,7 +3,6 @@ package dev.holdfast.engine.time;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Scheduler.Timer;
 import java.util.concurrent.locks.ReentrantLock;
-import org.jspecify.annotations.Nullable;
 
 /** Holds at most one scheduled task, and none once closed. Thread-safe; its mutex is a leaf. */
 public final class TimerSlot {
@@ -11,7 +10,7 @@ public final class TimerSlot {
   private final Scheduler scheduler;
   private final ReentrantLock mutex = new ReentrantLock();
   // Guarded by mutex.
-  private @Nullable Timer timer;
+  private Timer timer = () -> {};
   private boolean closed;
 
   public TimerSlot(Scheduler scheduler) {
@@ -22,7 +21,7 @@ public final class TimerSlot {
   public void schedule(Runnable task, long delayNanos) {
     mutex.lock();
     try {
-      cancel();
+      timer.cancel();
       if (!closed) {
         timer = scheduler.schedule(task, delayNanos);
       }
@@ -35,16 +34,9 @@ public final class TimerSlot {
     mutex.lock();
     try {
       closed = true;
-      cancel();
+      timer.cancel();
     } finally {
       mutex.unlock();
-    }
-  }
-
-  private void cancel() {
-    if (timer != null) {
-      timer.cancel();
-      timer = null;
     }
   }
 }

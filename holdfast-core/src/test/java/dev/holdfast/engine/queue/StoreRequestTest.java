@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.ClosingTasks;
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The transitions of a request, against a store whose responses the test controls. */
 class StoreRequestTest {
@@ -122,6 +124,63 @@ class StoreRequestTest {
 
     store.renewal.complete(RenewAnswer.RENEWED);
     assertThat(lease.held(time.nanos())).as("after a renewal").isTrue();
+  }
+
+  @Test
+  void claimedLease_endsBeforeTheStoreConfirms_andCountsAsReleased() {
+    EngineLease lease = acquire();
+    assertThat(queue.claim(time.nanos())).isSameAs(lease.request());
+    assertThat(queue.claim(time.nanos())).isNull();
+    List<Boolean> heldAtStoreCall = new ArrayList<>();
+
+    var unused =
+        lease
+            .request()
+            .session()
+            .closeHolding(
+                () -> {
+                  heldAtStoreCall.add(lease.held(time.nanos()));
+                  return List.<Known>of().iterator();
+                });
+    CompletableFuture<ReleaseOutcome> release = queue.release(lease);
+    queue.step(effects -> lease.request().sessionClosed(ReleaseOutcome.RELEASED, effects));
+
+    assertThat(heldAtStoreCall).containsExactly(false);
+    assertThat(release).isCompletedWithValue(ReleaseOutcome.RELEASED);
+    assertThat(lease.lossReason()).isNull();
+    assertThat(store.released).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"expired", "bounded", "released", "remoteWaiter", "localWaiter"})
+  void leaseThatNeedsATransition_cannotBeClaimed(String reason) {
+    EngineLease lease = acquire();
+    long nowNanos = time.nanos();
+    switch (reason) {
+      case "expired" -> nowNanos += TTL.toNanos();
+      case "bounded" -> queue.step(effects -> lease.bound(TTL, new Effects()));
+      case "released" -> queue.release(lease).join();
+      case "remoteWaiter" -> store.listener.onOthersWait(lease.request().id());
+      default -> queue.enter(Waiter.calling(lease.spec(), () -> {}));
+    }
+
+    assertThat(queue.claim(nowNanos)).isNull();
+  }
+
+  @Test
+  void wokenHolder_yieldsOnlyWhileAnotherHandoffIsAllowed() {
+    EngineLease lease = acquire();
+    store.listener.onOthersWait(lease.request().id());
+    ExclusiveCore core = (ExclusiveCore) lease.request().core();
+    List<Boolean> yields = new ArrayList<>();
+
+    for (int i = 0; i < 16; i++) {
+      queue.enter(
+          Waiter.calling(lease.spec(), () -> yields.add(core.handingOff && core.takeYield())));
+      assertThat(queue.release(queue.current())).isCompletedWithValue(ReleaseOutcome.HANDED_ON);
+    }
+
+    assertThat(yields).hasSize(16).containsOnlyOnce(false).endsWith(false);
   }
 
   static Stream<RequestAnswer> otherAnswers() {
