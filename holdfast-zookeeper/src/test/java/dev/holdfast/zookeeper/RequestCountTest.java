@@ -6,6 +6,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.zookeeper.layout.EntryName;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -44,8 +45,8 @@ class RequestCountTest extends ServerFixture {
       assertThat(watchers().get(path("k") + "/" + queue.get(i - 1).name()))
           .containsExactly(queue.get(i).session());
     }
-    // Each session also watches its own two nodes. This count includes child watches.
-    await(() -> server.tree().getWatchCount() == 3 + 4 * 2);
+    // Also two release signals, and each session's own two nodes. This includes child watches.
+    await(() -> server.tree().getWatchCount() == 3 + 2 + 4 * 2);
 
     List<Integer> requests = recordRequests();
     holder.close();
@@ -57,7 +58,8 @@ class RequestCountTest extends ServerFixture {
 
   private Map<String, Set<Long>> watchers() {
     Map<String, Set<Long>> all = server.tree().getWatchesByPath().toMap();
-    all.keySet().removeIf(watched -> !watched.startsWith(path("k")));
+    all.keySet()
+        .removeIf(watched -> !watched.startsWith(path("k")) || watched.endsWith("~released"));
     return all;
   }
 
@@ -69,5 +71,49 @@ class RequestCountTest extends ServerFixture {
     List<Integer> requests = recordRequests();
     await(() -> Collections.frequency(requests, OpCode.multi) >= 2);
     assertThat(List.copyOf(requests)).containsSubsequence(OpCode.multi, OpCode.sync, OpCode.multi);
+  }
+
+  private DistributedLock usedTwice() throws Exception {
+    DistributedLock lock = client().lock("k");
+    lock.acquire(WAIT).close();
+    lock.acquire(WAIT).close();
+    return lock;
+  }
+
+  @Test
+  void soleUser_needsOnlyACreate_andNoticesAnotherHolder() throws Exception {
+    DistributedLock lock = usedTwice();
+    List<Integer> requests = recordRequests();
+    lock.acquire(WAIT).close();
+    assertThat(requests).containsExactly(OpCode.create2, OpCode.delete);
+    client().lock("k").acquire(WAIT);
+    assertThat(lock.tryLock()).isFalse();
+  }
+
+  @Test
+  void soleUser_waitsForItsOwnMinimumHold() throws Exception {
+    DistributedLock lock = usedTwice();
+    lock.atLeast(Duration.ofHours(1)).acquire(WAIT).close();
+    assertThat(lock.tryLock()).isFalse();
+  }
+
+  @Test
+  void soleUser_recreatesARemovedParent() throws Exception {
+    DistributedLock lock = usedTwice();
+    server.reapContainers();
+    await(() -> server.tree().getNode(path("k")) == null);
+    assertThat(lock.tryLock()).isTrue();
+    assertThat(children(path("k"))).hasSize(1);
+  }
+
+  @Test
+  void nextCounterOfARecreatedParent_grantsNothing() throws Exception {
+    DistributedLock other = client().lock("k");
+    DistributedLock lock = usedTwice();
+    server.reapContainers();
+    await(() -> server.tree().getNode(path("k")) == null);
+    other.acquire(WAIT).close();
+    other.acquire(WAIT);
+    assertThat(lock.tryLock()).isFalse();
   }
 }

@@ -90,10 +90,14 @@ public abstract class ServerFixture {
    * Cuts the connection when the next transaction has arrived, so that only its response is lost.
    */
   protected final AtomicBoolean loseNextResponse(TcpProxy proxy) {
+    return loseNextResponse(proxy, ZooDefs.OpCode.multi);
+  }
+
+  protected final AtomicBoolean loseNextResponse(TcpProxy proxy, int type) {
     AtomicBoolean lost = new AtomicBoolean();
     server.observe(
         request -> {
-          if (request.type == ZooDefs.OpCode.multi && lost.compareAndSet(false, true)) {
+          if (request.type == type && lost.compareAndSet(false, true)) {
             proxy.cutClientSide();
           }
         });

@@ -90,6 +90,12 @@ public interface EntryStore {
   CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos);
 
+  /** As {@link #delete}, for an entry of this session that was granted. */
+  default CompletableFuture<ReleaseAnswer> release(
+      ResourceId resource, QueueEntry holder, long deadlineNanos) {
+    return delete(resource, holder, deadlineNanos);
+  }
+
   /** Deletes an entry of any session; false if it has changed or is gone. */
   CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos);
 

@@ -122,9 +122,9 @@ public abstract class OrderedSession implements StoreSession {
   protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
     waiters.remove(resource, id);
     long deadlineNanos = store.deadline();
-    return table
-        .entry(id)
-        .map(entry -> store.delete(resource, entry, deadlineNanos))
+    return held(id)
+        .map(entry -> store.release(resource, entry, deadlineNanos))
+        .or(() -> table.entry(id).map(entry -> store.delete(resource, entry, deadlineNanos)))
         .orElseGet(() -> findAndDelete(resource, id, deadlineNanos))
         .thenApply(
             answer -> {

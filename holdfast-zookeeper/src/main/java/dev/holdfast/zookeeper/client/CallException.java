@@ -30,9 +30,10 @@ public final class CallException extends RuntimeException {
         && (call.code == null || call.code == Code.NOAUTH);
   }
 
-  /** Whether a node's ACL has denied a request. */
+  /** Whether a node's ACL or quota has denied a request. */
   public static boolean isDenied(Throwable failure) {
-    return Futures.cause(failure) instanceof CallException call && call.code == Code.NOAUTH;
+    return Futures.cause(failure) instanceof CallException call
+        && (call.code == Code.NOAUTH || call.code == Code.QUOTAEXCEEDED);
   }
 
   /** Whether a request failed together with its connection. */

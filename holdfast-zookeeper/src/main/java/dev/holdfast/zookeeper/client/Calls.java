@@ -7,6 +7,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.connection.DirectWrites;
 import dev.holdfast.zookeeper.connection.Handle;
 import dev.holdfast.zookeeper.connection.ZooKeeperErrors;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
@@ -22,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.zookeeper.AsyncCallback.Create2Callback;
+import org.apache.zookeeper.AsyncCallback.VoidCallback;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
@@ -35,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * sent, and none is sent after its deadline, which therefore bounds every retry loop. Missing nodes
  * and version conflicts are results; other errors are {@link CallException}s.
  *
- * <p>Thread-safe. Futures complete on the client's event thread, or on the timer.
+ * <p>Thread-safe. Futures complete on the client's event thread, or on the timer. A create or
+ * delete that can overtake no other reply uses {@link DirectWrites} and its threads.
  */
 public final class Calls {
   /** Matches any version of a node. */
@@ -138,6 +142,16 @@ public final class Calls {
                 null));
   }
 
+  /** Watches for the creation of a node. Best effort. */
+  public void watchCreation(String path, Watcher watcher) {
+    zk.exists(path, watcher, (rc, same, ctx, stat) -> {}, null);
+  }
+
+  /** Removes such a watch, which would otherwise last as long as the session. */
+  public void unwatchCreation(String path) {
+    zk.removeAllWatches(path, Watcher.WatcherType.Data, true, (rc, same, ctx) -> {}, null);
+  }
+
   /** Reads nodes in a pipeline; returns those that exist, by path. */
   public CompletableFuture<Map<String, Node>> getAll(Collection<String> all, long deadlineNanos) {
     Map<String, Node> found = new ConcurrentHashMap<>();
@@ -210,20 +224,22 @@ public final class Calls {
 
   /** Creates an ephemeral sequential node; empty if its parent is missing. */
   public CompletableFuture<Optional<Node>> append(String prefix, String text, long deadlineNanos) {
+    byte[] data = text.getBytes(UTF_8);
     return send(
         prefix,
         deadlineNanos,
-        reply ->
-            zk.create(
-                prefix,
-                text.getBytes(UTF_8),
-                handle.acl(),
-                CreateMode.EPHEMERAL_SEQUENTIAL,
-                (rc, same, ctx, path, stat) ->
-                    reply.accept(
-                        rc,
-                        () -> rc == 0 ? Optional.of(new Node(path, text, stat)) : Optional.empty()),
-                null));
+        reply -> {
+          Create2Callback callback =
+              (rc, same, ctx, path, stat) ->
+                  reply.accept(
+                      rc,
+                      () -> rc == 0 ? Optional.of(new Node(path, text, stat)) : Optional.empty());
+          if (deadlines.onlyOnePending()) {
+            handle.writes().append(prefix, data, handle.acl(), callback);
+          } else {
+            zk.create(prefix, data, handle.acl(), CreateMode.EPHEMERAL_SEQUENTIAL, callback, null);
+          }
+        });
   }
 
   /** Deletes a node; false if it is missing or has another version. */
@@ -231,8 +247,14 @@ public final class Calls {
     return send(
         path,
         deadlineNanos,
-        reply ->
-            zk.delete(path, version, (rc, same, ctx) -> reply.accept(rc, () -> rc == 0), null));
+        reply -> {
+          VoidCallback callback = (rc, same, ctx) -> reply.accept(rc, () -> rc == 0);
+          if (deadlines.onlyOnePending()) {
+            handle.writes().delete(path, version, callback);
+          } else {
+            zk.delete(path, version, callback, null);
+          }
+        });
   }
 
   /** Runs a transaction. */
@@ -354,11 +376,14 @@ public final class Calls {
     void accept(int rc, Supplier<T> value) {
       Code code = Code.get(rc);
       if (RESULTS.contains(code)) {
-        future.complete(value.get());
+        T result = value.get();
+        // Before completing, since the caller may send its next request at once.
+        deadlines.remove(future);
+        future.complete(result);
       } else {
+        deadlines.remove(future);
         future.completeExceptionally(new CallException(code, path));
       }
-      deadlines.remove(future);
     }
   }
 }

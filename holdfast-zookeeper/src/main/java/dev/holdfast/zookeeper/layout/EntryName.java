@@ -43,6 +43,12 @@ public record EntryName(String name, RequestId id, long session, int units, int 
         + name.substring(name.indexOf('~', VERSION.length()) + 1);
   }
 
+  /** The counter in the path of a queue node. */
+  public static int counterOf(String entryPath) {
+    return Integer.parseInt(
+        entryPath, entryPath.lastIndexOf(MARK) + MARK.length(), entryPath.length(), 10);
+  }
+
   /** Parses a child's name; empty if it is no queue node. */
   public static Optional<EntryName> parse(String name) {
     int mark = name.lastIndexOf(MARK);

@@ -92,9 +92,22 @@ public record NodePaths(String root, boolean curator) {
 
   /** Percent-encodes any text as one path segment without the separator {@code ~}. */
   public static String escape(String text) {
+    if (needsNoEscape(text)) {
+      return text;
+    }
     // URLEncoder keeps only letters, digits and "-_.*". Colons are common in names.
     String segment = URLEncoder.encode(text, UTF_8).replace("+", "%20").replace("%3A", ":");
     return segment.startsWith(".") ? "%2E" + segment.substring(1) : segment;
+  }
+
+  private static boolean needsNoEscape(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c > 'z' || !(Character.isLetterOrDigit(c) || "-_.:".indexOf(c) >= 0)) {
+        return false;
+      }
+    }
+    return !text.startsWith(".");
   }
 
   /** A path's parent; empty for a child of the root. */

@@ -16,6 +16,7 @@ import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
+import dev.holdfast.zookeeper.queue.QueueHistory.OnlyChild;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.data.Stat;
+import org.jspecify.annotations.Nullable;
 
 /** Creates a request's node and finds its position. The steps run one after the other. */
 final class Enqueue {
@@ -31,6 +33,7 @@ final class Enqueue {
   private static final int BYTES_PER_ENTRY = 128;
 
   private final Calls calls;
+  private final QueueHistory history;
   private final ResourceId resource;
   private final RequestId id;
   private final EntryText text;
@@ -39,8 +42,15 @@ final class Enqueue {
   private final String prefix;
   private final long deadlineNanos;
 
-  Enqueue(Calls calls, ResourceId resource, RequestId id, EntryText text, long deadlineNanos) {
+  Enqueue(
+      Calls calls,
+      QueueHistory history,
+      ResourceId resource,
+      RequestId id,
+      EntryText text,
+      long deadlineNanos) {
     this.calls = calls;
+    this.history = history;
     this.resource = resource;
     this.id = id;
     this.text = text;
@@ -55,26 +65,29 @@ final class Enqueue {
   }
 
   /** Creates the node. If others are expected in the queue, the listing is pipelined behind it. */
-  CompletableFuture<Position> create(boolean contended) {
+  CompletableFuture<Position> create() {
     if (resource.kind() == ResourceKind.SEMAPHORE) {
       return createPermit();
     }
     // Curator's users own the parent's data.
-    return contended || calls.paths().curator() ? createAndList() : createAndCount();
+    if (calls.paths().curator() || history.wasContended(resource)) {
+      return createAndList();
+    }
+    OnlyChild last = history.takeDeleted(resource);
+    return last != null && last.repeated() ? createAfter(last) : createAndCount(last);
   }
 
   /** Continues with an existing node of the request. */
   CompletableFuture<Position> adopt(String path) {
     return calls
         .get(path, deadlineNanos)
-        .thenCompose(
-            node -> node.isPresent() ? locate(node.get(), reader().list()) : create(false));
+        .thenCompose(node -> node.isPresent() ? locate(node.get(), reader().list()) : create());
   }
 
   /**
    * One request for a free lock: touching the parent returns the zxid and the number of children.
    */
-  private CompletableFuture<Position> createAndCount() {
+  private CompletableFuture<Position> createAndCount(@Nullable OnlyChild last) {
     return calls
         .multiWithParents(List.of(creation(), Calls.touch(parent)), deadlineNanos)
         .thenCompose(
@@ -82,16 +95,35 @@ final class Enqueue {
               Node node = created(result);
               int children = result.lastStat().getNumChildren();
               checkLimits(node, children);
-              if (children > 1) {
-                return locate(node, reader().list());
-              }
-              QueueEntry own =
-                  new QueueEntry(id, node.path(), calls.session(), node.stat().getCzxid(), 0, text);
-              return completedFuture(
-                  new Position(
-                      Optional.of(own),
-                      QueueSnapshot.of(resource, Optional.empty(), List.of(own))));
+              return children > 1
+                  ? locate(node, reader().list())
+                  : onlyChild(node, last != null && last.isFollowedBy(node));
             });
+  }
+
+  /** A plain create costs the server less, and suffices while nobody else uses the lock. */
+  private CompletableFuture<Position> createAfter(OnlyChild last) {
+    return calls
+        .append(prefix, data, deadlineNanos)
+        .thenCompose(
+            created -> {
+              if (created.isEmpty()) {
+                return createAndCount(null);
+              }
+              Node node = created.get();
+              checkLimits(node, 1);
+              return last.isFollowedBy(node)
+                  ? onlyChild(node, true)
+                  : locate(node, reader().list());
+            });
+  }
+
+  private CompletableFuture<Position> onlyChild(Node node, boolean repeated) {
+    long czxid = node.stat().getCzxid();
+    history.created(resource, new OnlyChild(node.path(), czxid, repeated));
+    QueueEntry own = new QueueEntry(id, node.path(), calls.session(), czxid, 0, text);
+    return completedFuture(
+        new Position(Optional.of(own), QueueSnapshot.of(resource, Optional.empty(), List.of(own))));
   }
 
   private CompletableFuture<Position> createAndList() {

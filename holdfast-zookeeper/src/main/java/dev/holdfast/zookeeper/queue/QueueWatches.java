@@ -78,7 +78,7 @@ final class QueueWatches implements Watcher {
               byPath
                   .getOrDefault(NodePaths.parent(path), Map.of())
                   .values()
-                  .forEach(watch -> watch.changed(path)));
+                  .forEach(watch -> watch.changed(path, event.getType())));
     }
   }
 
@@ -108,6 +108,7 @@ final class QueueWatches implements Watcher {
     private final Observer observer;
     // The reads that have set a watch. Each result is current until that watch fires.
     private final Map<String, CompletableFuture<Optional<Node>>> armed = new HashMap<>();
+    private @Nullable ReleaseSignal signal;
     private boolean listing;
     private boolean outdated;
     private Scheduler.Timer holdTimer = () -> {};
@@ -121,6 +122,9 @@ final class QueueWatches implements Watcher {
     /** Returns whether that was the last waiter. */
     boolean remove(QueueEntry waiter) {
       waiters.remove(waiter.id());
+      if (signal != null && signal.waiter().id().equals(waiter.id())) {
+        cancelSignal();
+      }
       if (waiters.isEmpty()) {
         holdTimer.cancel();
         retryTimer.cancel();
@@ -129,8 +133,14 @@ final class QueueWatches implements Watcher {
       return waiters.isEmpty();
     }
 
-    void changed(String path) {
-      if (armed.remove(path) != null) {
+    void changed(String path, EventType type) {
+      ReleaseSignal expected = signal;
+      if (type == EventType.NodeCreated && expected != null && expected.marker().equals(path)) {
+        signal = null;
+        armed.remove(expected.predecessor());
+        // Not current: the signal does not show that the waiter's own node still exists.
+        observer.onQueue(expected.queue(), false);
+      } else if (armed.remove(path) != null) {
         relist();
       }
     }
@@ -141,7 +151,12 @@ final class QueueWatches implements Watcher {
     void follow(QueueSnapshot queue) {
       observer.onQueue(queue, true);
       for (int i = 0; i < queue.waiters().size(); i++) {
-        if (waiters.containsKey(queue.waiters().get(i).id())) {
+        QueueEntry own = waiters.get(queue.waiters().get(i).id());
+        if (own != null) {
+          // Only a request that had to wait signals its release.
+          if (i > 0 && !queue.partial() && own.isSame(queue.waiters().get(i))) {
+            awaitSignal(queue.waiters().get(i - 1), own);
+          }
           blockers(resource, queue, i)
               .forEach(entry -> arm(entry.key(), node -> matches(entry, node)));
           queue
@@ -154,6 +169,25 @@ final class QueueWatches implements Watcher {
           awaitHolds(queue);
           return;
         }
+      }
+    }
+
+    private void awaitSignal(QueueEntry predecessor, QueueEntry waiter) {
+      ReleaseSignal next = new ReleaseSignal(predecessor.key(), waiter);
+      if (!calls.paths().curator()
+          && QueueReader.isExclusive(resource, predecessor)
+          && QueueReader.isExclusive(resource, waiter)
+          && !next.equals(signal)) {
+        cancelSignal();
+        signal = next;
+        calls.watchCreation(next.marker(), QueueWatches.this);
+      }
+    }
+
+    private void cancelSignal() {
+      if (signal != null) {
+        calls.unwatchCreation(signal.marker());
+        signal = null;
       }
     }
 

@@ -31,13 +31,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * left.
  */
 public final class ZooKeeperEntries implements EntryStore {
-  private static final int CONTENDED_MAX = 1024;
-
   private final Calls calls;
   private final NodeBudget budget;
   private final QueueWatches watches;
-  // Locks that had other entries at the last enqueue. Only a hint.
-  private final Set<ResourceId> contended = ConcurrentHashMap.newKeySet();
+  private final QueueHistory history = new QueueHistory();
+  // Requests that had to wait, or still may, and whose nodes are unchanged. Only a hint.
+  private final Set<RequestId> signalling = ConcurrentHashMap.newKeySet();
 
   /** Creates the entry store of a session. */
   public ZooKeeperEntries(Calls calls) {
@@ -65,20 +64,21 @@ public final class ZooKeeperEntries implements EntryStore {
   public CompletableFuture<Position> enqueue(
       ResourceId resource, EntryText text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
-    Enqueue enqueue = new Enqueue(calls, resource, id, text, deadlineNanos);
+    Enqueue enqueue = new Enqueue(calls, history, resource, id, text, deadlineNanos);
     CompletableFuture<Position> position;
     if (budget.contains(id)) {
       position =
           findOwn(resource, id, deadlineNanos)
-              .thenCompose(path -> path.map(enqueue::adopt).orElseGet(() -> enqueue.create(false)));
+              .thenCompose(path -> path.map(enqueue::adopt).orElseGet(enqueue::create));
     } else if (budget.reserve(id, enqueue.prefix())) {
-      position = enqueue.create(contended.contains(resource));
+      signalling.add(id);
+      position = enqueue.create();
     } else {
       return failedFuture(budget.exhausted());
     }
     // A refusal promises that nothing is left behind.
     return position
-        .thenApply(found -> noteContention(resource, found))
+        .thenApply(found -> noteContention(resource, id, found))
         .exceptionallyCompose(
             failure ->
                 calls.translate(failure, "") instanceof StoreRefusedException
@@ -86,11 +86,10 @@ public final class ZooKeeperEntries implements EntryStore {
                     : failedFuture(failure));
   }
 
-  private Position noteContention(ResourceId resource, Position position) {
-    if (position.holds() && position.queue().holders().size() == 1) {
-      contended.remove(resource);
-    } else if (contended.add(resource) && contended.size() > CONTENDED_MAX) {
-      contended.clear();
+  private Position noteContention(ResourceId resource, RequestId id, Position position) {
+    history.setContended(resource, !position.holds() || position.queue().holders().size() > 1);
+    if (position.holds()) {
+      signalling.remove(id);
     }
     return position;
   }
@@ -131,6 +130,12 @@ public final class ZooKeeperEntries implements EntryStore {
   @Override
   public void finished(RequestId id) {
     budget.free(id);
+    signalling.remove(id);
+  }
+
+  /** Notes that a holder's node is about to change, after which a release signal would fail. */
+  public void beforeUpdate(RequestId id) {
+    signalling.remove(id);
   }
 
   @Override
@@ -152,6 +157,7 @@ public final class ZooKeeperEntries implements EntryStore {
 
   @Override
   public CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos) {
+    beforeUpdate(entry.id());
     return entry.text().minimum().isPresent()
         ? MinimumHolds.rewrite(calls, entry, text, deadlineNanos)
         : calls
@@ -159,6 +165,25 @@ public final class ZooKeeperEntries implements EntryStore {
                 List.of(Calls.set(entry.key(), text.format(), (int) entry.version())),
                 deadlineNanos)
             .thenApply(WriteResult::ok);
+  }
+
+  @Override
+  public CompletableFuture<ReleaseAnswer> release(
+      ResourceId resource, QueueEntry holder, long deadlineNanos) {
+    if (!signalling.remove(holder.id())
+        || calls.paths().curator()
+        || !QueueReader.isExclusive(resource, holder)) {
+      return delete(resource, holder, deadlineNanos);
+    }
+    return ReleaseSignal.send(calls, holder, deadlineNanos)
+        .thenCompose(
+            sent -> sent ? released(resource, holder) : delete(resource, holder, deadlineNanos));
+  }
+
+  private CompletableFuture<ReleaseAnswer> released(ResourceId resource, QueueEntry entry) {
+    history.deleted(resource, entry.key());
+    boolean mayBeHeld = history.wasContended(resource) || !QueueReader.isExclusive(resource, entry);
+    return completedFuture(new ReleaseAnswer(Outcome.RELEASED, mayBeHeld));
   }
 
   @Override
@@ -170,11 +195,7 @@ public final class ZooKeeperEntries implements EntryStore {
         .thenCompose(
             deleted ->
                 deleted
-                    ? completedFuture(
-                        new ReleaseAnswer(
-                            Outcome.RELEASED,
-                            contended.contains(resource)
-                                || !QueueReader.isExclusive(resource, entry)))
+                    ? released(resource, entry)
                     : isHeld(calls, resource, deadlineNanos)
                         .thenApply(held -> new ReleaseAnswer(Outcome.NOT_HOLDING, held)));
   }

@@ -187,6 +187,7 @@ public final class ZooKeeperSession extends OrderedSession {
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
+    entries.beforeUpdate(id);
     // Curator would wait forever behind a persistent node.
     return calls.paths().curator()
         ? completedFuture(HoldAnswer.UNSUPPORTED)

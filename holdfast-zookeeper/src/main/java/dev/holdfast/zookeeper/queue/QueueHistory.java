@@ -1,0 +1,77 @@
+package dev.holdfast.zookeeper.queue;
+
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.layout.EntryName;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a session last saw of each queue, from which it picks the cheapest way to enqueue.
+ * Thread-safe; a missing or outdated record costs at most one more round trip.
+ */
+final class QueueHistory {
+  private static final int QUEUES_MAX = 1024;
+
+  /**
+   * A node of this session that was its parent's only child.
+   *
+   * @param path its path
+   * @param czxid the transaction that created it
+   * @param repeated whether it directly followed another such node, as the next one probably will
+   */
+  record OnlyChild(String path, long czxid, boolean repeated) {
+    /**
+     * Whether a node is the next child of the same parent. Every create advances the counter, and a
+     * recreated parent needs one transaction per child to reach it, besides two deletions.
+     */
+    boolean isFollowedBy(Node node) {
+      long counter = EntryName.counterOf(path);
+      long transactions = node.stat().getCzxid() - czxid;
+      return counter >= 0
+          && counter + 1 < Integer.MAX_VALUE
+          && counter + 1 == EntryName.counterOf(node.path())
+          && transactions > 0
+          && transactions <= counter + 2;
+    }
+  }
+
+  private record Last(OnlyChild node, boolean deleted) {}
+
+  private final Set<ResourceId> contended = ConcurrentHashMap.newKeySet();
+  private final Map<ResourceId, Last> uncontended = new ConcurrentHashMap<>();
+
+  /** Whether the queue had other entries at the last enqueue. */
+  boolean wasContended(ResourceId resource) {
+    return contended.contains(resource);
+  }
+
+  void setContended(ResourceId resource, boolean others) {
+    if (!others) {
+      contended.remove(resource);
+    } else if (contended.add(resource) && contended.size() > QUEUES_MAX) {
+      contended.clear();
+    }
+  }
+
+  void created(ResourceId lock, OnlyChild node) {
+    if (uncontended.size() >= QUEUES_MAX) {
+      uncontended.clear();
+    }
+    uncontended.put(lock, new Last(node, false));
+  }
+
+  /** Records a deletion that the server has acknowledged. */
+  void deleted(ResourceId lock, String path) {
+    uncontended.computeIfPresent(
+        lock, (same, last) -> last.node().path().equals(path) ? new Last(last.node(), true) : null);
+  }
+
+  /** Removes the record of a lock's last only child, and returns it if that node is deleted. */
+  @Nullable OnlyChild takeDeleted(ResourceId lock) {
+    Last last = uncontended.remove(lock);
+    return last != null && last.deleted() ? last.node() : null;
+  }
+}

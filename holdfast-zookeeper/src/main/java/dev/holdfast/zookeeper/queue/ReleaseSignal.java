@@ -1,0 +1,57 @@
+package dev.holdfast.zookeeper.queue;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.spi.Request;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.WriteResult;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.Op;
+
+/**
+ * Lets a waiter acquire without listing the queue again. The deletion of its predecessor proves
+ * nothing, since that may have been a waiter too. So an exclusive holder also creates and deletes a
+ * marker in the transaction that releases the lock. Without the signal, the waiter lists as usual.
+ *
+ * @param predecessor the path of the entry directly ahead of the waiter
+ * @param waiter the entry that holds once the marker has been created
+ */
+record ReleaseSignal(String predecessor, QueueEntry waiter) {
+  private static final String SUFFIX = "~released";
+
+  /**
+   * Deletes a granted exclusive entry and signals it; false if nothing was done. Requiring version
+   * 0 rules out a minimum hold, which would stay in the queue.
+   */
+  static CompletableFuture<Boolean> send(Calls calls, QueueEntry holder, long deadlineNanos) {
+    String marker = holder.key() + SUFFIX;
+    // The marker comes first, so that its event arrives before the one that triggers a listing.
+    List<Op> ops =
+        List.of(
+            calls.create(marker, "", CreateMode.EPHEMERAL),
+            Op.delete(marker, Calls.ANY_VERSION),
+            Op.delete(holder.key(), 0));
+    return calls
+        .multi(ops, deadlineNanos)
+        .thenApply(WriteResult::ok)
+        .exceptionallyCompose(
+            failure ->
+                CallException.isDenied(failure) ? completedFuture(false) : failedFuture(failure));
+  }
+
+  String marker() {
+    return predecessor + SUFFIX;
+  }
+
+  /** The queue after the signal. Its tail is unknown. */
+  QueueSnapshot queue() {
+    return new QueueSnapshot(Request.ALL, Optional.empty(), List.of(waiter), List.of(), 0, true, 0);
+  }
+}

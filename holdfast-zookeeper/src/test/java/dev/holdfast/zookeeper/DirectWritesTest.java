@@ -1,0 +1,50 @@
+package dev.holdfast.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.proxy.TcpProxy;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooDefs.OpCode;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Failures of the lone create and delete that a lock's only user sends. */
+class DirectWritesTest extends ServerFixture {
+  private final TcpProxy proxy = proxy();
+  private final DistributedLock lock = client(proxy.port(), QUIET).lock("k");
+
+  @BeforeEach
+  void useTwice() throws Exception {
+    lock.acquire(WAIT).close();
+    lock.acquire(WAIT).close();
+  }
+
+  @Test
+  void lostCreateResponse_adoptsTheNode() throws Exception {
+    AtomicBoolean lost = loseNextResponse(proxy, OpCode.create2);
+    try (Lease lease = lock.acquire(WAIT)) {
+      assertThat(lost).isTrue();
+      assertThat(children(path("k"))).hasSize(1);
+    }
+    assertThat(children(path("k"))).isEmpty();
+  }
+
+  @Test
+  void lostDeleteResponse_stillReleases() throws Exception {
+    AtomicBoolean lost = loseNextResponse(proxy, OpCode.delete);
+    lock.acquire(WAIT).close();
+    assertThat(lost).isTrue();
+    assertThat(lock.tryLock()).isTrue();
+  }
+
+  @Test
+  void deniedCreate_isRefused() throws Exception {
+    raw().setACL(path("k"), ZooDefs.Ids.READ_ACL_UNSAFE, -1);
+    assertThatThrownBy(lock::tryLock).isInstanceOf(StoreRefusedException.class);
+  }
+}

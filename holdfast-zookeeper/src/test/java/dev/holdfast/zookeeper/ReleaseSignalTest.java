@@ -1,0 +1,140 @@
+package dev.holdfast.zookeeper;
+
+import static java.util.Collections.frequency;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.zookeeper.layout.EntryName;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooDefs.OpCode;
+import org.apache.zookeeper.ZooDefs.Perms;
+import org.apache.zookeeper.data.ACL;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Three clients in one queue: the third expects a signal from the second. */
+class ReleaseSignalTest extends ServerFixture {
+  private final LockClient secondClient = client();
+  private Lease first;
+  private CompletableFuture<Lease> second;
+  private CompletableFuture<Lease> third;
+  private List<String> nodes;
+
+  @BeforeEach
+  void enqueue() throws Exception {
+    first = client().lock("k").acquire(WAIT);
+    second = secondClient.lock("k").acquireAsync(WAIT);
+    awaitChildren(path("k"), 2);
+    third = client().lock("k").acquireAsync(WAIT);
+    awaitChildren(path("k"), 3);
+    nodes =
+        children(path("k")).stream()
+            .sorted(Comparator.comparingInt(EntryName::counterOf))
+            .map(name -> path("k") + "/" + name)
+            .toList();
+    awaitWatched(nodes.get(0), nodes.get(1), nodes.get(1) + "~released");
+  }
+
+  @Test
+  void release_grantsTheSuccessorWithoutAListing() throws Exception {
+    Lease lease = grantSecond();
+    List<Integer> requests = recordRequests();
+    lease.close();
+    assertThat(third.get().fencingToken()).isGreaterThan(lease.fencingToken());
+    assertThat(requests).contains(OpCode.multi).doesNotContain(OpCode.delete);
+    // A periodic check, should one fall into this moment, is a sync and two listings.
+    assertThat(frequency(requests, OpCode.getChildren))
+        .isLessThanOrEqualTo(2 * frequency(requests, OpCode.sync));
+    assertThat(children(path("k"))).hasSize(1);
+    awaitWatched();
+  }
+
+  @Test
+  void cancelledPredecessor_grantsNothing() {
+    second.cancel(false);
+    assertThirdWaitsForFirst();
+  }
+
+  @Test
+  void closedPredecessor_grantsNothing() {
+    secondClient.close();
+    assertThirdWaitsForFirst();
+  }
+
+  @Test
+  void minimumHold_stillBlocksTheSuccessor() throws Exception {
+    Lease lease = grantSecond();
+    lease.holdAtLeast(Duration.ofHours(1));
+    lease.close();
+    await(() -> watched().contains(EntryName.holdPath(nodes.get(1))));
+    assertThat(third).isNotDone();
+  }
+
+  @Test
+  void changedNode_isReleasedWithoutASignal() throws Exception {
+    Lease lease = grantSecond();
+    raw().setData(nodes.get(1), server.tree().getNode(nodes.get(1)).getData(), 0);
+    assertPlainRelease(lease);
+  }
+
+  @Test
+  void deniedMarker_doesNotPreventTheRelease() throws Exception {
+    Lease lease = grantSecond();
+    ACL noCreate = new ACL(Perms.ALL & ~Perms.CREATE, ZooDefs.Ids.ANYONE_ID_UNSAFE);
+    raw().setACL(path("k"), new ArrayList<>(List.of(noCreate)), -1);
+    assertPlainRelease(lease);
+  }
+
+  @Test
+  void cancelledWaiter_removesItsWatch() {
+    third.cancel(false);
+    awaitWatched(nodes.get(0), nodes.get(1));
+  }
+
+  private Lease grantSecond() throws Exception {
+    first.close();
+    return second.get();
+  }
+
+  private void assertPlainRelease(Lease lease) {
+    List<Integer> requests = recordRequests();
+    lease.close();
+    assertThat(third).succeedsWithin(WAIT);
+    assertThat(requests).containsSubsequence(OpCode.multi, OpCode.delete);
+    awaitWatched();
+  }
+
+  private void assertThirdWaitsForFirst() {
+    long session = server.tree().getNode(nodes.get(2)).stat.getEphemeralOwner();
+    await(
+        () ->
+            server
+                .tree()
+                .getWatchesByPath()
+                .toMap()
+                .getOrDefault(nodes.get(0), Set.of())
+                .contains(session));
+    assertThat(third).isNotDone();
+    first.close();
+    assertThat(third).succeedsWithin(WAIT);
+    awaitWatched();
+  }
+
+  private void awaitWatched(String... paths) {
+    await(() -> watched().equals(Set.of(paths)));
+  }
+
+  private Set<String> watched() {
+    return server.tree().getWatchesByPath().toMap().keySet().stream()
+        .filter(watched -> watched.startsWith(path("k")))
+        .collect(Collectors.toSet());
+  }
+}
