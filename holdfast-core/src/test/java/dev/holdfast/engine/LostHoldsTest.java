@@ -19,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is remembered of holds that were lost and not unlocked. */
@@ -113,6 +114,7 @@ class LostHoldsTest {
   }
 
   @Test
+  @Tag("slow")
   void threadsThatHaveEnded_areForgotten() throws Exception {
     int count = 3 * LostHolds.KEPT_MAX;
     for (int i = 0; i < count; i++) {

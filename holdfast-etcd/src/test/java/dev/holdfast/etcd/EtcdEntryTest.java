@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -94,6 +95,7 @@ class EtcdEntryTest {
 
   /** C021. */
   @Test
+  @Tag("slow")
   void processPausedPastItsLease_itsWriteIsRefused_andItKnowsThatItIsLate() throws Exception {
     String uri = server.uri() + "?ttl=5s";
     try (LineProcess paused = ChildJvm.of(WritingProcess.class, uri, "paused").start();

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +66,7 @@ class FewerPermitsTest {
   }
 
   @Test
+  @Tag("slow")
   void raisedAgainBeforeAllInVainAreRefused_whoHoldsByThenIsNotDeleted() throws Exception {
     holds.semaphore("p").trySetPermits(2);
     Permits first = holds.semaphore("p").acquire(2);

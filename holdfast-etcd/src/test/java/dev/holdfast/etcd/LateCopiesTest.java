@@ -29,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What was sent before, and has its effect or its answer only when its caller has gone on. */
@@ -64,6 +65,7 @@ class LateCopiesTest {
   }
 
   @Test
+  @Tag("slow")
   void tryThatWasRefused_whenItsFirstCopyArrives_takesNoPermit() throws Exception {
     try (LockClient tries = client("6s");
         LockClient other = LockClient.connect(server.uri())) {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ class TlsAndLoginTest {
   }
 
   @Test
+  @Tag("slow")
   void certificatesOnBothSides() throws Exception {
     TestCertificates certificates = TestCertificates.create(folder);
     try (EtcdServer server = EtcdServer.start(certificates)) {
@@ -52,6 +54,7 @@ class TlsAndLoginTest {
   }
 
   @Test
+  @Tag("slow")
   void certificatesRotate_refusalIsLogged_andTheLeaseSurvives(@TempDir Path own) throws Exception {
     Duration patience = Duration.ofSeconds(30);
     TestCertificates certificates = TestCertificates.create(folder);

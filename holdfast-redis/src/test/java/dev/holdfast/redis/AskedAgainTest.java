@@ -78,6 +78,7 @@ class AskedAgainTest {
 
   @ParameterizedTest
   @CsvSource({"redis,1", "redis-plain,1", "redlock,3"})
+  @Tag("slow")
   void answerThatIsLostInABreak_isAskedForAgain(String scheme, int nodes) throws Exception {
     List<TcpProxy> ways = Stream.generate(this::wayToAServer).limit(nodes).toList();
     boolean all = scheme.equals("redis");

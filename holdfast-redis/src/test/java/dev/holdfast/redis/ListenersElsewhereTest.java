@@ -12,6 +12,7 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -25,6 +26,7 @@ class ListenersElsewhereTest {
   @Parameter RedisVersion version;
 
   @Test
+  @Tag("slow")
   void waiterThatListensAtAReplica_isPassedOver_andToldNothing() throws Exception {
     try (RedisServer primary = RedisServer.start(version.assumeAvailable());
         RedisServer replica = RedisServer.builder().version(version).replicaOf(primary).start();

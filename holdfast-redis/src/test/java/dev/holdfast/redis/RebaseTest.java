@@ -38,6 +38,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Another server process answers: with all data, with some, with none. */
@@ -209,6 +210,7 @@ class RebaseTest {
   }
 
   @Test
+  @Tag("slow")
   void interrupted_isBegunAnew_andNothingIsLost() throws Exception {
     List<Known> known = new ArrayList<>();
     for (int i = 0; i < 20; i++) {

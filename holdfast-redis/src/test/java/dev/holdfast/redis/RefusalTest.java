@@ -23,6 +23,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -247,6 +248,7 @@ class RefusalTest {
   }
 
   @Test
+  @Tag("slow")
   void replica_isUnavailable_andUsedOnceItIsAPrimary() throws Exception {
     try (RedisServer primary = RedisServer.start(version.assumeAvailable());
         RedisServer replica = RedisServer.builder().version(version).replicaOf(primary).start();

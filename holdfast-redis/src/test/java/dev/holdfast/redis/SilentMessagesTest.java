@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -68,6 +69,7 @@ class SilentMessagesTest {
   }
 
   @Test
+  @Tag("slow")
   void onlyTheMessagesAreSilent_waitersAreServedBySlowChecks_andByMessagesAfterwards()
       throws Exception {
     // The session and both connections are in use before anything goes wrong.

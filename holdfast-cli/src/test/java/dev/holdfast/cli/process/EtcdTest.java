@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ class EtcdTest {
   }
 
   @Test
+  @Tag("slow")
   void etcdctlHolds_releaseSaysWhatToType_andThatTakesItAway() throws IOException {
     String url = url() + "&layout=concurrency";
     ProcessBuilder etcdctl =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -74,6 +75,7 @@ class ExitCodeTest {
   }
 
   @Test
+  @Tag("slow")
   void badNamesAndNotes_areRefused_beforeAnythingIsStarted() throws IOException {
     assertThat(run("run", "", "--", "true").expect(64).err()).contains("NAME must have 1 to 1024");
     assertThat(run("run", "x", "--note", "n".repeat(257), "--", "true").expect(64).err())

@@ -22,6 +22,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Redlock over five servers, some of which are away. */
@@ -206,6 +207,7 @@ class RedlockTest {
   }
 
   @Test
+  @Tag("slow")
   void twoKilled_goesOn_threeKilled_noQuorum_andNothingLeft() throws Exception {
     try (LockClient client = nodes.connect("&ttl=6s")) {
       DistributedLock held = client.lock("k");

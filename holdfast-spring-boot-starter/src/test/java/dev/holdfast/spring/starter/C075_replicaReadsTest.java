@@ -8,6 +8,7 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import io.lettuce.core.ReadFrom;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
@@ -37,6 +38,7 @@ class C075_replicaReadsTest {
   }
 
   @Test
+  @Tag("slow")
   void locks_areAskedForAtThePrimary() throws Exception {
     try (RedisServer primary = RedisServer.start();
         RedisServer replica = RedisServer.builder().replicaOf(primary).start()) {

@@ -19,14 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random requests about a latch, one after the other, to the store and to the model of what a store
- * does: both give the same answers and the same messages, but for the numbers of rounds. The
- * repetition is the seed.
+ * does: both give the same answers and the same messages, but for the numbers of rounds.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.LATCHES, Capability.END_SESSION})
@@ -55,9 +54,9 @@ final class LatchModelContract {
     this.model = new Model(arena.latch());
   }
 
-  @RepeatedTest(12)
-  void store_doesWhatTheModelDoes(RepetitionInfo repetition) {
-    int seed = repetition.getCurrentRepetition();
+  @ParameterizedTest
+  @MethodSource("dev.holdfast.tck.session.ModelContract#seeds")
+  void store_doesWhatTheModelDoes(int seed) {
     history.add("seed " + seed);
     Random random = new Random(seed);
     for (int i = 0; i < VISITORS; i++) {

@@ -22,6 +22,7 @@ import dev.holdfast.tck.arena.Ask;
 import dev.holdfast.tck.arena.ContractExtension;
 import dev.holdfast.tck.arena.Visitor;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -180,6 +181,7 @@ final class PermitsContract {
   }
 
   @Test
+  @Tag("slow")
   void deletedWhileManyWait_isTold_andNobodyWaitsOn() {
     visitor.change(Action.SET, 1);
     Ask holder = visitor.ask(1);
