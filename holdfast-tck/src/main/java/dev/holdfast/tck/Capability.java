@@ -29,6 +29,9 @@ public enum Capability {
   UNITS,
   /** The store supports countdown latches. */
   LATCHES,
-  /** A release reports exactly whether another request holds even when it succeeds. */
+  /**
+   * A release reports exactly whether another request holds even when it succeeds, and the grant
+   * that follows reports exactly whether others wait.
+   */
   EXACT_RELEASE
 }

@@ -130,7 +130,10 @@ final class QueueContract {
     holder.release();
     assertThat(next.awaitGrant().othersWait()).isTrue();
     next.release();
-    assertThat(last.awaitGrant().othersWait()).isFalse();
+    boolean othersWait = last.awaitGrant().othersWait();
+    if (arena.store().capabilities().contains(Capability.EXACT_RELEASE)) {
+      assertThat(othersWait).isFalse();
+    }
   }
 
   @Test
