@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Three clients in one queue: the third expects a signal from the second. */
 class ReleaseSignalTest extends ServerFixture {
   private final LockClient secondClient = client();
+  private final List<Integer> allRequests = recordRequests();
   private Lease first;
   private CompletableFuture<Lease> second;
   private CompletableFuture<Lease> third;
@@ -30,10 +31,12 @@ class ReleaseSignalTest extends ServerFixture {
 
   @BeforeEach
   void enqueue() throws Exception {
+    LockClient thirdClient = client();
     first = client().lock("k").acquire(WAIT);
+    allRequests.clear();
     second = secondClient.lock("k").acquireAsync(WAIT);
     awaitChildren(path("k"), 2);
-    third = client().lock("k").acquireAsync(WAIT);
+    third = thirdClient.lock("k").acquireAsync(WAIT);
     awaitChildren(path("k"), 3);
     nodes =
         children(path("k")).stream()
@@ -46,13 +49,14 @@ class ReleaseSignalTest extends ServerFixture {
   @Test
   void release_grantsTheSuccessorWithoutAListing() throws Exception {
     Lease lease = grantSecond();
-    List<Integer> requests = recordRequests();
+    int before = allRequests.size();
     lease.close();
     assertThat(third.get().fencingToken()).isGreaterThan(lease.fencingToken());
+    List<Integer> requests = allRequests.stream().skip(before).toList();
     assertThat(requests).contains(OpCode.multi).doesNotContain(OpCode.delete);
     // A periodic check, should one fall into this moment, is a sync and two listings.
     assertThat(frequency(requests, OpCode.getChildren))
-        .isLessThanOrEqualTo(2 * frequency(requests, OpCode.sync));
+        .isLessThanOrEqualTo(2 * frequency(allRequests, OpCode.sync));
     assertThat(children(path("k"))).hasSize(1);
     awaitWatched();
   }

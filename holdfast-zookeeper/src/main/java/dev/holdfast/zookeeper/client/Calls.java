@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * and version conflicts are results; other errors are {@link CallException}s.
  *
  * <p>Thread-safe. Futures complete on the client's event thread, or on the timer. A create or
- * delete that can overtake no other reply uses {@link DirectWrites} and its threads.
+ * delete with no other request in flight uses {@link DirectWrites} and its threads.
  */
 public final class Calls {
   /** Matches any version of a node. */
