@@ -2,7 +2,6 @@ package dev.holdfast.engine;
 
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
-import dev.holdfast.engine.queue.EngineLease.Use;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.spi.ResourceId;
 import java.util.Collection;
@@ -50,7 +49,7 @@ final class Drain {
    */
   BiPredicate<ResourceId, AcquireSpec> admission() {
     Set<EngineLease> working =
-        leases().filter(lease -> lease.use() == Use.WORKING).collect(Collectors.toSet());
+        leases().filter(lease -> !lease.partial()).collect(Collectors.toSet());
     Set<Thread> holders =
         working.stream().map(lease -> lease.spec().caller()).collect(Collectors.toSet());
     List<ResourceId> open =

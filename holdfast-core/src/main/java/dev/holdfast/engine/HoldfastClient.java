@@ -50,6 +50,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,10 +60,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
+  private static final int MUTEX_STRIPES = 256;
+
   private final ClientParts parts;
   private final EngineContext context;
   private final List<SessionKeeper> keepers;
   private final ConcurrentHashMap<ResourceId, LocalQueue> queues = new ConcurrentHashMap<>();
+  private final List<ReentrantLock> mutexes =
+      Stream.generate(ReentrantLock::new).limit(MUTEX_STRIPES).toList();
+  private final long recordTtlNanos;
   private final RequestIds requestIds = new RequestIds();
   private final Latches latches = new Latches(this);
   private final LostHolds lostHolds = new LostHolds();
@@ -73,6 +79,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   HoldfastClient(ClientParts parts) {
     this.parts = parts;
     this.context = parts.context();
+    this.recordTtlNanos =
+        context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
     List<SessionKeeper> perShard = new ArrayList<>();
     for (int shard = 0; shard < context.store().shards(); shard++) {
       perShard.add(new SessionKeeper(context, shard, parts.sessionTtl()));
@@ -274,6 +282,16 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   @Override
   public boolean closed() {
     return lifecycle.closed();
+  }
+
+  @Override
+  public ReentrantLock mutex(ResourceId resource) {
+    return mutexes.get(Math.floorMod(resource.name().hashCode(), MUTEX_STRIPES));
+  }
+
+  @Override
+  public long recordTtlNanos() {
+    return recordTtlNanos;
   }
 
   @Override

@@ -59,7 +59,9 @@ final class LatchChannel extends RequestDriver implements SessionMember {
     default void onLatchEnded(long round, LatchEnd end, Effects effects) {}
   }
 
+  private final ResourceId latch;
   private final User user;
+  private final OutageTracker outage = new OutageTracker();
   private final ReentrantLock mutex = new ReentrantLock();
 
   // Awaited by the closing client.
@@ -70,8 +72,19 @@ final class LatchChannel extends RequestDriver implements SessionMember {
   private boolean awaits;
 
   LatchChannel(SessionServices client, ResourceId latch, User user) {
-    super(client, client.nextRequestId(), latch, new OutageTracker());
+    super(client, client.nextRequestId());
+    this.latch = latch;
     this.user = user;
+  }
+
+  @Override
+  public ResourceId resource() {
+    return latch;
+  }
+
+  @Override
+  public OutageTracker outage() {
+    return outage;
   }
 
   /** Completes when the store has nothing of it left, or nothing can be done about it. */

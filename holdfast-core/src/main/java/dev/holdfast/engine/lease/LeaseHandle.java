@@ -13,13 +13,20 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
+import org.jspecify.annotations.Nullable;
 
 /** A lease as the application sees it: any thread may use and close it. */
 public final class LeaseHandle implements Lease, StoreLease {
 
+  private static final AtomicReferenceFieldUpdater<LeaseHandle, @Nullable CloseDeadline> END =
+      AtomicReferenceFieldUpdater.newUpdater(LeaseHandle.class, CloseDeadline.class, "end");
+
   private final LeaseServices client;
   private final EngineLease lease;
-  private final CloseDeadline end = new CloseDeadline();
+
+  // Written atomically; the thread that sets CLOSED releases the lease. Null without a deadline.
+  private volatile @Nullable CloseDeadline end;
 
   public LeaseHandle(LeaseServices client, EngineLease lease) {
     this.client = client;
@@ -39,12 +46,12 @@ public final class LeaseHandle implements Lease, StoreLease {
   @Override
   public boolean isHeld() {
     long nowNanos = client.nanos();
-    return lease.held(nowNanos) && end.remainingNanos(nowNanos) > 0;
+    return lease.held(nowNanos) && CloseDeadline.remainingNanos(end, nowNanos) > 0;
   }
 
   @Override
   public Duration remaining() {
-    Duration own = Duration.ofNanos(end.remainingNanos(client.nanos()));
+    Duration own = Duration.ofNanos(CloseDeadline.remainingNanos(end, client.nanos()));
     Duration remaining = LeaseTime.remaining(client, lease);
     return own.compareTo(remaining) < 0 ? own : remaining;
   }
@@ -71,21 +78,53 @@ public final class LeaseHandle implements Lease, StoreLease {
           "A lease can't be closed in the past: " + DurationText.of(time));
     }
     long nanos = Waits.checkedNanos(time);
-    return !over() && end.set(nanos, client.context(), this::closeByTimer);
+    return !over() && setDeadline(nanos);
+  }
+
+  /** Replaces the deadline; false if the handle is already closed or due. */
+  private boolean setDeadline(long delayNanos) {
+    CloseDeadline next = new CloseDeadline(client.nanos() + delayNanos);
+    CloseDeadline before;
+    do {
+      before = end;
+      if (CloseDeadline.remainingNanos(before, client.nanos()) == 0) {
+        return false;
+      }
+    } while (!END.compareAndSet(this, before, next));
+    if (before != null) {
+      before.cancel();
+    }
+    next.timer = client.context().scheduler().schedule(() -> closeByTimer(next), delayNanos);
+    if (end != next) {
+      // Replaced or closed before the timer was published.
+      next.cancel();
+    }
+    return true;
+  }
+
+  /** Returns true to the one caller that must release the lease. */
+  private boolean markClosed() {
+    CloseDeadline before = END.getAndSet(this, CloseDeadline.CLOSED);
+    if (before != null) {
+      before.cancel();
+    }
+    return before != CloseDeadline.CLOSED;
   }
 
   /** Runs on the timer and does not block. A loss is reported to listeners. */
-  private void closeByTimer() {
-    var unused =
-        lease
-            .queue()
-            .release(lease)
-            .thenAccept(outcome -> LeaseRelease.report(client, lease, outcome));
+  private void closeByTimer(CloseDeadline due) {
+    if (END.compareAndSet(this, due, CloseDeadline.CLOSED)) {
+      var unused =
+          lease
+              .queue()
+              .release(lease)
+              .thenAccept(outcome -> LeaseRelease.report(client, lease, outcome));
+    }
   }
 
   @Override
   public void close() {
-    if (end.close()) {
+    if (markClosed()) {
       lease.queue().yieldToPreviousHolder();
       long limit = LeaseRelease.limitNanos(lease, client.context().time());
       LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
@@ -104,7 +143,7 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   /** Starts the release. The result awaits it and throws what {@link #close} would. */
   public Runnable beginClose() {
-    if (!end.close()) {
+    if (!markClosed()) {
       return () -> {};
     }
     TimeSource time = client.context().time();
@@ -120,7 +159,7 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   /** Releases the lease without awaiting confirmation. */
   public void release() {
-    if (end.close()) {
+    if (markClosed()) {
       MinimumHold.discard(lease);
       var unused = lease.queue().release(lease);
     }

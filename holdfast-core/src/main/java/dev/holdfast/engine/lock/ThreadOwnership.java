@@ -137,13 +137,9 @@ public final class ThreadOwnership {
       queue.supersede(hold.lease());
       return Entry.NEW;
     }
-    if (hold.mode() == mode) {
-      queue.reenter(hold);
-      return Entry.REENTERED;
-    }
-    if (mode == LockMode.READ) {
-      queue.readInside(hold);
-      return Entry.REENTERED;
+    if (hold.mode() == mode || mode == LockMode.READ) {
+      // The lease may have ended since the check above.
+      return queue.reenter(hold, mode) ? Entry.REENTERED : enter(spec);
     }
     if (spec.mayWait()) {
       throw upgrade();

@@ -259,7 +259,7 @@ final class MultiAcquisition {
   }
 
   private void take(List<PendingAcquisition> granted, boolean stopped) {
-    granted.forEach(one -> one.lease().setUse(EngineLease.Use.PARTIAL));
+    granted.forEach(one -> one.lease().setPartial(true));
     mutex.lock();
     try {
       withdrawal = null;
@@ -347,7 +347,7 @@ final class MultiAcquisition {
       Optional<Duration> leaseTime = wanted.get(i).leaseTime();
       EngineLease lease = all.get(Math.floorMod(i - first, wanted.size())).lease();
       leaseTime.ifPresent(bound -> lease.queue().bound(lease, bound));
-      lease.setUse(EngineLease.Use.WORKING);
+      lease.setPartial(false);
       leases.add(lease);
     }
     all.forEach(PendingAcquisition::report);

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.engine.request.Effects;
+import dev.holdfast.engine.session.OutageTracker;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -17,13 +18,23 @@ final class Cores {
 
   private final LocalQueue queue;
   private final ExclusiveCore exclusive;
+  private final OutageTracker outage = new OutageTracker();
   // Null until somebody asks to share, so that a lock that nobody shares costs nothing more.
   private @Nullable SharedCore shared;
 
-  /** Nobody has anything. The queue knows its home and its resource already. */
-  Cores(LocalQueue queue) {
+  /** Starts empty, or with the result of an earlier {@link #soleLease}. */
+  Cores(LocalQueue queue, @Nullable EngineLease soleLease) {
     this.queue = queue;
-    this.exclusive = new ExclusiveCore(queue, this);
+    this.exclusive = new ExclusiveCore(queue, this, soleLease);
+  }
+
+  /** The exclusive lease, if equal cores can be rebuilt from it alone. */
+  @Nullable EngineLease soleLease() {
+    return shared == null && outage.serving() ? exclusive.soleLease() : null;
+  }
+
+  OutageTracker outage() {
+    return outage;
   }
 
   ExclusiveCore exclusive() {
@@ -80,6 +91,12 @@ final class Cores {
   @Nullable ThreadHold hold(Thread thread, LockMode mode) {
     ThreadHolds holds = holds(mode);
     return holds == null ? null : holds.get(thread);
+  }
+
+  /** As {@link #hold}, or else the thread's hold in the other mode. */
+  @Nullable ThreadHold anyHold(Thread thread, LockMode mode) {
+    ThreadHold hold = hold(thread, mode);
+    return hold == null ? hold(thread, mode.other()) : hold;
   }
 
   /** The holds that hang on a lease: none if it is a handle's, two if its owner reads inside. */

@@ -38,17 +38,9 @@ public final class EngineLease {
     LOST
   }
 
-  /** What the application does with a lease, which decides how a shutdown treats it. */
-  public enum Use {
-    /** Its holder may be working. */
-    WORKING,
-    /** It belongs to a multi-lock that is still waiting for other members. */
-    PARTIAL
-  }
-
   private final StoreRequest request;
   private final AcquireSpec spec;
-  private final int handoffs;
+  private final short handoffs;
   private final long acquiredNanos;
 
   // Written with deadlineNanos before it, at the beginning or once later.
@@ -63,7 +55,7 @@ public final class EngineLease {
   private boolean keepsRequest;
   private boolean leftRequest;
   // Written by the acquisition; read by a shutdown.
-  private volatile Use use = Use.WORKING;
+  private volatile boolean partial;
   // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
   private boolean lossObserved;
 
@@ -81,7 +73,7 @@ public final class EngineLease {
       long deadlineNanos) {
     this.request = request;
     this.spec = spec;
-    this.handoffs = handoffs;
+    this.handoffs = (short) handoffs;
     this.units = request.units();
     this.acquiredNanos = acquiredNanos;
     this.bounded = bounded;
@@ -144,14 +136,13 @@ public final class EngineLease {
     return spec;
   }
 
-  /** What the application does with it. */
-  public Use use() {
-    return use;
+  /** Whether it belongs to a multi-lock that still waits, so that nobody works under it yet. */
+  public boolean partial() {
+    return partial;
   }
 
-  /** Records what the application does with it. */
-  public void setUse(Use use) {
-    this.use = use;
+  public void setPartial(boolean partial) {
+    this.partial = partial;
   }
 
   /**

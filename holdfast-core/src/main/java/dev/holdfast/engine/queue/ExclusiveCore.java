@@ -17,20 +17,23 @@ final class ExclusiveCore extends QueueCore {
 
   private @Nullable EngineLease current;
 
-  // A hint that needs no lock: the previous holder is still waking the current one.
-  volatile boolean handingOff;
-
-  ExclusiveCore(LocalQueue queue, Cores cores) {
+  ExclusiveCore(LocalQueue queue, Cores cores, @Nullable EngineLease current) {
     super(queue, cores, LockMode.WRITE);
+    this.current = current;
   }
 
   @Nullable EngineLease current() {
     return current;
   }
 
+  /** The current lease, if this core has no other state. */
+  @Nullable EngineLease soleLease() {
+    return super.idle() && waiting.pending() == null ? current : null;
+  }
+
   /** Clears the hint, and returns whether only a waiter is missing for another handoff. */
   boolean takeYield() {
-    handingOff = false;
+    queue.handingOff = false;
     return current != null
         && waiting.isEmpty()
         && current.request().handoffAllowed(current.handoffs(), queue.client().nanos());
@@ -149,8 +152,8 @@ final class ExclusiveCore extends QueueCore {
     waiting.removeHead();
     request.budget().count();
     give(next, request, lease.handoffs() + 1, effects);
-    handingOff = true;
-    effects.add(() -> handingOff = false);
+    queue.handingOff = true;
+    effects.add(() -> queue.handingOff = false);
     return true;
   }
 

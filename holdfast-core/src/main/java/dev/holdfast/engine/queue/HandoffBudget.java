@@ -1,25 +1,33 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.Token;
+import java.util.concurrent.TimeUnit;
 
 /**
- * What is known of one grant that decides how long it may be handed round here: when it came, and
- * whether and since when others wait. Guarded by the queue.
+ * Limits the local handoffs of one grant. Guarded by the queue.
+ *
+ * <p>While another client waits or may wait: at most 16 handoffs, and none later than 20 ms after
+ * that became known or after the grant, whichever is later. Otherwise: as many as the token can
+ * number, and none later than a third of the TTL after the grant.
  */
 final class HandoffBudget {
 
+  private static final int CONTENDED_HANDOFFS_MAX = 16;
+  private static final long CONTENDED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
+
   // Constant once granted, so leases read it without the mutex.
   private long sequence;
-  private long grantedNanos;
+  // When the current limit began: at the grant, or when others began to wait.
+  private long sinceNanos;
   private boolean othersWait;
   private boolean waiterReported;
-  private long othersSinceNanos;
   private short contendedHandoffs;
 
   /** The store has granted; what it says of others replaces what was assumed while waiting. */
   void begin(Grant given, long nowNanos) {
     sequence = given.sequence();
-    grantedNanos = nowNanos;
+    sinceNanos = nowNanos;
     othersWait = false;
     // A notification can overtake the grant, and is not repeated before the waiter polls.
     if (given.othersWait() || waiterReported) {
@@ -50,19 +58,19 @@ final class HandoffBudget {
   void othersMayWait(long nowNanos) {
     if (!othersWait) {
       othersWait = true;
-      othersSinceNanos = nowNanos;
+      sinceNanos = nowNanos;
       contendedHandoffs = 0;
     }
   }
 
   boolean allows(int handoffs, long nowNanos, long ttlNanos) {
-    return HandoffPolicy.allows(
-        handoffs,
-        contendedHandoffs,
-        nowNanos - grantedNanos,
-        othersWait,
-        nowNanos - othersSinceNanos,
-        ttlNanos);
+    if (handoffs >= Token.HANDOFFS_MAX) {
+      return false;
+    }
+    long elapsedNanos = nowNanos - sinceNanos;
+    return othersWait
+        ? contendedHandoffs < CONTENDED_HANDOFFS_MAX && elapsedNanos < CONTENDED_NANOS_MAX
+        : elapsedNanos < ttlNanos / 3;
   }
 
   void count() {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Callers queue here, first come, first served, and share one request to the store, the
  * <i>pending</i> one, so that a thousand waiting threads are one waiter there. At a release the
- * lease passes to the next of them without the store while {@link HandoffPolicy} allows it;
+ * lease passes to the next of them without the store while {@link HandoffBudget} allows it;
  * otherwise it goes back to the store and the next pending request joins the tail of the store's
  * queue. Callers who ask for strict order or don't wait have requests of their own. Readers and
  * permit holders go through {@link SharedCore}.
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in {@link QueueCore}, held for
  * a few instructions and never while calling out: a transition collects {@link Effects}, which run
  * after it is left. Callers, threads of the store and the timer all take it. Inside it only the
- * mutexes of the session's helpers are taken, which never take this one.
+ * mutexes of the session's helpers are taken, which never take this one. Other queues share it.
  */
 public final class LocalQueue {
   private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest> CLAIMABLE =
@@ -42,12 +42,12 @@ public final class LocalQueue {
 
   private final QueueServices client;
   private final ResourceId resource;
-  private final long recordTtlNanos;
 
-  private final ReentrantLock mutex = new ReentrantLock();
-  // The state of these two is guarded by mutex.
-  private final OutageTracker outage = new OutageTracker();
-  private final Cores cores;
+  private final ReentrantLock mutex;
+  // Guarded by mutex. A held lock often has no state but its lease, and then drops its cores to
+  // save memory. References to them must therefore not outlive the mutex.
+  private @Nullable Cores cores;
+  private @Nullable EngineLease soleLease;
   // Guarded by mutex: requests that the store may know of.
   private int openRequests;
   // Guarded by mutex: those of open requests.
@@ -60,13 +60,14 @@ public final class LocalQueue {
   // Guarded by mutex: whether the last transition set claimable.
   private boolean offered;
 
+  // A hint that needs no lock: the previous holder is still waking the current one.
+  volatile boolean handingOff;
+
   /** An empty queue. */
   public LocalQueue(QueueServices client, ResourceId resource) {
     this.client = client;
     this.resource = resource;
-    this.cores = new Cores(this);
-    this.recordTtlNanos =
-        context().store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
+    this.mutex = client.mutex(resource);
   }
 
   QueueServices client() {
@@ -93,15 +94,33 @@ public final class LocalQueue {
     minimums.remove(minimum);
   }
 
+  /** Called under the mutex. */
+  Cores cores() {
+    if (cores == null) {
+      cores = new Cores(this, soleLease);
+      soleLease = null;
+    }
+    return cores;
+  }
+
+  private void compactAndUnlock() {
+    EngineLease lease = cores == null || mutex.getHoldCount() > 1 ? null : cores.soleLease();
+    if (lease != null) {
+      soleLease = lease;
+      cores = null;
+    }
+    mutex.unlock();
+  }
+
   OutageTracker outage() {
-    return outage;
+    return cores().outage();
   }
 
   /** A request begins. Called under the mutex. */
   void requestBegins() {
     if (openRequests == 0) {
       // Nothing was asked of the store, so what it did not say before means nothing.
-      outage.reset();
+      outage().reset();
     }
     openRequests++;
   }
@@ -109,10 +128,6 @@ public final class LocalQueue {
   /** The store has nothing of a request any more. Called under the mutex. */
   void requestEnds() {
     openRequests--;
-  }
-
-  long recordTtlNanos() {
-    return recordTtlNanos;
   }
 
   /** Makes a transition under the mutex, and then what it wants done. */
@@ -132,29 +147,29 @@ public final class LocalQueue {
     mutex.lock();
     try {
       if (offered && CLAIMABLE.getAndSet(this, null) == null) {
-        Objects.requireNonNull(cores.exclusive().current()).releaseWithSession();
+        Objects.requireNonNull(cores().exclusive().current()).releaseWithSession();
       }
       offered = false;
       result = transition.apply(effects);
       offerClaim();
-      if (!retired && openRequests == 0 && cores.idle()) {
+      if (!retired && openRequests == 0 && cores().idle()) {
         retired = true;
         effects.add(() -> client.retire(this));
       }
     } finally {
-      mutex.unlock();
+      compactAndUnlock();
     }
     effects.run();
     return result;
   }
 
   private void offerClaim() {
-    EngineLease lease = cores.exclusive().current();
+    EngineLease lease = cores().exclusive().current();
     if (lease != null
         && !lease.bounded()
         && lease.request().deferrable()
         && openRequests == 1
-        && cores.waiting() == 0) {
+        && cores().waiting() == 0) {
       offered = true;
       CLAIMABLE.lazySet(this, lease.request());
     }
@@ -175,7 +190,7 @@ public final class LocalQueue {
     try {
       return reading.get();
     } finally {
-      mutex.unlock();
+      compactAndUnlock();
     }
   }
 
@@ -187,7 +202,7 @@ public final class LocalQueue {
         effects -> {
           boolean open = !retired;
           if (open) {
-            cores.of(waiter.spec()).admit(waiter, effects);
+            cores().of(waiter.spec()).admit(waiter, effects);
           }
           return open;
         });
@@ -200,12 +215,12 @@ public final class LocalQueue {
    *     which ends it
    */
   public boolean waitOver(Waiter waiter) {
-    return call(effects -> cores.of(waiter.spec()).waitOver(waiter, effects));
+    return call(effects -> cores().of(waiter.spec()).waitOver(waiter, effects));
   }
 
   /** The store did not answer within any bound; the caller must go on nevertheless. */
   public void fail(Waiter waiter) {
-    step(effects -> cores.of(waiter.spec()).fail(waiter, effects));
+    step(effects -> cores().of(waiter.spec()).fail(waiter, effects));
   }
 
   /**
@@ -214,69 +229,65 @@ public final class LocalQueue {
    * @return whether it was still waiting; otherwise it has its lease, or has ended otherwise
    */
   public boolean withdraw(Waiter waiter) {
-    return call(effects -> cores.of(waiter.spec()).withdraw(waiter, effects));
+    return call(effects -> cores().of(waiter.spec()).withdraw(waiter, effects));
   }
 
   // ---- holds and leases --------------------------------------------------------------------
 
   /** The hold of a thread, held or lost; null if there is none or it is only being released. */
   public @Nullable ThreadHold hold(Thread thread, LockMode mode) {
-    mutex.lock();
-    try {
-      return cores.hold(thread, mode);
-    } finally {
-      mutex.unlock();
-    }
+    return read(() -> cores == null ? null : cores.hold(thread, mode));
   }
 
   /** As {@link #hold}, or else the hold of the thread in the other mode. */
   public @Nullable ThreadHold anyHold(Thread thread, LockMode mode) {
-    mutex.lock();
-    try {
-      ThreadHold hold = cores.hold(thread, mode);
-      return hold == null ? cores.hold(thread, mode.other()) : hold;
-    } finally {
-      mutex.unlock();
-    }
+    return read(() -> cores == null ? null : cores.anyHold(thread, mode));
   }
 
   /** As {@link #hold}, or else the superseded hold that the thread has not unlocked. */
   public @Nullable ThreadHold holdToUnlock(Thread thread, LockMode mode) {
-    return read(() -> Optional.ofNullable(cores.holds(mode)).map(holds -> holds.toUnlock(thread)))
+    return read(() -> Optional.ofNullable(cores().holds(mode)).map(holds -> holds.toUnlock(thread)))
         .orElse(null);
   }
 
   /** Sets the holds of a lease that has ended aside, so that their thread can lock again. */
   public void supersede(EngineLease lease) {
     expire(lease);
-    step(effects -> cores.supersede(lease, effects));
+    step(effects -> cores().supersede(lease, effects));
   }
 
   /** How often the thread has locked. */
   public int holdCount(Thread thread, LockMode mode) {
-    return read(() -> Optional.ofNullable(cores.hold(thread, mode)).map(ThreadHold::count))
+    return read(() -> Optional.ofNullable(cores().hold(thread, mode)).map(ThreadHold::count))
         .orElse(0);
   }
 
   /**
-   * The thread has locked once more.
+   * The thread locks once more, or begins to read under its exclusive lease.
    *
+   * @return false if the lease has ended, and then nothing is counted
    * @throws Error if it has done so too often
    */
-  public void reenter(ThreadHold hold) {
-    step(effects -> hold.countUp(resource.name()));
-  }
-
-  /** A thread that owns the lock alone begins to read, which costs nothing. */
-  public void readInside(ThreadHold writing) {
-    step(effects -> cores.shared().readInside(writing, effects));
+  public boolean reenter(ThreadHold hold, LockMode mode) {
+    return call(
+        effects -> {
+          if (!hold.lease().open()) {
+            return false;
+          }
+          if (hold.mode() == mode) {
+            hold.countUp(resource.name());
+          } else {
+            cores().shared().readInside(hold, effects);
+          }
+          return true;
+        });
   }
 
   /**
    * Whether the lock is held through this client, or wanted alone by those it may be handed on to.
    */
   public boolean busy() {
-    return read(() -> cores.exclusive().busy() || cores.sharedNow());
+    return read(() -> cores().exclusive().busy() || cores().sharedNow());
   }
 
   /** Shows what is held and waited for here. */
@@ -284,12 +295,12 @@ public final class LocalQueue {
       long nowNanos, List<ClientStatus.Held> held, List<ClientStatus.Waiting> waiting) {
     step(
         effects -> {
-          for (EngineLease lease : cores.leases()) {
+          for (EngineLease lease : cores().leases()) {
             if (lease.remainingNanos(nowNanos) > 0) {
               held.add(lease.status(nowNanos));
             }
           }
-          int waiters = cores.waiting();
+          int waiters = cores().waiting();
           if (waiters > 0) {
             waiting.add(
                 new ClientStatus.Waiting(resource.kind().shown(), resource.name(), waiters));
@@ -299,19 +310,19 @@ public final class LocalQueue {
 
   /** The exclusive lease that is held through this client now, if any. */
   public @Nullable EngineLease current() {
-    return read(cores.exclusive()::current);
+    return read(() -> cores().exclusive().current());
   }
 
   /** The lease that its thread has acquired as a handle and now waits for to end; null if none. */
   public @Nullable EngineLease handleInTheWay(AcquireSpec spec) {
-    return read(() -> cores.handleInTheWay(spec));
+    return read(() -> cores().handleInTheWay(spec));
   }
 
   /** Forgets a hold that is over and that nobody unlocks. */
   public void forget(ThreadHold hold) {
     step(
         effects -> {
-          ThreadHolds holds = cores.holds(hold.mode());
+          ThreadHolds holds = cores().holds(hold.mode());
           // A writer that reads on is over, although its lease goes on.
           boolean over = !hold.lease().open() || hold.unknownRelease() != null;
           if (holds != null && over && holds.remove(hold)) {
@@ -324,20 +335,20 @@ public final class LocalQueue {
   public boolean keeps(ThreadHold hold) {
     return read(
         () -> {
-          ThreadHolds holds = cores.holds(hold.mode());
+          ThreadHolds holds = cores().holds(hold.mode());
           return holds != null && holds.keeps(hold);
         });
   }
 
   /** The threads that have ended without unlocking; each is returned once. */
   public List<ThreadHold> leaked() {
-    return read(cores::leaked);
+    return read(() -> cores == null ? List.of() : cores.leaked());
   }
 
   /** A thread gives up one hold; the last one gives the lease back. */
   public Unlock unlock(Thread thread, LockMode mode) {
     yieldToPreviousHolder();
-    return call(effects -> cores.unlock(thread, mode, effects));
+    return call(effects -> cores().unlock(thread, mode, effects));
   }
 
   /**
@@ -346,7 +357,7 @@ public final class LocalQueue {
    */
   @SuppressWarnings("ThreadPriorityCheck") // Only throughput depends on it.
   public void yieldToPreviousHolder() {
-    if (cores.exclusive().handingOff && read(cores.exclusive()::takeYield)) {
+    if (handingOff && read(() -> cores().exclusive().takeYield())) {
       Thread.yield();
     }
   }
@@ -355,7 +366,7 @@ public final class LocalQueue {
   public void releaseUnknown(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
     step(
         effects -> {
-          ThreadHolds holds = cores.holds(hold.mode());
+          ThreadHolds holds = cores().holds(hold.mode());
           if (!retired && holds != null && !release.isDone()) {
             holds.keepUntilReported(hold, release);
             effects.add(() -> client.remember(hold));
@@ -392,7 +403,7 @@ public final class LocalQueue {
   public boolean awaitsRelease(Thread thread, LockMode mode) {
     return read(
         () -> {
-          ThreadHolds holds = cores.holds(mode);
+          ThreadHolds holds = cores().holds(mode);
           return holds != null && holds.awaitsRelease(thread);
         });
   }
@@ -409,7 +420,7 @@ public final class LocalQueue {
    * @return the release; null if the lease has fewer units, and then nothing is changed
    */
   public @Nullable CompletableFuture<ReleaseOutcome> release(EngineLease lease, int units) {
-    return call(effects -> cores.shared().release(lease, units, effects));
+    return call(effects -> cores().shared().release(lease, units, effects));
   }
 
   /** Ends a lease at its own bound, and gives back what the store may still have of it. */
@@ -429,25 +440,26 @@ public final class LocalQueue {
 
   /** A snapshot of the leases that are neither released nor lost. */
   public List<EngineLease> leases() {
-    return read(cores::leases);
+    return read(() -> cores().leases());
   }
 
   /** Whether the store may have more than {@link #leases}: a waiter, or a release in flight. */
   public boolean unsettled() {
     return read(
-        () -> openRequests > cores.leases().stream().map(EngineLease::request).distinct().count());
+        () ->
+            openRequests > cores().leases().stream().map(EngineLease::request).distinct().count());
   }
 
   /** Fails the waiters that a shutdown does not admit. The predicate runs under the mutex. */
   public void reject(Predicate<AcquireSpec> admitted) {
-    step(effects -> cores.reject(admitted, effects));
+    step(effects -> cores().reject(admitted, effects));
   }
 
   /** The client closes: waiters fail, and leases are released. */
   void close(ClosingReleases releases) {
     step(
         effects -> {
-          cores.close(releases, effects);
+          cores().close(releases, effects);
           if (!minimums.isEmpty()) {
             releases.addMinimumsOf(this);
           }

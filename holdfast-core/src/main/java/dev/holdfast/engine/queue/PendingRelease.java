@@ -29,6 +29,7 @@ final class PendingRelease {
   // Null until the first partial release.
   private @Nullable ArrayDeque<Partial> partials;
   private @Nullable MinimumHold minimum;
+  private @Nullable RevocationHandler revocations;
   private volatile @Nullable HoldfastException failure;
   private int calls;
   private boolean processChanged;
@@ -54,6 +55,13 @@ final class PendingRelease {
       queue.addMinimum(minimum);
     }
     return minimum;
+  }
+
+  RevocationHandler revocations() {
+    if (revocations == null) {
+      revocations = new RevocationHandler(queue, request);
+    }
+    return revocations;
   }
 
   void discardMinimum() {

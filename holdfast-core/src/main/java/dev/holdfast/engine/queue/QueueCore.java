@@ -56,7 +56,7 @@ abstract class QueueCore {
 
   private StoreRequest newRequest(Waiter waiter) {
     queue.requestBegins();
-    return new StoreRequest(queue, this, waiter.spec(), waiter.boundLater());
+    return new StoreRequest(queue, this != cores.exclusive(), waiter.spec(), waiter.boundLater());
   }
 
   /** Goes on for those who wait, when what was on its way for them has ended. */

@@ -9,23 +9,16 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A request as its session sees it: brings the session's events under the queue's mutex. Events
  * that go to every member first look at the request's state without the mutex, so that a hundred
  * thousand held locks cost one reading each.
  */
-final class RequestMember implements SessionMember {
+record RequestMember(StoreRequest request) implements SessionMember {
 
-  private final LocalQueue queue;
-  private final StoreRequest request;
-  // Guarded by the queue's mutex; created on first use.
-  private @Nullable RevocationHandler revocations;
-
-  RequestMember(LocalQueue queue, StoreRequest request) {
-    this.queue = queue;
-    this.request = request;
+  private LocalQueue queue() {
+    return request.queue();
   }
 
   @Override
@@ -40,34 +33,31 @@ final class RequestMember implements SessionMember {
 
   @Override
   public void onGrant(Grant grant) {
-    queue.step(effects -> request.pushed(grant, effects));
+    queue().step(effects -> request.pushed(grant, effects));
   }
 
   @Override
   public void onOthersWait() {
-    queue.step(effects -> request.budget().othersWait(queue.context().time().nanos()));
+    queue().step(effects -> request.budget().othersWait(queue().context().time().nanos()));
   }
 
   @Override
   public void onRevoked(Revocation revocation, Runnable acknowledge) {
-    queue.step(
-        effects -> {
-          if (revocations == null) {
-            revocations = new RevocationHandler(queue, request);
-          }
-          revocations.revoke(revocation, acknowledge, effects);
-        });
+    queue()
+        .step(
+            effects -> request.releasing().revocations().revoke(revocation, acknowledge, effects));
   }
 
   @Override
   public void onDetached() {
     if (request.state() != RequestState.DONE) {
-      queue.step(
-          effects -> {
-            // A notification about other waiters may be lost from now on.
-            request.budget().othersMayWait(queue.client().nanos());
-            queue.outage().begin(queue.client().nanos());
-          });
+      queue()
+          .step(
+              effects -> {
+                // A notification about other waiters may be lost from now on.
+                request.budget().othersMayWait(queue().client().nanos());
+                queue().outage().begin(queue().client().nanos());
+              });
     }
   }
 
@@ -76,40 +66,42 @@ final class RequestMember implements SessionMember {
     RequestState state = request.state();
     boolean resend = state.waits() || state == RequestState.SHRINKING;
     if (phase == Phase.RELEASES ? state == RequestState.RELEASING : resend) {
-      queue.step(
-          effects -> {
-            if (processChanged && !request.firstAnswerPending()) {
-              request.releasing().processChanged();
-            }
-            request.advance(effects);
-          });
+      queue()
+          .step(
+              effects -> {
+                if (processChanged && !request.firstAnswerPending()) {
+                  request.releasing().processChanged();
+                }
+                request.advance(effects);
+              });
     } else if (phase == Phase.RELEASES && state.holds()) {
-      queue.step(effects -> queue.outage().reset());
+      queue().step(effects -> queue().outage().reset());
     }
   }
 
   @Override
   public void onStillDetached() {
     if (request.state().waits()) {
-      queue.step(effects -> request.core().onStillDetached(request, effects));
+      queue().step(effects -> request.core().onStillDetached(request, effects));
     }
   }
 
   @Override
   public void onConfirmed() {
     RequestState state = request.state();
-    long ageNanos = queue.context().time().nanos() - request.recordNanos();
-    boolean recordDue = state == RequestState.GRANTED && ageNanos > queue.recordTtlNanos() / 4;
+    long ageNanos = queue().context().time().nanos() - request.recordNanos();
+    boolean recordDue =
+        state == RequestState.GRANTED && ageNanos > queue().client().recordTtlNanos() / 4;
     if (state == RequestState.HELD_BACK || recordDue) {
-      queue.step(effects -> request.confirmed(recordDue, effects));
+      queue().step(effects -> request.confirmed(recordDue, effects));
     }
   }
 
   @Override
   public void onMissing(DetectedBy source) {
     switch (source) {
-      case RECONNECT -> queue.step(effects -> request.lost(LossReason.STORE_SAID, effects));
-      case CHECK -> queue.step(request::loseAndRelease);
+      case RECONNECT -> queue().step(effects -> request.lost(LossReason.STORE_SAID, effects));
+      case CHECK -> queue().step(request::loseAndRelease);
     }
   }
 
@@ -121,17 +113,17 @@ final class RequestMember implements SessionMember {
 
   @Override
   public void onSessionLost(LossReason reason) {
-    queue.step(effects -> request.lost(reason, effects));
+    queue().step(effects -> request.lost(reason, effects));
   }
 
   @Override
   public void poll() {
-    queue.step(request::advance);
+    queue().step(request::advance);
   }
 
   @Override
   public Optional<Known> known() {
-    return queue.read(this::snapshot);
+    return queue().read(this::snapshot);
   }
 
   private Optional<Known> snapshot() {

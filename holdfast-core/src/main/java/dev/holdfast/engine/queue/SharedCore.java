@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The transitions of those who share: the readers of a lock, or the holders of a semaphore's
  * permits. Guarded by the queue.
  *
- * <p>Overlapping readers share a grant within the limits of {@link HandoffPolicy}, but only while
+ * <p>Overlapping readers share a grant within the limits of {@link HandoffBudget}, but only while
  * no writer is known to wait. Each has its own lease and token, and the last one releases the
  * grant. Readers that arrive during a request await its response. If they cannot share it, each
  * sends its own request, as permit holders always do.
@@ -129,7 +129,7 @@ final class SharedCore extends QueueCore {
   /** The writer's lease becomes a reader's. */
   void adopt(EngineLease lease) {
     add(lease);
-    lease.request().moveTo(this);
+    lease.request().downgrade();
   }
 
   @Override

@@ -5,11 +5,13 @@ import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.request.RequestDriver;
+import dev.holdfast.engine.session.OutageTracker;
 import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
@@ -39,7 +41,6 @@ final class StoreRequest extends RequestDriver {
   private final LocalQueue queue;
   private final AcquireSpec spec;
   private final boolean boundLater;
-  private final RequestMember member;
   private final HandoffBudget budget = new HandoffBudget();
 
   private volatile RequestState state = RequestState.REQUESTING;
@@ -48,19 +49,18 @@ final class StoreRequest extends RequestDriver {
   private @Nullable PendingRelease releasing;
 
   private Route route = Route.UNSENT;
-  private QueueCore core;
+  private boolean shared;
   private int units;
   private int leases;
   private long firstSentNanos;
 
-  StoreRequest(LocalQueue queue, QueueCore core, AcquireSpec spec, boolean boundLater) {
-    super(queue.client(), queue.client().nextRequestId(), queue.resource(), queue.outage());
+  StoreRequest(LocalQueue queue, boolean shared, AcquireSpec spec, boolean boundLater) {
+    super(queue.client(), queue.client().nextRequestId());
     this.queue = queue;
-    this.core = core;
+    this.shared = shared;
     this.spec = spec;
     this.boundLater = boundLater;
     this.units = spec.units();
-    this.member = new RequestMember(queue, this);
   }
 
   LocalQueue queue() {
@@ -86,12 +86,12 @@ final class StoreRequest extends RequestDriver {
   }
 
   QueueCore core() {
-    return core;
+    return shared ? queue.cores().shared() : queue.cores().exclusive();
   }
 
-  /** A downgrade moves the request to the shared core. */
-  void moveTo(QueueCore other) {
-    core = other;
+  /** Moves the request to the shared core. */
+  void downgrade() {
+    shared = true;
   }
 
   /** The units requested, granted or kept. */
@@ -130,7 +130,7 @@ final class StoreRequest extends RequestDriver {
 
   /** The shorter of the session's and the record's validity. Needs no mutex. */
   long remainingNanos(long nowNanos) {
-    long recordTtlNanos = queue.recordTtlNanos();
+    long recordTtlNanos = queue.client().recordTtlNanos();
     long record = recordNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
     return Math.min(session().remainingNanos(nowNanos), record);
   }
@@ -151,13 +151,23 @@ final class StoreRequest extends RequestDriver {
   }
 
   @Override
+  public ResourceId resource() {
+    return queue.resource();
+  }
+
+  @Override
+  public OutageTracker outage() {
+    return queue.outage();
+  }
+
+  @Override
   protected void step(Consumer<Effects> transition) {
     queue.step(transition);
   }
 
   @Override
   protected @Nullable SessionMember memberToJoin() {
-    return state.active() ? member : null;
+    return state.active() ? new RequestMember(this) : null;
   }
 
   @Override
@@ -202,13 +212,13 @@ final class StoreRequest extends RequestDriver {
       // Only a refresh failed. The next successful renewal repeats it.
       resetBackoff();
     } else if (failure instanceof StoreRefusedException || client.closed()) {
-      core.onFailed(this, failure, effects);
+      core().onFailed(this, failure, effects);
       withdraw(effects);
     } else {
       if (state == RequestState.REQUESTING) {
         state = RequestState.IN_DOUBT;
       }
-      core.onUnreachable(this, failure, effects);
+      core().onUnreachable(this, failure, effects);
       if (state.active()) {
         retry();
       }
@@ -252,13 +262,14 @@ final class StoreRequest extends RequestDriver {
       queued(queued, effects);
     } else if (answer instanceof RequestAnswer.Refused) {
       finish(ReleaseOutcome.RELEASED, effects);
-      core.onRefused(this, effects);
+      core().onRefused(this, effects);
     } else {
       finish(ReleaseOutcome.RELEASED, effects);
-      core.onFailed(
-          this,
-          QueueFailures.unsatisfiable(answer, resource().name(), spec.units(), client.store()),
-          effects);
+      core()
+          .onFailed(
+              this,
+              QueueFailures.unsatisfiable(answer, resource().name(), spec.units(), client.store()),
+              effects);
     }
     if (!state.waits()) {
       // A full or partial release may have been waiting for this response.
@@ -270,8 +281,8 @@ final class StoreRequest extends RequestDriver {
     if (state.waits()) {
       state = RequestState.QUEUED;
       route = Route.THROUGH_QUEUE;
-      session().watch(member, answer.checkAgainIn());
-      core.onQueued(this, effects);
+      session().watch(new RequestMember(this), answer.checkAgainIn());
+      core().onQueued(this, effects);
     }
   }
 
@@ -308,7 +319,7 @@ final class StoreRequest extends RequestDriver {
     // The renewal may count from before a suspension.
     if (state == RequestState.HELD_BACK && !session().doubtful()) {
       state = RequestState.GRANTED;
-      core.onGranted(this, effects);
+      core().onGranted(this, effects);
     }
     if (state == RequestState.GRANTED && recordDue && idle()) {
       sendRequest(Call.REFRESH, effects);
@@ -366,8 +377,8 @@ final class StoreRequest extends RequestDriver {
   }
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {
-    boolean shared = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
-    finish(releasing().outcome(answer, shared), effects);
+    boolean partial = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
+    finish(releasing().outcome(answer, partial), effects);
     if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
       sessionGone(effects);
     }
@@ -400,7 +411,7 @@ final class StoreRequest extends RequestDriver {
   void lost(LossReason reason, Effects effects) {
     if (state != RequestState.DONE) {
       finish(ReleaseOutcome.UNKNOWN, effects);
-      core.onLost(this, reason, effects);
+      core().onLost(this, reason, effects);
     }
   }
 
@@ -408,7 +419,7 @@ final class StoreRequest extends RequestDriver {
   void loseAndRelease(Effects effects) {
     if (state.holds()) {
       withdraw(effects);
-      core.onLost(this, LossReason.STORE_SAID, effects);
+      core().onLost(this, LossReason.STORE_SAID, effects);
     }
   }
 

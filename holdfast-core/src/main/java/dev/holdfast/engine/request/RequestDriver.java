@@ -42,8 +42,6 @@ public abstract class RequestDriver {
 
   protected final SessionServices client;
   private final RequestId id;
-  private final ResourceId resource;
-  private final OutageTracker outage;
 
   // Also read without the mutex, by lease checks.
   private volatile @Nullable ClientSession session;
@@ -52,13 +50,15 @@ public abstract class RequestDriver {
   private int generation;
   private int failures;
 
-  protected RequestDriver(
-      SessionServices client, RequestId id, ResourceId resource, OutageTracker outage) {
+  protected RequestDriver(SessionServices client, RequestId id) {
     this.client = client;
     this.id = id;
-    this.resource = resource;
-    this.outage = outage;
   }
+
+  public abstract ResourceId resource();
+
+  /** Called under the mutex. */
+  public abstract OutageTracker outage();
 
   /** Runs a transition under the mutex, then its effects. */
   protected abstract void step(Consumer<Effects> transition);
@@ -73,14 +73,6 @@ public abstract class RequestDriver {
 
   public final RequestId id() {
     return id;
-  }
-
-  public final ResourceId resource() {
-    return resource;
-  }
-
-  public final OutageTracker outage() {
-    return outage;
   }
 
   protected final boolean joined() {
@@ -108,7 +100,7 @@ public abstract class RequestDriver {
   }
 
   protected final void openSession(Effects effects) {
-    send(Call.OPEN_SESSION, () -> client.session(resource), this::join, effects);
+    send(Call.OPEN_SESSION, () -> client.session(resource()), this::join, effects);
   }
 
   private void join(ClientSession opened, Effects effects) {
@@ -155,7 +147,7 @@ public abstract class RequestDriver {
     }
     if (call != Call.OPEN_SESSION) {
       resetBackoff();
-      outage.reset();
+      outage().reset();
     }
     onResponse.accept(response, effects);
   }

@@ -40,6 +40,11 @@ public final class OutageTracker {
     reason = null;
   }
 
+  /** Whether nothing has failed since the last {@link #reset}. */
+  public boolean serving() {
+    return use == Use.SERVING;
+  }
+
   /** Starts an outage, unless one is in progress. */
   public void begin(long nowNanos) {
     if (use != Use.SILENT) {

@@ -46,6 +46,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,6 +152,37 @@ class StoreRequestTest {
     assertThat(store.released).isEmpty();
   }
 
+  @Test
+  void claimedLease_cannotBeReentered() {
+    queue.enter(
+        Waiter.parking(
+            AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, true)));
+    ThreadHold hold = queue.hold(Thread.currentThread(), LockMode.WRITE);
+    assertThat(queue.reenter(hold, LockMode.WRITE)).isTrue();
+    assertThat(queue.claim(time.nanos())).isNotNull();
+
+    assertThat(queue.reenter(hold, LockMode.WRITE)).isFalse();
+    assertThat(queue.reenter(hold, LockMode.READ)).isFalse();
+    assertThat(queue.holdCount(Thread.currentThread(), LockMode.WRITE)).isEqualTo(2);
+  }
+
+  @Test
+  void queueWithOnlyAHandle_dropsItsCores_untilItHasMoreState() {
+    EngineLease lease = acquire();
+    Cores before = queue.read(queue::cores);
+    assertThat(queue.read(queue::cores)).isNotSameAs(before);
+    assertThat(queue.current()).isSameAs(lease);
+
+    store.listener.onDetached();
+    assertThat(queue.read(() -> queue.outage().serving())).isFalse();
+    store.listener.onAttached(time.nanos(), false, Set.of());
+    Waiter next = Waiter.calling(lease.spec(), () -> {});
+    queue.enter(next);
+
+    assertThat(queue.release(lease)).isCompletedWithValue(ReleaseOutcome.HANDED_ON);
+    assertThat(queue.current()).isSameAs(next.lease());
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"expired", "bounded", "released", "remoteWaiter", "localWaiter"})
   void leaseThatNeedsATransition_cannotBeClaimed(String reason) {
@@ -171,12 +203,16 @@ class StoreRequestTest {
   void wokenHolder_yieldsOnlyWhileAnotherHandoffIsAllowed() {
     EngineLease lease = acquire();
     store.listener.onOthersWait(lease.request().id());
-    ExclusiveCore core = (ExclusiveCore) lease.request().core();
     List<Boolean> yields = new ArrayList<>();
 
     for (int i = 0; i < 16; i++) {
       queue.enter(
-          Waiter.calling(lease.spec(), () -> yields.add(core.handingOff && core.takeYield())));
+          Waiter.calling(
+              lease.spec(),
+              () ->
+                  yields.add(
+                      queue.handingOff
+                          && queue.read(() -> queue.cores().exclusive().takeYield()))));
       assertThat(queue.release(queue.current())).isCompletedWithValue(ReleaseOutcome.HANDED_ON);
     }
 
@@ -316,6 +352,16 @@ class StoreRequestTest {
     @Override
     public boolean closed() {
       return false;
+    }
+
+    @Override
+    public ReentrantLock mutex(ResourceId resource) {
+      return new ReentrantLock();
+    }
+
+    @Override
+    public long recordTtlNanos() {
+      return RECORD_TTL.toNanos();
     }
 
     @Override
