@@ -27,8 +27,8 @@ local value, lasts, number, restore = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local held = redis.call('GET', plain)
 if held and held ~= value then
   -- A later hold-plain-3.lua may have overtaken this call, and has then renewed the lease itself.
-  local overtaken = string.match(held, '^hf:%d+:(hf:.*)$') == value
-  return overtaken and 'extended' or 'other'
+  local ours = decodePlain(held)
+  return ours and ours.owner == value and 'extended' or 'other'
 end
 if not held and restore ~= '1' then
   return 'none'

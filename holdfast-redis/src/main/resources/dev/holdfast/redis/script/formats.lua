@@ -110,3 +110,15 @@ local function extractNote(notes, request)
   return string.sub(notes, from + 1, rest - 1),
     string.sub(notes, 1, from - 1) .. string.sub(notes, rest)
 end
+
+-- Plain value: hf:MILLIS:RANDOM. A minimum hold wraps it, with its own limit in milliseconds.
+local function encodePlainHold(millis, value)
+  return 'hf:' .. millis .. ':' .. value
+end
+
+-- Returns nil for another program's value. `owner` is the value that a minimum hold wraps.
+local function decodePlain(text)
+  local millis, rest = string.match(text or '', '^hf:(%d+):(.*)$')
+  return string.find(text or '', '^hf:')
+    and {millis = millis, owner = rest and string.match(rest, '^hf:.*$')}
+end

@@ -30,8 +30,8 @@ local value, lasts, number, restore = ARGV[1], tonumber(ARGV[2]), ARGV[3], ARGV[
 local edition, remainder, ceiling = tonumber(ARGV[5]), tonumber(ARGV[6]), ARGV[7]
 
 local held = redis.call('GET', plain)
-local storedCeiling, owner = string.match(held or '', '^hf:(%d+):(hf:.*)$')
-if held and (owner or held) ~= value then
+local ours = decodePlain(held) or {}
+if held and (ours.owner or held) ~= value then
   return 'other'
 end
 if not held and restore ~= '1' then
@@ -41,11 +41,11 @@ end
 local left = redis.call('PTTL', plain)
 local live = true
 local leaseLead, holdLead, stored =
-  string.match(owner and redis.call('GET', state) or '', ':(.+):(.+):(.+)')
+  string.match(ours.owner and redis.call('GET', state) or '', ':(.+):(.+):(.+)')
 if stored then
   live = restore == '1' or (leaseLead ~= '-1' and left > tonumber(leaseLead))
   if edition <= tonumber(stored) then
-    edition, ceiling = tonumber(stored), storedCeiling
+    edition, ceiling = tonumber(stored), ours.millis
     -- The ceiling matters after the clock was stepped back.
     remainder = holdLead == '-1' and 0 or math.min(left - holdLead, tonumber(ceiling))
   end
@@ -61,7 +61,7 @@ if expiry == 0 then
 else
   local millis = string.format('%.0f', expiry)
   redis.call('PEXPIRE', plain, millis)
-  redis.call('SET', plain, 'hf:' .. ceiling .. ':' .. value, 'PX', millis)
+  redis.call('SET', plain, encodePlainHold(ceiling, value), 'PX', millis)
   leaseLead = lasts > 0 and expiry - lasts or -1
   holdLead = remainder > 0 and expiry - remainder or -1
   local text = string.format('%s:%.0f:%.0f:%.0f', number, leaseLead, holdLead, edition)

@@ -27,6 +27,11 @@ local function retainRound(shard, latch, round)
     string.format('9%016.0f %s', shard.clock + 86400000000, round))
 end
 
+-- Returns the time and round that retainRound has stored, or nil.
+local function retainedRound(shard, latch)
+  return string.match(redis.call('HGET', shard.sessions, latch) or '', '^9(%d+) (%d+)$')
+end
+
 -- Notifies and removes up to 500 waiters. Returns whether others remain.
 local function notifyLatchWaiters(shard, awaiting, round, outcome)
   local sample = redis.call('HRANDFIELD', awaiting, 500, 'WITHVALUES')

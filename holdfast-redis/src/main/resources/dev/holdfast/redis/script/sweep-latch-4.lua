@@ -21,7 +21,7 @@ local sessions, latch, counted, awaiting = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local shard = newShard(sessions)
 local state = readLatch(latch, counted)
 if state.setter and state.count == 0 then
-  local ends, round = string.match(redis.call('HGET', sessions, latch) or '', '^9(%d+) (%d+)$')
+  local ends, round = retainedRound(shard, latch)
   if round ~= state.round then
     -- An older client ended this round, at an unknown time.
     redis.call('PERSIST', latch)

@@ -29,8 +29,9 @@ local value, lasts = ARGV[1], ARGV[2]
 local held = redis.call('GET', plain)
 if held then
   local left = redis.call('PTTL', plain)
-  if string.sub(held, 1, 3) == 'hf:' then
-    local most = tonumber(string.match(held, '^hf:(%d+):') or left)
+  local ours = decodePlain(held)
+  if ours then
+    local most = tonumber(ours.millis or left)
     if left > most then
       redis.call('PEXPIRE', plain, most)
       left = most
