@@ -117,12 +117,12 @@ public final class RequestLock {
     if (line.startsWith("granted ")) {
       String[] words = Words.split(SCRIPT, line, 3);
       return new Answer.Granted(
-          Words.number(SCRIPT, line, words[1]), Words.others(SCRIPT, line, words[2]));
+          Words.sequence(SCRIPT, line, words[1]), Words.others(SCRIPT, line, words[2]));
     }
     if (line.startsWith("shared ")) {
       String[] words = Words.split(SCRIPT, line, 4);
       return new Answer.Shared(
-          Words.number(SCRIPT, line, words[1]),
+          Words.sequence(SCRIPT, line, words[1]),
           Words.others(SCRIPT, line, words[2]),
           Words.units(SCRIPT, line, words[3]));
     }

@@ -109,7 +109,7 @@ public final class RequestLocks {
     }
     List<Long> sequences = new ArrayList<>();
     for (String word : words.split(",", -1)) {
-      sequences.add(Words.number(SCRIPT, line, word));
+      sequences.add(Words.sequence(SCRIPT, line, word));
     }
     return sequences;
   }

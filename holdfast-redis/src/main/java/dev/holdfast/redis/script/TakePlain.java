@@ -60,6 +60,6 @@ public final class TakePlain {
     if (!line.startsWith("granted ")) {
       throw Words.unknown(SCRIPT, line);
     }
-    return new Answer.Granted(Words.number(SCRIPT, line, line.substring(8)));
+    return new Answer.Granted(Words.sequence(SCRIPT, line, line.substring(8)));
   }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.redis.script;
 
+import dev.holdfast.spi.Token;
+
 /** Takes the answer of a script apart, a line of words. */
 final class Words {
 
@@ -21,6 +23,15 @@ final class Words {
     } catch (NumberFormatException e) {
       throw unknown(script, line);
     }
+  }
+
+  /** The sequence of a grant, which must be able to form a fencing token. */
+  static long sequence(Script script, String line, String word) {
+    long sequence = number(script, line, word);
+    if (sequence < 1 || sequence > Token.SEQUENCE_MAX) {
+      throw unknown(script, line);
+    }
+    return sequence;
   }
 
   /** The number of units that a word is. */
