@@ -76,7 +76,15 @@ class CuratorTest extends ServerFixture {
   @Test
   void whatCuratorCannotShare_isRejected() throws Exception {
     for (String name :
-        List.of("/", "a//b", "a/", "a/../b", "a/lock-0000000001", "hf:session", "a\0")) {
+        List.of(
+            "/",
+            "a//b",
+            "a/",
+            "a/../b",
+            "a/lock-0000000001",
+            "hf:session",
+            "/zookeeper/k",
+            "a\0")) {
       assertThatThrownBy(() -> client.lock(name)).hasMessageContaining("must be a ZooKeeper path");
     }
     lock.acquire(WAIT).close();

@@ -8,6 +8,7 @@ import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -111,11 +114,17 @@ class SessionLossTest extends ServerFixture {
         IntStream.range(0, 6).mapToObj(i -> first.lock("k" + i).acquireAsync(WAIT)).toList();
     assertThat(leases).allMatch(lease -> lease.join().isHeld());
     LockClient second = client();
+    ZooKeeper raw = raw();
+    assertThat(first.lock("denied").tryLock()).isTrue();
+    raw.setACL(path("denied"), ZooDefs.Ids.READ_ACL_UNSAFE, -1);
+    raw.close();
     for (int i = 0; i < 20; i++) {
+      assertThatThrownBy(second.lock("denied")::tryLock).isInstanceOf(StoreRefusedException.class);
       assertThat(second.lock("k0").tryAcquire(Duration.ofMillis(i % 3))).isEmpty();
       second.lock("k0").acquireAsync(WAIT).cancel(false);
     }
     awaitChildren(path("k0"), 1);
+    assertThat(children(path("denied"))).hasSize(1);
     await(() -> server.getSessionTracker().globalSessions().size() == 2);
     first.close();
     second.close();

@@ -66,7 +66,9 @@ public record NodePaths(String root, boolean curator) {
     String path = of(new ResourceId(ResourceKind.LOCK, name));
     try {
       PathUtils.validatePath(path);
-      if (path.equals("/") || (path + "/").startsWith(sessions() + "/")) {
+      if (path.equals("/")
+          || (path + "/").startsWith(sessions() + "/")
+          || (path + "/").startsWith("/zookeeper/")) {
         throw new IllegalArgumentException(path + " is reserved");
       }
       for (String segment : path.split("/", -1)) {

@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.URIParameter;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -139,8 +140,12 @@ class AuthenticationTest {
           .allSatisfy(path -> assertThat(admin.getACL(path, null)).containsExactly(acl));
       assertThat(b.lock("job").tryLock()).isFalse();
     }
-    assertFails(as("a:s3cret-x", "/digest"), "no permission", "/digest", "credentials");
-    assertFails(server.uri() + "/digest", "no permission", "user:password@");
+    try (ZooKeeper admin = admin("a:s3cret")) {
+      List<String> before = ZKUtil.listSubTreeBFS(admin, "/digest");
+      assertFails(as("a:s3cret-x", "/digest"), "no permission", "/digest", "credentials");
+      assertFails(server.uri() + "/digest", "no permission", "user:password@");
+      assertThat(ZKUtil.listSubTreeBFS(admin, "/digest")).hasSameElementsAs(before);
+    }
   }
 
   @Test
