@@ -9,9 +9,11 @@ import dev.holdfast.engine.time.TimerThread;
 import dev.holdfast.memory.MemoryStoreProvider;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.spi.TimeSource;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -31,14 +33,24 @@ final class ChangedAnswers {
       Duration ttl,
       UnaryOperator<CompletionStage<RequestAnswer>> change,
       LockListener... listeners) {
-    SystemTime time = new SystemTime();
     TimerThread timer = new TimerThread(space);
+    return client(space, ttl, change, new SystemTime(), timer, List.of(timer::close), listeners);
+  }
+
+  static LockClient client(
+      String space,
+      Duration ttl,
+      UnaryOperator<CompletionStage<RequestAnswer>> change,
+      TimeSource time,
+      Scheduler timer,
+      List<Runnable> closers,
+      LockListener... listeners) {
     LockStore store =
         new MemoryStoreProvider()
             .create(
                 StoreAddress.parse("memory://" + space),
                 new StoreContext("a", "host", 42, time, timer));
-    store.connect().toCompletableFuture().join();
+    var unused = store.connect();
     Callbacks callbacks = new Callbacks(Runnable::run, Runnable::run, time, List.of(listeners));
     ClientOptions options =
         new ClientOptions(
@@ -57,7 +69,7 @@ final class ChangedAnswers {
             Optional.empty(),
             Optional.empty());
     EngineContext context = new EngineContext(changed(store, change), time, timer, callbacks);
-    return new HoldfastClient(new ClientParts(context, options, ttl, List.of(timer::close)));
+    return new HoldfastClient(new ClientParts(context, options, ttl, closers));
   }
 
   private static LockStore changed(

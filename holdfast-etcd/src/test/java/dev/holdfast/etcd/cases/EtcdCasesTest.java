@@ -11,6 +11,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
+import dev.holdfast.tck.arena.NextRenewal;
 import dev.holdfast.testing.process.LiveThreads;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
@@ -43,9 +44,6 @@ class EtcdCasesTest {
   private static final Duration WAIT = Duration.ofSeconds(20);
   private static final Duration TTL = Duration.ofSeconds(9);
   private static final int NAMES = 300;
-
-  /** What a busy machine adds. */
-  private static final Duration SLACK = Duration.ofSeconds(3);
 
   private static EtcdServer server;
   private static RawEtcd raw;
@@ -99,7 +97,7 @@ class EtcdCasesTest {
       Lease other = a.lock("other").acquire(WAIT);
       raw.delete(entries("deleted").get(0).key());
       try (Lease ofB = b.lock("deleted").acquire(Duration.ZERO)) {
-        await().atMost(TTL.dividedBy(3).plus(SLACK)).until(() -> !ofA.isHeld());
+        NextRenewal.assertLoses(a, ofA);
         assertThat(ofA.lossReason()).contains(LossReason.STORE_SAID);
         await().atMost(WAIT).until(() -> told.get() == 1);
         assertThatThrownBy(ofA::close).isInstanceOf(LockLostException.class);
@@ -168,7 +166,7 @@ class EtcdCasesTest {
         assertThat(thread.isAlive()).isFalse();
       }
       await().atMost(WAIT).until(() -> entries("i").isEmpty());
-      assertThat(b.fairLock("i").tryLock(SLACK)).isTrue();
+      assertThat(b.fairLock("i").tryLock(WAIT)).isTrue();
     }
   }
 

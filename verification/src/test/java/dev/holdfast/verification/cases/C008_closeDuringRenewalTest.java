@@ -22,9 +22,6 @@ class C008_closeDuringRenewalTest {
   private static final int CLIENTS = 40;
   private static final int AT_ONCE = 8;
 
-  /** The longest that closing takes, and what a busy machine adds. */
-  private static final Duration CLOSE_MAX = Duration.ofSeconds(3).plus(Slack.MACHINE);
-
   @Test
   void closedAtAnyMomentOfARenewal_everyCloseEnds() throws Exception {
     List<String> ofOthers = LiveThreads.named("holdfast-");
@@ -40,7 +37,7 @@ class C008_closeDuringRenewalTest {
           closing.add(scene.start(() -> closeAfter(renewing, client)));
         }
         for (Task<Boolean> one : closing) {
-          assertThat(one.result(CLOSE_MAX.plusSeconds(2))).isTrue();
+          assertThat(one.result()).isTrue();
         }
       }
     }

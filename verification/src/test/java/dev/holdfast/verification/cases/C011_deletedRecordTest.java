@@ -8,6 +8,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
+import dev.holdfast.tck.arena.NextRenewal;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
 import java.time.Duration;
@@ -36,7 +37,7 @@ class C011_deletedRecordTest {
 
       try (Lease ofB = b.lock("k").acquire(Duration.ZERO)) {
         assertThat(ofB.fencingToken()).isGreaterThan(ofA.fencingToken());
-        await().atMost(RENEWAL_PERIOD.plus(Slack.MACHINE)).until(() -> !ofA.isHeld());
+        NextRenewal.assertLoses(a, ofA);
         assertThat(ofA.lossReason()).contains(LossReason.STORE_SAID);
         // Two periods more, in which nothing is taken back.
         Scene.pass(RENEWAL_PERIOD.multipliedBy(2));
@@ -51,14 +52,15 @@ class C011_deletedRecordTest {
   }
 
   @Test
-  void everythingIsDeleted_theHolderKnows_withinItsTtl() throws Exception {
+  void everythingIsDeleted_theHolderKnows_beforeItsLeaseExpires() throws Exception {
     try (Scene scene = Scene.set()) {
       LockClient a = scene.client(TTL);
       LockClient b = scene.client(Slack.LONG);
       Lease ofA = a.lock("k").acquire(Slack.LONG);
       scene.raw().command("FLUSHALL");
 
-      await().atMost(TTL.plus(Slack.MACHINE)).until(() -> !ofA.isHeld());
+      await().atMost(Slack.LONG).until(() -> ofA.lossReason().isPresent());
+      assertThat(ofA.lossReason()).contains(LossReason.STORE_SAID);
 
       try (Lease ofB = b.lock("k").acquire(Slack.LONG)) {
         assertThat(ofB.fencingToken()).isGreaterThan(ofA.fencingToken());

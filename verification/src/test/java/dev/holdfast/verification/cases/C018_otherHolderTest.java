@@ -2,12 +2,12 @@ package dev.holdfast.verification.cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
+import dev.holdfast.tck.arena.NextRenewal;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
@@ -40,7 +40,7 @@ class C018_otherHolderTest {
       String ofX = String.valueOf(raw.command("GET", "{hf:0}:l:something"));
       raw.command("SET", RECORD, ofX);
 
-      await().atMost(RENEWAL_PERIOD.plus(Slack.MACHINE)).until(() -> !lease.isHeld());
+      NextRenewal.assertLoses(a, lease);
       // Two periods more.
       Scene.pass(RENEWAL_PERIOD.multipliedBy(2));
       assertThat(told).hasValue(1);

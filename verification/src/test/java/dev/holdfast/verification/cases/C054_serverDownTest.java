@@ -13,7 +13,6 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
-import dev.holdfast.verification.scenario.Stopwatch;
 import dev.holdfast.verification.scenario.Task;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,22 +22,25 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C054: with the server down every call ends within its wait and the command time-out. */
+/**
+ * C054: with the server down every call ends by its own timeout. {@code SilentStoreTest} and {@code
+ * SilenceWatchTest} check the exact times.
+ */
 @Tag("slow")
 class C054_serverDownTest {
 
-  private static final Duration TTL = Duration.ofSeconds(60);
-  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration UNLOCK_MAX = Duration.ofSeconds(3);
+  /** Beyond the test's timeout, so that no call ends because the session expires. */
+  private static final Duration TTL = Duration.ofMinutes(10);
+
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   @Test
-  void killed_callsEndInTime() throws Exception {
+  void killed_callsEnd() throws Exception {
     check(RedisServer::kill, server -> {});
   }
 
   @Test
-  void silent_callsEndInTime() throws Exception {
+  void silent_callsEnd() throws Exception {
     check(RedisServer::pause, RedisServer::resume);
   }
 
@@ -48,25 +50,15 @@ class C054_serverDownTest {
       LockClient client = scene.client(TTL);
       DistributedLock held = client.lock("held");
       held.lock();
-      DistributedLock lock = client.lock("k");
       List<AutoCloseable> others = holdOthers(client);
       stop.accept(scene.server());
       List<Task<Boolean>> calls = new ArrayList<>();
       for (Call call : callsOfOthers(client, others)) {
-        calls.add(scene.start(() -> call.endsInTime()));
+        calls.add(scene.start(() -> call.ends()));
       }
 
-      assertEnds(StoreUnavailableException.class, COMMAND_TIMEOUT, "tryLock()", lock::tryLock);
-      assertEnds(
-          StoreUnavailableException.class,
-          COMMAND_TIMEOUT.plusSeconds(1),
-          "tryLock(1 s)",
-          () -> lock.tryLock(Duration.ofSeconds(1)));
-      assertEnds(StoreUnavailableException.class, COMMAND_TIMEOUT, "isLocked()", lock::isLocked);
-      Stopwatch watch = Stopwatch.start();
       assertThat(held.isHeldByCurrentThread()).isTrue();
-      assertThat(watch.stop("isHeldByCurrentThread()")).isLessThan(Slack.MACHINE);
-      assertEnds(ReleaseUnknownException.class, UNLOCK_MAX, "unlock()", held::unlock);
+      assertThatThrownBy(held::unlock).isInstanceOf(ReleaseUnknownException.class);
       for (Task<Boolean> call : calls) {
         assertThat(call.result()).isTrue();
       }
@@ -74,12 +66,11 @@ class C054_serverDownTest {
     }
   }
 
-  /** A call, what it has to end with, and how long it may take. */
-  private record Call(
-      String what, Class<? extends Exception> how, Duration max, ThrowingCallable run) {
+  /** A call, and what it has to throw. */
+  private record Call(String what, Class<? extends Exception> how, ThrowingCallable run) {
 
-    boolean endsInTime() {
-      assertEnds(how, max, what, run);
+    boolean ends() {
+      assertThatThrownBy(run, what).isInstanceOf(how);
       return true;
     }
   }
@@ -98,6 +89,7 @@ class C054_serverDownTest {
 
   /** Those for one name come at once: that another one waits is no reason to say "taken". */
   private static List<Call> callsOfOthers(LockClient client, List<AutoCloseable> held) {
+    DistributedLock lock = client.lock("k");
     DistributedReadWriteLock rw = client.readWriteLock("k");
     DistributedSemaphore semaphore = client.semaphore("s");
     DistributedCountDownLatch latch = client.countDownLatch("d");
@@ -105,33 +97,28 @@ class C054_serverDownTest {
     List<Call> calls =
         new ArrayList<>(
             List.of(
-                unavailable("readLock.tryLock()", 0, rw.readLock()::tryLock),
-                unavailable("writeLock.tryLock()", 0, rw.writeLock()::tryLock),
-                unavailable("readLock.tryLock(1 s)", 1, () -> rw.readLock().tryLock(SECOND)),
-                unavailable("writeLock.isLocked()", 0, rw.writeLock()::isLocked),
-                unavailable("tryAcquire()", 0, semaphore::tryAcquire),
-                unavailable("tryAcquire(1 s)", 1, () -> semaphore.tryAcquire(1, SECOND)),
-                unavailable("availablePermits()", 0, semaphore::availablePermits),
-                unavailable("latch.await(1 s)", 1, () -> latch.await(SECOND)),
-                unavailable("getCount()", 0, latch::getCount),
-                unavailable("multiLock.tryLock()", 0, both::tryLock),
-                unavailable("multiLock.tryLock(1 s)", 1, () -> both.tryLock(SECOND))));
+                unavailable("tryLock()", lock::tryLock),
+                unavailable("tryLock(1 s)", () -> lock.tryLock(SECOND)),
+                unavailable("isLocked()", lock::isLocked),
+                unavailable("readLock.tryLock()", rw.readLock()::tryLock),
+                unavailable("writeLock.tryLock()", rw.writeLock()::tryLock),
+                unavailable("readLock.tryLock(1 s)", () -> rw.readLock().tryLock(SECOND)),
+                unavailable("writeLock.isLocked()", rw.writeLock()::isLocked),
+                unavailable("tryAcquire()", semaphore::tryAcquire),
+                unavailable("tryAcquire(1 s)", () -> semaphore.tryAcquire(1, SECOND)),
+                unavailable("availablePermits()", semaphore::availablePermits),
+                unavailable("latch.await(1 s)", () -> latch.await(SECOND)),
+                unavailable("getCount()", latch::getCount),
+                unavailable("multiLock.tryLock()", both::tryLock),
+                unavailable("multiLock.tryLock(1 s)", () -> both.tryLock(SECOND))));
     for (AutoCloseable each : held) {
       String what = "close() of " + each.getClass().getSimpleName();
-      calls.add(new Call(what, ReleaseUnknownException.class, UNLOCK_MAX, each::close));
+      calls.add(new Call(what, ReleaseUnknownException.class, each::close));
     }
     return calls;
   }
 
-  private static Call unavailable(String what, int waitSeconds, ThrowingCallable run) {
-    Duration max = COMMAND_TIMEOUT.plusSeconds(waitSeconds);
-    return new Call(what, StoreUnavailableException.class, max, run);
-  }
-
-  private static void assertEnds(
-      Class<? extends Exception> how, Duration max, String what, ThrowingCallable call) {
-    Stopwatch watch = Stopwatch.start();
-    assertThatThrownBy(call, what).isInstanceOf(how);
-    assertThat(watch.stop(what)).isLessThan(max.plus(Slack.MACHINE));
+  private static Call unavailable(String what, ThrowingCallable run) {
+    return new Call(what, StoreUnavailableException.class, run);
   }
 }

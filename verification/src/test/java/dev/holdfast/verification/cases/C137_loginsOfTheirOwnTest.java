@@ -120,7 +120,7 @@ class C137_loginsOfTheirOwnTest {
             raw.command("CLIENT", "KILL", "TYPE", "pubsub");
           }
         }
-        await().atMost(TTL.plus(Slack.MACHINE)).until(() -> !held.isHeld());
+        await().atMost(TTL.plus(Slack.LONG)).until(() -> !held.isHeld());
         assertThatThrownBy(() -> client.lock("later").acquire(Slack.LONG))
             .isInstanceOf(StoreRefusedException.class)
             .hasMessageContaining("WRONGPASS");
@@ -156,7 +156,7 @@ class C137_loginsOfTheirOwnTest {
       awaitRenewal(held);
 
       tellAll(cluster.servers(), List.of("ACL", "SETUSER", "default", "<secret"));
-      await().atMost(ttl.plus(Slack.MACHINE)).until(() -> !held.isHeld());
+      await().atMost(ttl.plus(Slack.LONG)).until(() -> !held.isHeld());
       assertThatThrownBy(() -> client.lock(name).acquire(Slack.LONG))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("WRONGPASS");

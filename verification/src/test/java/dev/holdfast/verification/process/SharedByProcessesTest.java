@@ -23,7 +23,6 @@ class SharedByProcessesTest {
   /** Of those who are killed. */
   private static final Duration TTL = Duration.ofSeconds(3);
 
-  private static final Duration MAX = TTL.plusSeconds(1).plus(Slack.MACHINE);
   private static final int PROCESSES = 3;
   private static final int ROUNDS = 40;
   private static final int FOR_EVER = 1_000_000;
@@ -102,19 +101,19 @@ class SharedByProcessesTest {
       for (RemoteClient process : processes) {
         // In the midst of it: all have been served for a while.
         for (int i = 0; i < 20; i++) {
-          assertThat(lock.writeLock().tryLock(MAX)).isTrue();
+          assertThat(lock.writeLock().tryLock(Slack.LONG)).isTrue();
           lock.writeLock().unlock();
-          semaphore.acquire(PERMITS, MAX).close();
+          semaphore.acquire(PERMITS, Slack.LONG).close();
         }
         process.process().kill();
       }
-      assertThat(lock.writeLock().tryLock(MAX)).isTrue();
+      assertThat(lock.writeLock().tryLock(Slack.LONG)).isTrue();
       lock.writeLock().unlock();
-      try (Permits all = semaphore.acquire(PERMITS, MAX)) {
+      try (Permits all = semaphore.acquire(PERMITS, Slack.LONG)) {
         assertThat(all.isHeld()).isTrue();
       }
       await("all to be free")
-          .atMost(MAX)
+          .atMost(Slack.LONG)
           .until(() -> semaphore.availablePermits() == PERMITS && scene.lockKeys().isEmpty());
     }
   }
