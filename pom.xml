@@ -120,6 +120,8 @@
     <!-- Bound of each single test; a test that needs more says so with @Timeout. -->
     <test.timeout>120 s</test.timeout>
     <test.forks>2</test.forks>
+    <!-- When tests on further library versions run; "none" in dev/test without its full option. -->
+    <matrix.phase>test</matrix.phase>
     <!-- Tests live for minutes at most: the better compiler would cost more than it brings. -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm>
   </properties>
@@ -351,6 +353,8 @@
               <!-- The other way makes classes at run time: a tenth of the command's start. -->
               <arg>-XDstringConcat=inline</arg>
               <arg>--should-stop=ifError=FLOW</arg>
+              <!-- Ignored unless dev/test has put this class on the boot class path. -->
+              <arg>-XDprocloader=SharedProcessorLoader</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -602,6 +606,7 @@
       </activation>
       <properties>
         <maven.test.skip>true</maven.test.skip>
+        <matrix.phase>none</matrix.phase>
         <warnings>-Xlint:-options</warnings>
       </properties>
       <build>

@@ -99,6 +99,7 @@
           <execution>
             <!-- What was compiled against ShedLock 6 also runs with the newest one. -->
             <id>newest-shedlock</id>
+            <phase>${matrix.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>

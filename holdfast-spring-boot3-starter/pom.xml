@@ -195,6 +195,16 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <phase>${matrix.phase}</phase>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

@@ -72,6 +72,7 @@
           <execution>
             <!-- The same classes in an application with Spring Integration 6.5 and Spring 6.2. -->
             <id>line-6</id>
+            <phase>${matrix.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>

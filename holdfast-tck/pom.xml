@@ -16,8 +16,9 @@
   <description>The contract that every store passes, as a test suite</description>
 
   <properties>
-    <!-- Simulations compute all the time. -->
-    <test.jvm/>
+    <!-- Simulations benefit from C2, unless dev/test runs only a few seeds. -->
+    <simulation.jvm/>
+    <test.jvm>-XX:+UseSerialGC ${simulation.jvm}</test.jvm>
     <doclint.packages>dev.holdfast.tck</doclint.packages>
     <automatic.module.name>dev.holdfast.tck</automatic.module.name>
     <!-- These are tests: a lock that a failed assertion leaves locked ends with its client. -->

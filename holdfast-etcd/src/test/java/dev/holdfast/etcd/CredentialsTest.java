@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,7 @@ class CredentialsTest {
   }
 
   @Test
+  @Tag("slow")
   void supplierIsConsultedAtEachLogin_andMayFailOrHang() throws Exception {
     var password = new AtomicReference<>(CompletableFuture.completedFuture("first"));
     try (EtcdServer server = start("simple");

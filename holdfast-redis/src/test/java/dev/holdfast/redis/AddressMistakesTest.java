@@ -20,6 +20,7 @@ class AddressMistakesTest {
   private static final String PATIENT = "?connectTimeout=PT30S&timeout=0.5m";
 
   @Test
+  @Tag("slow")
   void newlineInARefusedPassword_isNamed() {
     try (RedisServer server = RedisServer.builder().password("s3cret").start()) {
       assertThat(refusal("valkey://:s3cret\n@" + host(server)))

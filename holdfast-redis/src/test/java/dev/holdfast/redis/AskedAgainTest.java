@@ -112,6 +112,7 @@ class AskedAgainTest {
   }
 
   @Test
+  @Tag("slow")
   void closedClient_asksNoMore() throws Exception {
     TcpProxy way = wayToAServer();
     LockClient client =

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -93,6 +94,7 @@ class BatchingTest {
 
   @ParameterizedTest
   @CsvSource({"''", "&protocol=resp2"})
+  @Tag("slow")
   void closeHolding_freesAll_servesWaiters_andKeepsMinimumHolds(String option) throws Exception {
     try (Peer closing = Peer.connect(server.uri() + Peer.PATIENT + option, "b")) {
       assertGranted(acquire(closing, 500));

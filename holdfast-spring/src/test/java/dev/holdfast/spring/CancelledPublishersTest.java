@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
@@ -31,6 +32,7 @@ class CancelledPublishersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"mono", "flux"})
+  @Tag("slow")
   void cancellation_atTheMomentOfTheGrant_freesTheLock(String name) throws Exception {
     String store = "memory://CancelledPublishersTest";
     try (var context = TestApplication.start(store, Guarded.class);

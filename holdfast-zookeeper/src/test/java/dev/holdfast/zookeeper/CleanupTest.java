@@ -41,6 +41,7 @@ class CleanupTest extends ServerFixture {
   }
 
   @Test
+  @Tag("slow")
   void parentsRemovedAtAnyTime_disturbNobody() throws Exception {
     ZooKeeper raw = raw();
     AtomicInteger inside = new AtomicInteger();

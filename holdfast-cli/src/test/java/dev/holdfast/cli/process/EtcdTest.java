@@ -61,6 +61,7 @@ class EtcdTest {
   }
 
   @Test
+  @Tag("slow")
   void lockInEtcd_isHeldWhileTheCommandRuns_listed_andTakenAway() throws IOException {
     Holdfast holder = run("echo ready; exec sleep 600").start();
     holder.awaitOut("ready");

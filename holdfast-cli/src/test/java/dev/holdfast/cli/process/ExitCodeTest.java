@@ -67,6 +67,7 @@ class ExitCodeTest {
           --ttl=PT0.4S  | --ttl must be from 500ms to 1h, not PT0.4S
           --lease=0     | --lease must be at least 1ms, not 0
           """)
+  @Tag("slow")
   void badValues_areRefused_beforeAnythingIsStarted(String option, String message)
       throws IOException {
     assertThat(run("run", "x", option, "--", "true").expect(64).err())

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Failures that users of other Redlocks have met, over three servers. */
@@ -225,6 +226,7 @@ class RedlockCasesTest {
   }
 
   @Test
+  @Tag("slow")
   void c021_pausedHolder_knowsAtOnce_andItsTokenIsLower() throws Exception {
     try (LineProcess paused =
             ChildJvm.of(HolderMain.class, nodes.uri("&ttl=1s"), "c021")

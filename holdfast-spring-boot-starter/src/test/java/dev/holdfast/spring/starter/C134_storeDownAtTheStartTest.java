@@ -10,6 +10,7 @@ import dev.holdfast.testing.server.RedisServer;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
@@ -33,6 +34,7 @@ class C134_storeDownAtTheStartTest {
   }
 
   @Test
+  @Tag("slow")
   void applicationStarts_andWorksWhenTheStoreIsThere() throws Exception {
     try (RedisServer redis = RedisServer.builder().password(PASSWORD).start()) {
       redis.kill();

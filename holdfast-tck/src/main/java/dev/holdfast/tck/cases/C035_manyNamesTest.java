@@ -7,6 +7,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -25,6 +26,7 @@ final class C035_manyNamesTest {
   }
 
   @Test
+  @Tag("slow")
   void heldLock_staysHeldWhileManyOthersAreTouched() throws Exception {
     DistributedLock held = client.lock(arena.name());
     held.lock();

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -30,6 +31,7 @@ final class C065_noMissedHandoverTest {
   }
 
   @Test
+  @Tag("slow")
   void pingPongOfTwoClients_neverStalls() throws Exception {
     List<CompletableFuture<Boolean>> ends = new ArrayList<>();
     for (int i = 0; i < 2; i++) {

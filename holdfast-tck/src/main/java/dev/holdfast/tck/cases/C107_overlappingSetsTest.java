@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -34,6 +35,7 @@ final class C107_overlappingSetsTest {
   }
 
   @Test
+  @Tag("slow")
   void randomTriplesOfFive_areAllServed_andNeverHeldTwice() throws Exception {
     List<CompletableFuture<Boolean>> ends = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -111,6 +112,7 @@ final class ListContract {
   }
 
   @Test
+  @Tag("slow")
   void manyNames_areListedOnceEach_andMayBeCutShort() throws Exception {
     // So many at once may hold up the renewals of a busy machine for a while.
     LockClient patient = arena.client(options -> options.sessionTtl(Duration.ofMinutes(1)));

@@ -29,7 +29,7 @@ final class ModelContract {
 
   /** Sixteen, scaled by {@code -Dseeds} like the simulations' 300. */
   static IntStream seeds() {
-    return IntStream.rangeClosed(1, Math.max(3, 16 * Integer.getInteger("seeds", 300) / 300));
+    return IntStream.rangeClosed(1, Math.max(1, 16 * Integer.getInteger("seeds", 300) / 300));
   }
 
   @ParameterizedTest

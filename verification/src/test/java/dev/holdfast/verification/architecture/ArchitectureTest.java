@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,6 +37,7 @@ class ArchitectureTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void arrowCanFail(Arrow arrow) {
     JavaClasses violation = new ClassFileImporter().importClasses(arrow.violation());
 

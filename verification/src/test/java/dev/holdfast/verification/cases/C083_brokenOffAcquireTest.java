@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -72,6 +73,7 @@ class C083_brokenOffAcquireTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void connectionIsCutAfterEachCall_theSweepCanFindEveryKey(Kind kind) throws Exception {
     try (Scene scene = Scene.set()) {
       LockClient holder = scene.client(Duration.ofSeconds(60));

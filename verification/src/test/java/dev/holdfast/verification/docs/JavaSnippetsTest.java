@@ -9,11 +9,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every Java block of every page compiles, runs, prints what the page says, and leaves nothing. */
+@Tag("slow")
 class JavaSnippetsTest {
 
   @TempDir Path folder;

@@ -11,6 +11,7 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.verification.scenario.Scene;
 import dev.holdfast.verification.scenario.Slack;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -50,6 +51,7 @@ class BrokenOffCountDownTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void brokenOff_isSentOnceMore_andCountsOnce(Fault fault) throws Exception {
     try (Scene scene = Scene.set()) {
       RawRedis raw = scene.raw();

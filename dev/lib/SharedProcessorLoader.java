@@ -1,0 +1,22 @@
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Lets all compilations of one Maven run share their plugin classes. Otherwise javac loads Error
+ * Prone again for each, and the JIT compiler starts over. See docs/decisions/0001-build.md.
+ */
+public final class SharedProcessorLoader extends URLClassLoader {
+
+  // Used by Maven's builder threads. The loaders stay open until Maven exits.
+  private static final Map<String, ClassLoader> SHARED = new ConcurrentHashMap<>();
+
+  /** Called by javac, which closes this loader but not its parent. */
+  public SharedProcessorLoader(URL[] path, ClassLoader parent) {
+    super(
+        new URL[0],
+        SHARED.computeIfAbsent(Arrays.toString(path), key -> new URLClassLoader(path, parent)));
+  }
+}
