@@ -214,9 +214,10 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The server fixtures of dev/chaos need it too. -->
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
-      <scope>test</scope>
+      <scope>runtime</scope>
     </dependency>
   </dependencies>
 

@@ -1,0 +1,38 @@
+package dev.holdfast.verification.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Unlike {@link ChaosTest}, {@code dev/chaos} runs without the test dependencies. */
+@Tag("slow")
+class ChaosClassPathTest {
+
+  @Test
+  void runnerAndFixtures_findAllTheirClasses() throws Exception {
+    String classPath = Files.readString(Path.of("target/class-path.txt")).strip();
+    String fixtures =
+        Stream.of(classPath.split(File.pathSeparator, -1))
+            .filter(entry -> entry.contains("holdfast-testing"))
+            .findFirst()
+            .orElseThrow();
+    String[] arguments = {
+      "--multi-release", "17", "--missing-deps", "-cp", classPath, "target/classes", fixtures
+    };
+    StringWriter report = new StringWriter();
+    PrintWriter out = new PrintWriter(report, true);
+
+    int status = ToolProvider.findFirst("jdeps").orElseThrow().run(out, out, arguments);
+
+    assertThat(report.toString()).isEmpty();
+    assertThat(status).isZero();
+  }
+}
