@@ -10,6 +10,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.tck.arena.Actor;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fault.BadNetwork;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -25,12 +26,14 @@ final class C003_noRenewalAfterReleaseTest {
   private static final Duration TTL = Duration.ofSeconds(1);
 
   private final Arena arena;
+  private final BadNetwork network;
   private final LockClient client;
   private final DistributedLock lock;
 
   C003_noRenewalAfterReleaseTest(Arena arena) {
     this.arena = arena;
-    this.client = arena.client(options -> options.sessionTtl(TTL));
+    this.network = arena.network();
+    this.client = arena.client(network.uri(), options -> options.sessionTtl(TTL));
     this.lock = client.lock(arena.name());
   }
 
@@ -44,7 +47,8 @@ final class C003_noRenewalAfterReleaseTest {
       actor.interrupt();
       locking.get(10, TimeUnit.SECONDS);
     }
-    await("every record to be gone").until(this::nothingIsLeft);
+    // A cancelled request that is still in flight writes its record before it can be released.
+    await("every record to be gone").until(() -> network.store().isQuiet() && nothingIsLeft());
     long goneNanos = System.nanoTime();
     await("two times to live, or a record")
         .until(() -> !nothingIsLeft() || System.nanoTime() - goneNanos > 2 * TTL.toNanos());

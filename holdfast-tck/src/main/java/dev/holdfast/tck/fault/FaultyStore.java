@@ -114,7 +114,8 @@ public final class FaultyStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    return call(Call.CONNECT, "", commandTimeout(), delegate::connect);
+    // The store has its own connect timeout, which can be far longer than that of a command.
+    return call(Call.CONNECT, "", Duration.ofMinutes(1), delegate::connect);
   }
 
   @Override
