@@ -42,6 +42,22 @@ class SessionLossTest extends ServerFixture {
   }
 
   @Test
+  @Tag("slow")
+  void unansweredReconnect_isRetriedAfterTheConnectTimeout_andKeepsTheLease() throws Exception {
+    TcpProxy proxy = proxy();
+    LockClient client =
+        closing(LockClient.connect("zookeeper://127.0.0.1:" + proxy.port() + "?" + QUIET));
+    Lease lease = client.lock("k").acquire(WAIT);
+    long before = proxy.connectionsMade();
+    proxy.blackHole();
+    proxy.cut();
+    await(() -> proxy.connectionsMade() >= before + 2);
+    proxy.restore();
+    await(() -> client.status().sessions().get(0).attached());
+    assertThat(lease.isHeld()).isTrue();
+  }
+
+  @Test
   void partitionedHolder_losesBeforeTheNextAcquires() throws Exception {
     TcpProxy proxy = proxy();
     Lease lease = client(proxy.port(), "ttl=3s").lock("k").acquire(WAIT);

@@ -19,7 +19,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import javax.security.auth.login.Configuration;
 import org.apache.zookeeper.Watcher;
-import org.apache.zookeeper.client.HostProvider;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the sessions of one store. Thread-safe; no method blocks. */
@@ -118,8 +117,8 @@ public final class Connector {
                 reply -> {
                   onFound.accept(reply);
                   checkServer(reply, servers.size(), errors);
-                  return create(new ServerRotation(servers, reply.address()), errors, ttl, result)
-                      .establish(stateWatcher);
+                  ServerRotation rotation = new ServerRotation(servers, reply.address(), limit);
+                  return create(rotation, errors, ttl, result).establish(stateWatcher);
                 },
                 BLOCKING)
             .whenComplete(
@@ -148,7 +147,10 @@ public final class Connector {
 
   /** Creates a handle that is closed if {@code result} fails or is cancelled. */
   private Handle create(
-      HostProvider servers, ZooKeeperErrors errors, Duration ttl, CompletionStage<Handle> result) {
+      ServerRotation servers,
+      ZooKeeperErrors errors,
+      Duration ttl,
+      CompletionStage<Handle> result) {
     try {
       Handle handle =
           new Handle(options, context, errors, ttl, servers, new ClientConfig(options, tls));

@@ -67,7 +67,7 @@ public final class Handle {
       StoreContext context,
       ZooKeeperErrors errors,
       Duration ttl,
-      HostProvider servers,
+      ServerRotation servers,
       ClientConfig config)
       throws IOException {
     this.options = options;
@@ -75,6 +75,7 @@ public final class Handle {
     this.errors = errors;
     openedAtNanos = context.time().nanos();
     client = new Client(options.hosts() + options.chroot(), ttl, this::onEvent, servers, config);
+    servers.useSessionTimeout(client::getSessionTimeout);
     access = new AccessControl(client, options, context, errors);
   }
 

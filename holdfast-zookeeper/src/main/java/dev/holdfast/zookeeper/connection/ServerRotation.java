@@ -4,8 +4,14 @@ import dev.holdfast.spi.Endpoint;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.IntSupplier;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.StaticHostProvider;
 
@@ -17,11 +23,17 @@ final class ServerRotation implements HostProvider {
   // The default is a second per round, on top of the client's random backoff of up to a second.
   private static final long ROUND_DELAY_MILLIS = 50;
 
+  // A session is renewed three times per timeout, so its leases outlast one stalled attempt.
+  private static final int ATTEMPTS_PER_SESSION_TIMEOUT_MIN = 3;
+
   private final StaticHostProvider all;
+  private final long attemptMillis;
+  // Completed by the thread that constructs the client.
+  private final CompletableFuture<IntSupplier> sessionMillis = new CompletableFuture<>();
   private InetSocketAddress current;
   private boolean started;
 
-  ServerRotation(List<Endpoint> endpoints, InetSocketAddress first) {
+  ServerRotation(List<Endpoint> endpoints, InetSocketAddress first, Duration attemptTimeout) {
     all =
         new StaticHostProvider(
             endpoints.stream()
@@ -30,11 +42,39 @@ final class ServerRotation implements HostProvider {
                         InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()))
                 .toList());
     current = first;
+    attemptMillis = attemptTimeout.toMillis();
   }
 
+  /** Supplies the session timeout that the server granted, in milliseconds. */
+  void useSessionTimeout(IntSupplier millis) {
+    sessionMillis.complete(millis);
+  }
+
+  /**
+   * The client uses this only to limit a connection attempt to the session timeout divided by it.
+   * With the true size, one unanswered handshake could cost the session, and a starting server can
+   * leave one unanswered.
+   */
   @Override
   public int size() {
-    return all.size();
+    if (!started) {
+      // Connector limits the first connection.
+      return all.size();
+    }
+    long attempts = (grantedMillis() + attemptMillis - 1) / attemptMillis;
+    return (int) Math.max(attempts, Math.max(all.size(), ATTEMPTS_PER_SESSION_TIMEOUT_MIN));
+  }
+
+  /** The first handshake can finish just before the client's constructor returns. */
+  private int grantedMillis() {
+    try {
+      return sessionMillis.get(attemptMillis, TimeUnit.MILLISECONDS).getAsInt();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return 0;
+    } catch (ExecutionException | TimeoutException unknown) {
+      return 0;
+    }
   }
 
   @Override

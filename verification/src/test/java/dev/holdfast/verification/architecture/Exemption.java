@@ -16,6 +16,8 @@ final class Exemption {
           "Creating and closing the Apache client blocks, so it needs threads of its own.",
           "dev.holdfast.zookeeper.connection.Handle",
           "It restores the interrupt flag after closing the Apache client.",
+          "dev.holdfast.zookeeper.connection.ServerRotation",
+          "It restores the interrupt flag after waiting for the Apache client's constructor.",
           "dev.holdfast.zookeeper.connection.SslContextSupplier",
           "The Apache client instantiates it by name, so the context is passed in a ThreadLocal.",
           "dev.holdfast.memory.MemorySpace",
