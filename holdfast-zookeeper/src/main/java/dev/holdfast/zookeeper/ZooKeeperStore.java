@@ -69,7 +69,7 @@ final class ZooKeeperStore implements LockStore {
 
   @Override
   public void checkName(String name) {
-    paths.checkName(name);
+    paths.checkName(name, options.chroot());
   }
 
   @Override

@@ -74,6 +74,14 @@ class CuratorTest extends ServerFixture {
   }
 
   @Test
+  void pathOfTheServersOwnNodes_isOrdinaryUnderAChroot() throws Exception {
+    curator.create().forPath("/app");
+    String uri = uri(server.getClientPort(), "layout=curator").replace("?", "/app?");
+    closing(LockClient.connect(uri)).lock("/zookeeper/k").acquire(WAIT);
+    assertThat(children("/app/zookeeper/k")).hasSize(1);
+  }
+
+  @Test
   void whatCuratorCannotShare_isRejected() throws Exception {
     for (String name :
         List.of(

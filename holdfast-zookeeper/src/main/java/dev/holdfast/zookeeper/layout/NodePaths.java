@@ -59,7 +59,7 @@ public record NodePaths(String root, boolean curator) {
   }
 
   /** Rejects a name that Curator could not use as a path, or that collides with other nodes. */
-  public void checkName(String name) {
+  public void checkName(String name, String chroot) {
     if (!curator) {
       return;
     }
@@ -68,7 +68,7 @@ public record NodePaths(String root, boolean curator) {
       PathUtils.validatePath(path);
       if (path.equals("/")
           || (path + "/").startsWith(sessions() + "/")
-          || (path + "/").startsWith("/zookeeper/")) {
+          || (chroot + path + "/").startsWith("/zookeeper/")) {
         throw new IllegalArgumentException(path + " is reserved");
       }
       for (String segment : path.split("/", -1)) {
