@@ -75,13 +75,15 @@ class EtcdClusterTest {
   void leaderKilled_whatIsHeldStaysHeld_andAWaiterIsServed() throws Exception {
     awaitLeader();
     EtcdServer leader = cluster.leader();
-    try (LockClient a = client();
-        LockClient b = client()) {
+    // A split vote can outlast a short TTL.
+    try (LockClient a = LockClient.builder(cluster.uri()).sessionTtl(WAIT).connect();
+        LockClient b = LockClient.builder(cluster.uri()).sessionTtl(WAIT).connect()) {
       Lease held = a.lock("n").acquire(WAIT);
       var waiting = b.lock("n").acquireAsync(WAIT).toCompletableFuture();
       await().atMost(WAIT).until(() -> a.lock("n").inspect().queue().size() == 1);
       leader.kill();
       try {
+        await().atMost(WAIT).ignoreExceptions().until(a.lock("n")::isLocked);
         assertThat(held.isHeld()).isTrue();
         held.close();
         try (Lease next = waiting.get()) {

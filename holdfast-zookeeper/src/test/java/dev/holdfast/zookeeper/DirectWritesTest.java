@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.testing.proxy.TcpProxy;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,7 +18,8 @@ import org.junit.jupiter.api.Test;
 /** Failures of the lone create and delete that a lock's only user sends. */
 class DirectWritesTest extends ServerFixture {
   private final TcpProxy proxy = proxy();
-  private final DistributedLock lock = client(proxy.port(), QUIET).lock("k");
+  private final LockClient client = client(proxy.port(), QUIET);
+  private final DistributedLock lock = client.lock("k");
 
   @BeforeEach
   void useTwice() throws Exception {
@@ -37,7 +40,14 @@ class DirectWritesTest extends ServerFixture {
   @Test
   void lostDeleteResponse_stillReleases() throws Exception {
     AtomicBoolean lost = loseNextResponse(proxy, OpCode.delete);
-    lock.acquire(WAIT).close();
+    assertThat(lock.tryLock(WAIT)).isTrue();
+    try {
+      lock.unlock();
+    } catch (ReleaseUnknownException slowReconnect) {
+      await(() -> client.status().sessions().get(0).attached());
+      // Reports the outcome of the same release.
+      lock.unlock();
+    }
     assertThat(lost).isTrue();
     assertThat(lock.tryLock()).isTrue();
   }

@@ -41,6 +41,7 @@ class C017_electionTest {
           .atMost(LONG)
           .ignoreExceptions()
           .until(() -> !List.of("0", before).contains(raw.leader()));
+      await().atMost(LONG).ignoreExceptions().until(client.lock("k")::isLocked);
 
       assertThat(client.lock("k").tryLock(Duration.ofSeconds(1))).isFalse();
       // The new leader grants one TTL plus its election timeout.

@@ -92,6 +92,7 @@ class EtcdNetworkCasesTest {
       assertThatThrownBy(lock::unlock).isInstanceOf(ReleaseUnknownException.class);
       assertThat(b.lock("k").tryLock()).isFalse();
       network.restore();
+      await().atMost(WAIT).ignoreExceptions().until(() -> !lock.isLocked());
       lock.unlock();
       assertThat(b.lock("k").tryLock()).isTrue();
     }

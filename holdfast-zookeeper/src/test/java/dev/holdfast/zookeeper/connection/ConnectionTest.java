@@ -125,8 +125,10 @@ class ConnectionTest {
       Lease lease = holder.lock("job").acquire(WAIT);
 
       server.kill();
+      await().atMost(WAIT).until(() -> !holder.status().sessions().get(0).attached());
       server.restart();
-      server.awaitReady();
+      // A release waits for three seconds, and the reconnect can take longer.
+      await().atMost(WAIT).until(() -> holder.status().sessions().get(0).attached());
 
       try (LockClient other = patient(server.uri()).connect()) {
         assertThat(other.lock("job").tryLock()).isFalse();

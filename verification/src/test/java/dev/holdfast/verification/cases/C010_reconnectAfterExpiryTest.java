@@ -45,6 +45,7 @@ class C010_reconnectAfterExpiryTest {
         assertThat(ofB.isHeld()).isTrue();
         assertThat(b.lock("k").inspect().holders().get(0).fencingToken())
             .isEqualTo(ofB.fencingToken());
+        await().atMost(Slack.LONG).ignoreExceptions().until(a.lock("k")::isLocked);
         assertThat(a.lock("k").tryLock()).isFalse();
       }
     }

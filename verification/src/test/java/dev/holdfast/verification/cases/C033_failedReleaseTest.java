@@ -2,12 +2,14 @@ package dev.holdfast.verification.cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.verification.scenario.Scene;
+import dev.holdfast.verification.scenario.Slack;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,6 +36,7 @@ class C033_failedReleaseTest {
       assertThatThrownBy(lock::unlock).isInstanceOf(ReleaseUnknownException.class);
       assertThat(b.lock("k").tryLock()).isFalse();
       network.restore();
+      await().atMost(Slack.LONG).until(() -> a.status().sessions().get(0).attached());
       lock.unlock();
 
       assertThat(b.lock("k").tryLock()).isTrue();

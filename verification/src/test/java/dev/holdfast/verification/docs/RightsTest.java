@@ -163,10 +163,10 @@ class RightsTest {
         }
         RedisServer former = group.primary();
         group.failOver();
-        assertThat(two.lock("b").isLocked()).isTrue();
         awaitLeft(former);
         // Whoever waits shortly is refused while its session is not verified yet.
         two.lock("a").acquire().close();
+        assertThat(two.lock("b").isLocked()).isTrue();
         use(one.lock("c"), two.lock("c"));
         held.close();
       }

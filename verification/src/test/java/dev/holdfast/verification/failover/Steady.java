@@ -1,6 +1,7 @@
 package dev.holdfast.verification.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
@@ -69,6 +70,9 @@ final class Steady implements AutoCloseable {
     assertThat(refusals).hasValue(0);
     assertThat(taken.get()).isPositive();
     if (held.isHeld()) {
+      await()
+          .atMost(CONNECTED)
+          .until(() -> client.status().sessions().stream().allMatch(session -> session.attached()));
       List<LockView.Holder> holders = lock.inspect().holders();
       assertThat(holders).hasSize(1);
       assertThat(holders.get(0).fencingToken()).isEqualTo(held.fencingToken());
