@@ -115,7 +115,9 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Whether the thread that owns a lock is interrupted when its hold is lost. Default: no.
+   * Whether the thread that owns a lock is interrupted when its hold is lost. Default: no. An
+   * override of {@link Thread#interrupt} must not block or call Holdfast, because it runs under an
+   * internal lock.
    *
    * @param interrupt true to interrupt
    * @return this builder
