@@ -14,7 +14,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,7 +29,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
 
     private Embedded(RedisServer server) {
-      super(server.uri(), () -> List.of(server), server::close);
+      super(server.uri(), List.of(server), server::close);
     }
   }
 
@@ -43,7 +42,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
 
     private Distribution(RedisServer server) {
-      super(server.uri(), () -> List.of(server), server::close);
+      super(server.uri(), List.of(server), server::close);
     }
   }
 
@@ -68,7 +67,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     private Replicated(RedisServer primary, RedisServer replica) {
       super(
           primary.uri() + "?minReplicas=1&minReplicasTimeout=5s",
-          () -> List.of(primary),
+          List.of(primary),
           () -> {
             replica.close();
             primary.close();
@@ -93,7 +92,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
 
     private Sentinel(RedisSentinel group) {
-      super(group.uri(), () -> List.of(group.primary()), group::close);
+      super(group.uri(), List.of(group.primary()), group::close);
     }
   }
 
@@ -106,7 +105,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
 
     private Cluster(RedisCluster cluster) {
-      super(cluster.uri(), cluster::primaries, cluster::close);
+      super(cluster.uri(), cluster.primaries(), cluster::close);
     }
   }
 
@@ -122,7 +121,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
 
     private Cluster62(RedisCluster cluster) {
-      super(cluster.uri(), cluster::primaries, cluster::close);
+      super(cluster.uri(), cluster.primaries(), cluster::close);
     }
   }
 
@@ -134,10 +133,10 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
       Pattern.compile("(\\{hf:[\\d.]+}:)(\\w+):(.*)", Pattern.DOTALL);
 
   private final String uri;
-  private final Supplier<List<RedisServer>> primaries;
+  private final List<RedisServer> primaries;
   private final Runnable end;
 
-  private RedisUnderTest(String uri, Supplier<List<RedisServer>> primaries, Runnable end) {
+  private RedisUnderTest(String uri, List<RedisServer> primaries, Runnable end) {
     // Patient: dozens of clients connect while other suites start their servers.
     this.uri = uri + (uri.contains("?") ? "&" : "?") + "connectTimeout=1m";
     this.primaries = primaries;
@@ -156,7 +155,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   private <T> List<T> onEach(Function<RawRedis, List<T>> look) {
     List<T> all = new ArrayList<>();
-    for (RedisServer primary : primaries.get()) {
+    for (RedisServer primary : primaries) {
       try (RawRedis raw = primary.raw()) {
         all.addAll(look.apply(raw));
       }

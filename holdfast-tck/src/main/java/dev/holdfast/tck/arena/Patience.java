@@ -24,6 +24,7 @@ public final class Patience {
         .pollInSameThread()
         .atMost(LIMIT)
         .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(5));
+        // Many conditions query the store, so long waits poll less often.
+        .pollInterval((polls, previous) -> Duration.ofMillis(Math.min(polls + 1, 50)));
   }
 }

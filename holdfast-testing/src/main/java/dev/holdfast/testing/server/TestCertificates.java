@@ -128,7 +128,8 @@ public final class TestCertificates {
    */
   public KeyManagerFactory clientKeys() throws IOException {
     try {
-      KeyStore own = KeyStore.getInstance("PKCS12");
+      // PKCS12 would spend 20,000 hash rounds on the key, for every connection.
+      KeyStore own = KeyStore.getInstance("JKS");
       own.load(null, NO_PASSWORD);
       Certificate[] chain = {certificate(clientCertificate())};
       own.setKeyEntry("client", key(clientKey()), NO_PASSWORD, chain);
