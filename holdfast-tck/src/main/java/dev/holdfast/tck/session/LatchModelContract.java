@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
  * Random requests about a latch, one after the other, to the store and to the model of what a store
@@ -55,7 +55,7 @@ final class LatchModelContract {
   }
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.tck.session.ModelContract#seeds")
+  @ArgumentsSource(ModelSeeds.class)
   void store_doesWhatTheModelDoes(int seed) {
     history.add("seed " + seed);
     Random random = new Random(seed);

@@ -6,10 +6,9 @@ import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.util.Random;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
  * Random commands, one after the other, to the store and to the model of what a store does: both
@@ -27,13 +26,8 @@ final class ModelContract {
     this.arena = arena;
   }
 
-  /** Sixteen, scaled by {@code -Dseeds} like the simulations' 300. */
-  static IntStream seeds() {
-    return IntStream.rangeClosed(1, Math.max(1, 16 * Integer.getInteger("seeds", 300) / 300));
-  }
-
   @ParameterizedTest
-  @MethodSource("seeds")
+  @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.PLACES)
   void mutex_isWhatTheModelSays(int seed) {
     new ModelRun(arena, arena.resource(), false, random -> Request.ALL)
@@ -41,7 +35,7 @@ final class ModelContract {
   }
 
   @ParameterizedTest
-  @MethodSource("seeds")
+  @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
   void readersAndWriters_areWhatTheModelSays(int seed) {
     new ModelRun(arena, arena.resource(), true, random -> random.nextInt(3) == 0 ? Request.ALL : 1)
@@ -49,7 +43,7 @@ final class ModelContract {
   }
 
   @ParameterizedTest
-  @MethodSource("seeds")
+  @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
   void semaphore_isWhatTheModelSays(int seed) {
     // Up to five of about four permits, now and then all that is free.
