@@ -354,7 +354,7 @@
               <arg>-XDstringConcat=inline</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <!-- Ignored unless dev/test has put this class on the boot class path. -->
-              <arg>-XDprocloader=SharedProcessorLoader</arg>
+              <arg>-XDprocloader=dev.holdfast.verification.build.SharedProcessorLoader</arg>
             </compilerArgs>
           </configuration>
         </plugin>

@@ -1,3 +1,5 @@
+package dev.holdfast.verification.build;
+
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.Arrays;
@@ -7,6 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Lets all compilations of one Maven run share their plugin classes. Otherwise javac loads Error
  * Prone again for each, and the JIT compiler starts over. See docs/decisions/0001-build.md.
+ *
+ * <p>dev/test compiles this file alone, before Maven runs, so it may use only the JDK.
  */
 public final class SharedProcessorLoader extends URLClassLoader {
 
