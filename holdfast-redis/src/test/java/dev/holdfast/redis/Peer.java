@@ -49,7 +49,7 @@ final class Peer implements AutoCloseable {
     try {
       get(store.connect());
       session = get(store.openSession(0, ttl, log));
-    } catch (Exception failure) {
+    } catch (Exception | AssertionError failure) {
       close();
       throw failure;
     }

@@ -98,6 +98,22 @@ class TlsTest {
   }
 
   @Test
+  void clientKey_isNotEncryptedForEachConnection() throws Exception {
+    TestCertificates files = serve("IP:127.0.0.1", true);
+    // Makes that slow step of a PKCS12 key store fail.
+    String algorithm = "keystore.pkcs12.keyProtectionAlgorithm";
+    System.setProperty(algorithm, "unknown");
+    try {
+      assertWorks(
+          "%s?ca=%s&cert=%s&key=%s"
+              .formatted(
+                  server.uri(), files.authority(), files.clientCertificate(), files.clientKey()));
+    } finally {
+      System.clearProperty(algorithm);
+    }
+  }
+
+  @Test
   void certificatesThatAreNotInFiles_areUsed() throws Exception {
     TestCertificates certificates = serve("IP:127.0.0.1", true);
     try (LockClient client =

@@ -3,6 +3,7 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.Credentials;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TlsManagers;
+import dev.holdfast.store.support.KeyStores;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisChannelHandler;
@@ -200,7 +201,10 @@ final class Driver {
   /** The driver reads the files again for each connection. */
   private SslOptions sslOptions() {
     SslOptions.Builder ssl =
-        SslOptions.builder().jdkSslProvider().handshakeTimeout(options.connectTimeout());
+        SslOptions.builder()
+            .jdkSslProvider()
+            .keyStoreType(KeyStores.inMemoryType())
+            .handshakeTimeout(options.connectTimeout());
     options.file("ca").ifPresent(ca -> ssl.trustManager(ca.toFile()));
     options
         .file("cert")

@@ -1,6 +1,7 @@
 package dev.holdfast.zookeeper.connection;
 
 import dev.holdfast.spi.TlsManagers;
+import dev.holdfast.store.support.KeyStores;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -37,7 +38,10 @@ final class Tls {
   }
 
   private SSLContext load() {
-    SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
+    SslContextBuilder builder =
+        SslContextBuilder.forClient()
+            .sslProvider(SslProvider.JDK)
+            .keyStoreType(KeyStores.inMemoryType());
     managers
         .flatMap(TlsManagers::issuers)
         .ifPresentOrElse(
