@@ -1,11 +1,14 @@
 package dev.holdfast.testing.server;
 
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -14,31 +17,47 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>They are taken from below the range that the system uses for outgoing connections. A port of
  * that range could be lost to any client while its server is down between two runs, and a client
  * that keeps calling such a port can even end up connected to itself.
+ *
+ * <p>No port is handed out twice, even by another JVM, because its user may not be listening: a
+ * server may be down, and a ZooKeeper member binds its quorum port only when it becomes the leader.
  */
 public final class Ports {
 
   private static final int LOWEST = 10_000;
+  // A Redis Cluster node also listens on its port plus 10,000.
+  private static final int LIMIT = 20_000;
   private static final int OUTGOING_LOWEST_DEFAULT = 32_768;
   private static final int TRIES_MAX = 200;
+
+  // The UDP port of the same number marks a port as taken until this JVM exits.
+  private static final Queue<DatagramSocket> RESERVED = new ConcurrentLinkedQueue<>();
 
   private Ports() {}
 
   /**
-   * Picks a port that nobody listens on now. Somebody else may take it before the caller does, who
-   * therefore tries another one when that happens.
+   * Picks a port that nobody listens on now. An unrelated program may still take it before the
+   * caller does.
    *
    * @return the port
    */
   public static int free() {
-    int limit = lowestOutgoing();
+    int limit = Math.min(LIMIT, lowestOutgoing());
     for (int tries = 0; tries < TRIES_MAX; tries++) {
       int port = ThreadLocalRandom.current().nextInt(LOWEST, limit);
-      if (isFree(port)) {
+      if (reserve(port) && isFree(port)) {
         return port;
       }
     }
     throw new IllegalStateException(
         "No free port between %d and %d in %d tries".formatted(LOWEST, limit, TRIES_MAX));
+  }
+
+  static boolean reserve(int port) {
+    try {
+      return RESERVED.add(new DatagramSocket(port, InetAddress.getLoopbackAddress()));
+    } catch (IOException taken) {
+      return false;
+    }
   }
 
   static boolean isFree(int port) {

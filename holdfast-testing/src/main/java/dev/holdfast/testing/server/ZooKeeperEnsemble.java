@@ -26,7 +26,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
 
   private final List<ZooKeeperNode> members = new ArrayList<>();
   private final List<Link> links = new ArrayList<>();
-  private final int[] ports = IntStream.generate(Ports::free).distinct().limit(2 * SIZE).toArray();
+  private final int[] ports = IntStream.generate(Ports::free).limit(2 * SIZE).toArray();
 
   private ZooKeeperEnsemble() {}
 
