@@ -75,9 +75,8 @@ class EtcdClusterTest {
   void leaderKilled_whatIsHeldStaysHeld_andAWaiterIsServed() throws Exception {
     awaitLeader();
     EtcdServer leader = cluster.leader();
-    // A split vote can outlast a short TTL.
-    try (LockClient a = LockClient.builder(cluster.uri()).sessionTtl(WAIT).connect();
-        LockClient b = LockClient.builder(cluster.uri()).sessionTtl(WAIT).connect()) {
+    try (LockClient a = client();
+        LockClient b = client()) {
       Lease held = a.lock("n").acquire(WAIT);
       var waiting = b.lock("n").acquireAsync(WAIT).toCompletableFuture();
       await().atMost(WAIT).until(() -> a.lock("n").inspect().queue().size() == 1);
