@@ -136,7 +136,7 @@ final class Driver {
         .timeoutOptions(TimeoutOptions.builder().timeoutCommands(false).build())
         .protocolVersion(protocol)
         .socketOptions(socketOptions())
-        .sslOptions(sslOptions())
+        .sslOptions(options.tls() ? sslOptions() : ClientOptions.DEFAULT_SSL_OPTIONS)
         .build();
   }
 
