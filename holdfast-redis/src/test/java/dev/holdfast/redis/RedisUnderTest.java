@@ -11,7 +11,9 @@ import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -174,13 +176,16 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   @Override
   public List<String> leftovers() {
     return onEach(
-        raw ->
-            keys(raw, "*").stream()
-                .filter(key -> !DOCUMENTED.matcher(key).matches() && !mayStay(raw, key))
-                .toList());
+        raw -> {
+          // A table also indexes the records, so reading it for each key would be quadratic.
+          Map<String, List<String>> liveByTable = new HashMap<>();
+          return keys(raw, "*").stream()
+              .filter(key -> !DOCUMENTED.matcher(key).matches() && !mayStay(raw, key, liveByTable))
+              .toList();
+        });
   }
 
-  private static boolean mayStay(RawRedis raw, String key) {
+  private static boolean mayStay(RawRedis raw, String key, Map<String, List<String>> liveByTable) {
     Matcher parts = KEY.matcher(key);
     if (!parts.matches()) {
       return false;
@@ -192,7 +197,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     if (raw.command("HEXISTS", tag + "s", record).equals(0L)) {
       return raw.command("EXISTS", key).equals(0L);
     }
-    List<String> live = live(raw, tag + "s");
+    List<String> live = liveByTable.computeIfAbsent(tag + "s", table -> live(raw, table));
     return switch (parts.group(2)) {
       case "l" -> {
         Object text = raw.command("GET", key);

@@ -38,6 +38,7 @@ public final class InProcessServer extends ZooKeeperServer implements AutoClosea
 
   public static InProcessServer start() {
     System.setProperty("zookeeper.forceSync", "no");
+    System.setProperty("zookeeper.nio.numWorkerThreads", "0");
     try {
       InProcessServer server = new InProcessServer(Files.createTempDirectory("zookeeper"));
       server.connections.startup(server);

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.zookeeper.ClientCnxn;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -101,6 +102,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   @Override
   public List<String> leftovers() {
     List<String> left = new ArrayList<>();
+    sync();
     for (ResourceKind kind : ResourceKind.values()) {
       collect(paths.of(kind), left);
     }
@@ -109,7 +111,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
 
   /** Also removes empty containers, which keeps the next walk short. */
   private void collect(String path, List<String> left) {
-    List<String> children = children(path);
+    List<String> children = list(path);
     for (String child : children) {
       if (!child.contains("~")) {
         collect(path + "/" + child, left);
@@ -118,15 +120,24 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
         left.add(path + "/" + child);
       }
     }
-    if (children.isEmpty() && !path.endsWith("/permits") && !path.endsWith("/state")) {
+    boolean top = Stream.of(ResourceKind.values()).map(paths::of).anyMatch(path::equals);
+    if (children.isEmpty() && !top && !path.endsWith("/permits") && !path.endsWith("/state")) {
       raw.delete(path, -1, (rc, same, ctx) -> {}, null);
     }
   }
 
   private List<String> children(String path) {
+    sync();
+    return list(path);
+  }
+
+  private void sync() {
     if (ensemble) {
-      raw.sync(path, (rc, same, ctx) -> {}, null);
+      raw.sync(chroot, (rc, same, ctx) -> {}, null);
     }
+  }
+
+  private List<String> list(String path) {
     return unchecked(
         () -> {
           try {

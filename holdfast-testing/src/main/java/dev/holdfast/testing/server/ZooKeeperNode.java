@@ -45,6 +45,9 @@ public final class ZooKeeperNode implements AutoCloseable {
           "-XX:+UseSerialGC",
           "-XX:-UsePerfData",
           "-XX:TieredStopAtLevel=1",
+          // On few cores, handing each request to a worker costs more than processing it.
+          "-Dzookeeper.nio.numWorkerThreads=0",
+          "-Dzookeeper.commitProcessor.numWorkerThreads=0",
           "-Dzookeeper.jmx.log4j.disable=true",
           "-Dznode.container.checkIntervalMs=1000");
 
@@ -79,6 +82,7 @@ public final class ZooKeeperNode implements AutoCloseable {
 
   /** Starts a standalone server with production settings: fsync, both JIT compilers, 2 s ticks. */
   public static ZooKeeperNode startOnDisk() {
+    int cores = Runtime.getRuntime().availableProcessors();
     return ready(
         new ZooKeeperNode(
             1,
@@ -88,6 +92,8 @@ public final class ZooKeeperNode implements AutoCloseable {
                 "preAllocSize=65536",
                 "tickTime=2000",
                 "-XX:TieredStopAtLevel=4",
+                "-Dzookeeper.nio.numWorkerThreads=" + 2 * cores,
+                "-Dzookeeper.commitProcessor.numWorkerThreads=" + cores,
                 "-Dznode.container.checkIntervalMs=60000")));
   }
 
