@@ -10,5 +10,4 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.redis.RedisUnderTest$Sentinel")
-@ConfigurationParameter(key = "tck.modelSeeds", value = "4")
 class SentinelContractTest {}
