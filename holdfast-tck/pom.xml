@@ -16,7 +16,7 @@
   <description>The contract that every store passes, as a test suite</description>
 
   <properties>
-    <!-- Simulations benefit from C2, unless dev/test runs only a few seeds. -->
+    <!-- C2 pays off only with more seeds than dev/test runs. -->
     <simulation.jvm/>
     <test.jvm>-XX:+UseSerialGC ${simulation.jvm}</test.jvm>
     <doclint.packages>dev.holdfast.tck</doclint.packages>

@@ -121,7 +121,7 @@ class RollingRestartTest {
                 // A lock that was left to expire would stop all sales, and fail the test.
                 "--holdfast.session.ttl=1h",
                 "--shop.payments.url=" + bank.url())
-            .options("-XX:TieredStopAtLevel=1", "-Xmx192m")
+            .options("-Xmx192m").withClassArchive()
             .start();
     processes.add(process);
     process.await(line -> line.contains("Started Application"), LONG);

@@ -3,7 +3,9 @@ package dev.holdfast.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.cli.report.Json;
+import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.ChildProcess;
+import dev.holdfast.testing.process.ClassArchive;
 import dev.holdfast.testing.process.Waiting;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +16,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 
 /**
  * One run of the command in a JVM of its own and, so that a Ctrl-C can be sent to all of it, in a
@@ -48,7 +49,7 @@ final class Holdfast {
     private boolean installed;
     private String input = "";
     private List<String> wrapper = List.of();
-    private Supplier<List<String>> jvm = ClassArchive::options;
+    private List<String> jvm = List.of();
 
     private Builder(Path folder, List<String> arguments) {
       this.folder = folder;
@@ -62,9 +63,9 @@ final class Holdfast {
       return this;
     }
 
-    /** Other options for the JVM than the use of an archive of classes. */
+    /** Adds JVM options. */
     Builder jvm(String... options) {
-      jvm = () -> List.of(options);
+      jvm = List.of(options);
       return this;
     }
 
@@ -86,11 +87,11 @@ final class Holdfast {
       Files.createFile(Files.createDirectories(home.resolve("lib")).resolve("empty.jar"));
       Path script = Files.createDirectory(home.resolve("bin")).resolve("holdfast");
       Files.copy(Path.of("src/main/sh/holdfast"), script);
-      List<String> options = new ArrayList<>(jvm.get());
-      options.addAll(List.of("-cp", ClassArchive.classPath()));
+      List<String> options = new ArrayList<>(jvm);
+      options.addAll(ClassArchive.options());
       options.replaceAll(option -> '"' + option + '"');
       environment.put("HOLDFAST_JAVA_OPTS", "@" + Files.write(run.resolve("options"), options));
-      environment.put("HOLDFAST_JAVA", java().get(0));
+      environment.put("HOLDFAST_JAVA", java());
       environment.putIfAbsent("XDG_CACHE_HOME", "/dev/null/none");
       return List.of(Files.createSymbolicLink(run.resolve("link"), script).toString());
     }
@@ -106,7 +107,7 @@ final class Holdfast {
       List<String> command =
           new ArrayList<>(List.of("setsid", "env", "--default-signal=HUP,INT,QUIT"));
       command.addAll(wrapper);
-      command.addAll(installed ? install(run) : program(jvm.get()));
+      command.addAll(installed ? install(run) : program(jvm));
       command.addAll(arguments);
       ProcessBuilder builder =
           new ProcessBuilder(command)
@@ -128,16 +129,16 @@ final class Holdfast {
 
   /** The words that start the command. */
   static List<String> program(List<String> jvmOptions) {
-    List<String> words = new ArrayList<>(java());
+    List<String> words = new ArrayList<>(List.of(java()));
+    words.addAll(ChildJvm.SHORT_LIVED);
     words.addAll(jvmOptions);
-    words.addAll(List.of("-cp", ClassArchive.classPath(), "dev.holdfast.cli.Holdfast"));
+    words.addAll(ClassArchive.options());
+    words.add("dev.holdfast.cli.Holdfast");
     return words;
   }
 
-  /** A JVM with the options of a short life. */
-  static List<String> java() {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    return List.of(java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+  private static String java() {
+    return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
   /** What is left of a run that has ended. */

@@ -194,7 +194,7 @@ class ProcessTreeTest {
   @ValueSource(strings = {"TERM", "KILL"})
   void nestedRun_isEnded_butNotTheServerItStarted(String secondSignal) throws Exception {
     List<String> words = new ArrayList<>(List.of("run", "outer", "--url", "memory:", "--"));
-    words.addAll(Holdfast.program(ClassArchive.options()));
+    words.addAll(Holdfast.program(List.of()));
     words.addAll(arguments("trap 'echo got-TERM' TERM\n" + TREE + "wait; wait"));
     Holdfast outer = ready(Holdfast.command(folder, words.toArray(String[]::new)));
     try (SharedRedis redis = SharedRedis.join(folder.resolve("state"))) {

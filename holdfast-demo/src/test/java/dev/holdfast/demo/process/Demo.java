@@ -2,6 +2,7 @@ package dev.holdfast.demo.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +33,8 @@ final class Demo implements AutoCloseable {
     Path temporary = Files.createDirectories(folder.resolve("tmp"));
     List<String> command = new ArrayList<>(List.of("setsid", "env", "--default-signal=INT,QUIT"));
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx128m"));
+    command.addAll(ChildJvm.SHORT_LIVED);
+    command.add("-Xmx128m");
     command.add("-Djava.io.tmpdir=" + temporary);
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of("dev.holdfast.cli.Holdfast", "demo"));

@@ -118,7 +118,8 @@ class CrowdTest {
     String own = Long.toString(seed + all.size());
     LineProcess process =
         ChildJvm.of(CrowdMain.class, database.url(), redis.uri(), resource, own, way)
-            .options("-XX:TieredStopAtLevel=1", "-Xmx64m")
+            .options("-Xmx64m")
+            .withClassArchive()
             .start();
     all.add(process);
     return process;

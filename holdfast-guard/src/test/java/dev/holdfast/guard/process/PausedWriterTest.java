@@ -54,7 +54,9 @@ class PausedWriterTest {
   private LineProcess start(TestDatabase database, String more) throws SQLException {
     Writer.create(database, resource);
     LineProcess process =
-        ChildJvm.of(StepsMain.class, database.url() + more, redis.uri(), resource).start();
+        ChildJvm.of(StepsMain.class, database.url() + more, redis.uri(), resource)
+            .withClassArchive()
+            .start();
     process.await("ready", ANSWER_MAX);
     return process;
   }

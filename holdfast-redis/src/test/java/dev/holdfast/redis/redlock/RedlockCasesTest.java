@@ -229,9 +229,7 @@ class RedlockCasesTest {
   @Tag("slow")
   void c021_pausedHolder_knowsAtOnce_andItsTokenIsLower() throws Exception {
     try (LineProcess paused =
-            ChildJvm.of(HolderMain.class, nodes.uri("&ttl=1s"), "c021")
-                .options("-Xmx64m", "-XX:TieredStopAtLevel=1")
-                .start();
+            ChildJvm.of(HolderMain.class, nodes.uri("&ttl=1s"), "c021").options("-Xmx64m").start();
         LockClient b = nodes.connect("&ttl=10s")) {
       String told = paused.await("token ", Duration.ofSeconds(60));
       long token = Long.parseLong(told.substring(told.indexOf("token ") + 6).strip());

@@ -42,7 +42,6 @@ class ExitInLockedMethodTest {
         LineProcess job =
             ChildJvm.of(
                     Job.class, "--holdfast.url=" + redis.uri(), "--holdfast.shutdown-timeout=1h")
-                .options("-XX:TieredStopAtLevel=1")
                 .start()) {
       assertThat(job.awaitExit(Duration.ofSeconds(100))).isEqualTo(7);
       assertThat(other.lock("job").isLocked()).isTrue();

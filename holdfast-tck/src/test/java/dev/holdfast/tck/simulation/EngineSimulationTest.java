@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * The engine under a virtual clock, once for each of many seeds. {@code -Dseed=7} replays one and
- * tells what happens; {@code -Dseeds=100000} runs more.
+ * tells what happens; {@code -Dseeds=100000} runs more. A separate thread has a short stack, which
+ * makes the many exceptions cheaper.
  */
 class EngineSimulationTest {
 
@@ -57,13 +58,13 @@ class EngineSimulationTest {
   }
 
   @Test
-  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void everySeed_keepsThePromises() {
     playAll(false, SEEDS);
   }
 
   @Test
-  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void orderedLayer_keepsThePromises() {
     playAll(true, Math.max(1, SEEDS / 10));
   }

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Latches under a virtual clock, once for each of many seeds. {@code -Dseed=7} replays one and
- * tells what happens; {@code -Dseeds=100000} runs more.
+ * tells what happens; {@code -Dseeds=100000} runs more. A separate thread has a short stack, which
+ * makes the many exceptions cheaper.
  */
 class LatchSimulationTest {
 
@@ -32,7 +33,7 @@ class LatchSimulationTest {
   }
 
   @Test
-  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void everySeed_keepsThePromises() {
     Long one = Long.getLong("seed");
     if (one != null) {

@@ -19,11 +19,23 @@ import java.util.Map;
  */
 public final class ChildJvm {
 
+  /** Options that save CPU time in a JVM that lives for seconds. */
+  public static final List<String> SHORT_LIVED =
+      List.of(
+          "-XX:+UseSerialGC",
+          "-XX:TieredStopAtLevel=1",
+          "-XX:CompileThresholdScaling=3",
+          "-XX:-UsePerfData",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-BytecodeVerificationRemote",
+          "-Dio.lettuce.core.jfr=false");
+
   private final Class<?> main;
   private final List<String> arguments;
   private final List<String> options = new ArrayList<>();
   private final Map<String, String> environment = new HashMap<>();
   private Path home = Path.of(System.getProperty("java.home"));
+  private boolean archived;
 
   private ChildJvm(Class<?> main, List<String> arguments) {
     this.main = main;
@@ -63,6 +75,12 @@ public final class ChildJvm {
     return this;
   }
 
+  /** Uses the {@link ClassArchive}, which pays off if a module starts ten children or more. */
+  public ChildJvm withClassArchive() {
+    archived = true;
+    return this;
+  }
+
   /**
    * Adds a variable to the inherited environment.
    *
@@ -83,11 +101,10 @@ public final class ChildJvm {
   public LineProcess start() {
     List<String> command = new ArrayList<>();
     command.add(home.resolve(Path.of("bin", "java")).toString());
-    // Several of these run beside each other on few processors.
-    command.add("-XX:+UseSerialGC");
+    command.addAll(SHORT_LIVED);
     command.addAll(options);
-    command.add("-cp");
-    command.add(System.getProperty("java.class.path"));
+    command.addAll(
+        archived ? ClassArchive.options() : List.of("-cp", System.getProperty("java.class.path")));
     command.add(main.getName());
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command);

@@ -77,7 +77,8 @@ final class Post implements AutoCloseable {
             options.primitives(),
             options.store().hasQueues());
     return ChildJvm.of(Worker.class, given.arguments())
-        .options("-Xmx128m", "-XX:TieredStopAtLevel=1")
+        .options("-Xmx128m")
+        .withClassArchive()
         .start();
   }
 

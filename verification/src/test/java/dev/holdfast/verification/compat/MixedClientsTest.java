@@ -257,7 +257,7 @@ class MixedClientsTest {
     Lease first = a.lock(name).fair().acquire(PATIENCE);
     String uri = uri(store).replace("ttl=10m", "ttl=" + JobProcess.TTL.toSeconds() + "s");
     Future<Lease> waiting;
-    try (LineProcess job = ChildJvm.of(JobProcess.class, uri, name).start()) {
+    try (LineProcess job = ChildJvm.of(JobProcess.class, uri, name).withClassArchive().start()) {
       await().atMost(PATIENCE.multipliedBy(3)).until(() -> waiters(store) == 1);
       waiting = a.lock(name).fair().acquireAsync(Duration.ofMinutes(5));
       awaitWaiters(store, 2);

@@ -3,7 +3,6 @@ package dev.holdfast.verification.docs;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.net.URI;
@@ -30,6 +29,12 @@ final class JavaRunner {
 
   private static final long RUN_SECONDS_MAX = 30;
 
+  private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
+
+  /** Shared, because indexing the class path takes longer than a snippet. For one thread. */
+  private static final StandardJavaFileManager FILES =
+      COMPILER.getStandardFileManager(null, Locale.ROOT, StandardCharsets.UTF_8);
+
   private final Path folder;
 
   /** Compiles into an empty folder. */
@@ -43,26 +48,12 @@ final class JavaRunner {
    * @return what the compiler complains of
    */
   List<String> compile(JavaProgram program, String source) {
-    JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
     DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
-    try (StandardJavaFileManager files =
-        compiler.getStandardFileManager(null, Locale.ROOT, StandardCharsets.UTF_8)) {
-      List<String> options =
-          List.of(
-              "-d",
-              folder.toString(),
-              "-classpath",
-              System.getProperty("java.class.path"),
-              "-proc:none",
-              "-parameters",
-              "--release",
-              "17");
-      compiler
-          .getTask(null, files, found, options, null, List.of(new Source(program, source)))
-          .call();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    List<String> options =
+        List.of("-d", folder.toString(), "-proc:none", "-parameters", "--release", "17");
+    COMPILER
+        .getTask(null, FILES, found, options, null, List.of(new Source(program, source)))
+        .call();
     List<String> problems = new ArrayList<>();
     found
         .getDiagnostics()

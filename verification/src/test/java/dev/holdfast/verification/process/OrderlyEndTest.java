@@ -39,7 +39,7 @@ class OrderlyEndTest {
                     ttl.toString(),
                     grace.toString(),
                     program.name())
-                .options("-XX:TieredStopAtLevel=1")
+                .withClassArchive()
                 .start());
     process.await("ready", Slack.LONG);
     return process;

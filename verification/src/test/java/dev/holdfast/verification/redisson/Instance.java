@@ -1,9 +1,12 @@
 package dev.holdfast.verification.redisson;
 
+import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /** A running {@link InstanceMain}. */
 record Instance(LineProcess process) implements AutoCloseable {
@@ -24,16 +27,12 @@ record Instance(LineProcess process) implements AutoCloseable {
   }
 
   private static Instance start(String libraries) {
-    return new Instance(
-        LineProcess.start(
-            "instance",
-            new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                libraries + System.getProperty("java.class.path"),
-                InstanceMain.class.getName())));
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(ChildJvm.SHORT_LIVED);
+    command.addAll(List.of("-cp", libraries + System.getProperty("java.class.path")));
+    command.add(InstanceMain.class.getName());
+    return new Instance(LineProcess.start("instance", new ProcessBuilder(command)));
   }
 
   String ask(String command) {

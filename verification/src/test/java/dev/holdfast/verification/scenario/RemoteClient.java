@@ -21,7 +21,8 @@ public final class RemoteClient implements AutoCloseable {
   static RemoteClient start(String uri, Duration ttl, String name) {
     LineProcess process =
         ChildJvm.of(RemoteMain.class, uri, Long.toString(ttl.toMillis()), name)
-            .options("-XX:TieredStopAtLevel=1", "-Xmx128m")
+            .options("-Xmx128m")
+            .withClassArchive()
             .start();
     return new RemoteClient(process);
   }

@@ -80,9 +80,7 @@ class PausedHolderTest {
               url,
               String.valueOf(i % 2 == 1)));
     }
-    return ChildJvm.of(PausedHolder.class, arguments.toArray(String[]::new))
-        .options("-XX:TieredStopAtLevel=1")
-        .start();
+    return ChildJvm.of(PausedHolder.class, arguments.toArray(String[]::new)).start();
   }
 
   private void overtake(LineProcess holder) {
