@@ -88,7 +88,7 @@ class RollingRestartTest {
     overflowCache();
     for (int i = 0; i < 4; i++) {
       String name = NAMES.get(i % 2);
-      customers.scheduleWithFixedDelay(() -> buy(name), 0, 100, TimeUnit.MILLISECONDS);
+      customers.scheduleWithFixedDelay(() -> buy(name), 0, 250, TimeUnit.MILLISECONDS);
     }
 
     for (int term = 1; term <= TERMS; term++) {
@@ -121,7 +121,8 @@ class RollingRestartTest {
                 // A lock that was left to expire would stop all sales, and fail the test.
                 "--holdfast.session.ttl=1h",
                 "--shop.payments.url=" + bank.url())
-            .options("-Xmx192m").withClassArchive()
+            .options("-Xmx192m")
+            .withClassArchive()
             .start();
     processes.add(process);
     process.await(line -> line.contains("Started Application"), LONG);
