@@ -89,6 +89,8 @@ final class Holdfast {
       Files.copy(Path.of("src/main/sh/holdfast"), script);
       List<String> options = new ArrayList<>(jvm);
       options.addAll(ClassArchive.options());
+      // It would override the start script's own recording.
+      options.removeIf(option -> option.startsWith("-XX:DumpLoadedClassList"));
       options.replaceAll(option -> '"' + option + '"');
       environment.put("HOLDFAST_JAVA_OPTS", "@" + Files.write(run.resolve("options"), options));
       environment.put("HOLDFAST_JAVA", java());

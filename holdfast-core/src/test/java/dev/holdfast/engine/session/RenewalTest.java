@@ -28,8 +28,6 @@ import org.junit.jupiter.api.Test;
 /** Which attempts are made when; the store's side is played by the test, answer by answer. */
 class RenewalTest {
 
-  private static final Duration TTL = Duration.ofSeconds(30);
-
   private static final Known HELD =
       new Known(new RequestId("r"), new ResourceId(ResourceKind.LOCK, "k"), true);
 
@@ -71,6 +69,18 @@ class RenewalTest {
       session.last().complete(RenewAnswer.RENEWED);
     }
     assertThat(confirmed).hasSize(5);
+  }
+
+  @Test
+  void shortestTtl_isRenewedEveryThirdToo() {
+    session.ttl = Duration.ofMillis(500);
+    renewal().start();
+    for (int period = 1; period <= 30; period++) {
+      time.pass(session.ttl.dividedBy(3));
+      assertThat(session.renewals).hasSize(period);
+      session.last().complete(RenewAnswer.RENEWED);
+    }
+    assertThat(confirmed).hasSize(30);
   }
 
   @Test
@@ -157,6 +167,7 @@ class RenewalTest {
 
   /** A session whose answers the test gives. */
   private static final class Calls implements StoreSession {
+    Duration ttl = Duration.ofSeconds(30);
 
     private final List<CompletableFuture<RenewAnswer>> renewals = new ArrayList<>();
     private final List<List<Known>> looked = new ArrayList<>();
@@ -172,7 +183,7 @@ class RenewalTest {
 
     @Override
     public Duration ttl() {
-      return TTL;
+      return ttl;
     }
 
     @Override

@@ -5,10 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockListener;
+import dev.holdfast.LossReason;
+import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.Call;
+import dev.holdfast.tck.fault.Faults;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** C015: a waiter whose session has died hears of it at once, and queues anew. */
@@ -16,25 +22,35 @@ class C015_deadWaiterTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);
 
-  /** It looks by itself after five seconds. */
-  private static final Duration SOON = Duration.ofSeconds(4);
-
   @Test
   void leaseOfAWaiterRevoked_itTakesANewPlaceAtOnce() throws Exception {
     try (EtcdServer server = EtcdServer.start();
         LockClient a = LockClient.connect(server.uri());
-        LockClient b = LockClient.connect(server.uri());
+        BadNetwork network = BadNetwork.before(server.uri(), Faults.onlyOrdered());
+        LockClient b = LockClient.builder(network.uri()).sessionTtl(Duration.ofHours(1)).connect();
         Lease held = a.lock("k").acquire(WAIT)) {
       RawEtcd raw = server.raw();
       long holder = raw.keys("hf/lock/k/").get(0).lease();
-      var waiting = b.lock("k").acquireAsync(WAIT).toCompletableFuture();
+      var waiting = b.lock("k").acquireAsync(Duration.ofMinutes(1)).toCompletableFuture();
       await().until(() -> raw.keys("hf/lock/k/").size() == 2);
       long dying = waiter(raw, holder).lease();
+      CompletableFuture<LossReason> lost = new CompletableFuture<>();
+      b.addListener(
+          new LockListener() {
+            @Override
+            public void onSessionLost(LossReason reason) {
+              lost.complete(reason);
+            }
+          });
 
+      // Without polls and renewals, only the watch can report the end of the session.
+      network.faults().swallow(call -> call == Call.REQUEST);
       raw.revoke(dying);
+      assertThat(lost).succeedsWithin(WAIT);
+      network.faults().calm();
 
       await()
-          .atMost(SOON)
+          .atMost(WAIT)
           .untilAsserted(
               () -> {
                 List<RawEtcd.Stored> entries = raw.keys("hf/lock/k/");

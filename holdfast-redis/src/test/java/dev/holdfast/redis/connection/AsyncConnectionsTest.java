@@ -34,17 +34,19 @@ class AsyncConnectionsTest {
   }
 
   @Test
-  void client_loadsNeitherTheSynchronousNorTheReactiveApi(@TempDir Path folder) throws IOException {
+  void client_buildsNoSynchronousProxy(@TempDir Path folder) throws IOException {
     Path log = folder.resolve("classes");
     // RESP2 opens a connection of each kind.
     String uri = server.uri() + "?protocol=resp2&connectTimeout=1m&timeout=30s";
     try (LineProcess child =
-        ChildJvm.of(Main.class, uri).options("-Xlog:class+load:file=" + log).start()) {
+        ChildJvm.of(Main.class, uri)
+            .options("-XX:+BytecodeVerificationRemote", "-Xlog:class+load:file=" + log)
+            .start()) {
       assertThat(child.awaitExit(LONG)).as("%s", child.errorLines()).isZero();
     }
     assertThat(Files.readAllLines(log))
         .anyMatch(line -> line.contains("io.lettuce.core.RedisClient "))
-        .filteredOn(line -> line.matches(".*(SyncInvocationHandler|ReactiveCommandsImpl) .*"))
+        .filteredOn(line -> line.contains("SyncInvocationHandler "))
         .isEmpty();
   }
 

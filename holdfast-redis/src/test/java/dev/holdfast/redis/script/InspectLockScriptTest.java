@@ -45,15 +45,16 @@ class InspectLockScriptTest {
 
   @Test
   void holderAndWaiters_areToldInOrder() {
-    stage.session("h").session("w", 5_000).held("r0", "h").waits("r1", "w").waitsFair("r2", "h");
+    stage.session("h", 900_000, 1_000_000).session("w", 300_000, 1_000_000);
+    stage.held("r0", "h").waits("r1", "w").waitsFair("r2", "h");
     stage.redis().command("HSET", "{hf:0}:i", "h", "42 host client");
     List<String> told = inspect(0);
     assertThat(told).hasSize(14);
     assertThat(told.get(0)).isEqualTo("end");
-    assertThat(Long.parseLong(told.get(2))).isBetween(15_000L, 20_000L);
+    assertThat(Long.parseLong(told.get(2))).isBetween(780_000L, 900_000L);
     assertThat(told.subList(3, 6))
         .containsExactly(stage.text(stage.record()), "", "42 host client");
-    assertThat(Long.parseLong(told.get(6))).isBetween(1_000L, 5_000L);
+    assertThat(Long.parseLong(told.get(6))).isBetween(180_000L, 300_000L);
     assertThat(told.subList(7, 10)).containsExactly(stage.field(stage.waiters(), "r1"), "r1", "");
     assertThat(told.subList(11, 14))
         .containsExactly(stage.field(stage.waiters(), "r2"), "r2", "42 host client");

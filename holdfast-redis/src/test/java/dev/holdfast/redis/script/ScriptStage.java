@@ -71,7 +71,11 @@ final class ScriptStage implements AutoCloseable {
 
   /** A session of 30 s that has the given time left, attached by connection 3. */
   ScriptStage session(String id, long remainingMillis) {
-    String entry = "%013d %010d 3".formatted(nowMillis() + remainingMillis, 30_000);
+    return session(id, remainingMillis, 30_000);
+  }
+
+  ScriptStage session(String id, long remainingMillis, long ttlMillis) {
+    String entry = "%013d %010d 3".formatted(nowMillis() + remainingMillis, ttlMillis);
     redis.command("HSET", KEYS.sessions(), id, entry);
     return this;
   }

@@ -11,6 +11,8 @@ import dev.holdfast.tck.arena.ContractExtension;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lease times are never rounded down, and zero never ends a lease at once. */
 @ExtendWith(ContractExtension.class)
@@ -24,50 +26,25 @@ final class C053_leaseTimesAreKeptTest {
     this.other = arena.client().lock(arena.name());
   }
 
-  @Test
-  void leaseOfFifteenHundredMilliseconds_lastsThatLong() throws Exception {
+  /** Checks only lower bounds, which a slow machine cannot violate. */
+  @ParameterizedTest
+  @ValueSource(longs = {500, 1_500})
+  void leaseOfAFractionOfSeconds_lastsThatLong(long millis) throws Exception {
+    // Its own client ends it up to one percent early, but never by a rounded time.
+    Duration least = Duration.ofMillis(millis - 50);
     long startNanos = System.nanoTime();
-    assertThat(lock.tryLock(Duration.ofSeconds(5), Duration.ofMillis(1_500))).isTrue();
-    long[] freeNanos = {0};
+    assertThat(lock.tryLock(Duration.ofSeconds(5), Duration.ofMillis(millis))).isTrue();
     await("the end of the lease")
         .until(
             () -> {
               boolean free = other.tryLock();
-              freeNanos[0] = System.nanoTime();
+              if (free || !lock.isHeldByCurrentThread()) {
+                assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(least);
+              }
               return free;
             });
-    // Given back by its own client up to one percent early, never by a rounded time.
-    assertThat(Duration.ofNanos(freeNanos[0] - startNanos)).isGreaterThan(Duration.ofMillis(1_450));
     other.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
-  }
-
-  @Test
-  void leaseOfHalfASecond_coversShortWork() {
-    // A round in which the machine stood still for so long that the lease is over shows nothing.
-    await("a round that the machine has kept up with").until(this::holdsForThreeTenths);
-  }
-
-  private boolean holdsForThreeTenths() throws Exception {
-    long startNanos = System.nanoTime();
-    assertThat(lock.tryLock(Duration.ofSeconds(5), Duration.ofMillis(500))).isTrue();
-    boolean taken = other.tryLock(Duration.ofMillis(300));
-    boolean held = lock.isHeldByCurrentThread();
-    boolean inTime = System.nanoTime() - startNanos < 450_000_000L;
-    try {
-      lock.unlock();
-    } catch (LockLostException late) {
-      inTime &= System.nanoTime() - startNanos < 450_000_000L;
-      assertThat(inTime).as("lost too early").isFalse();
-    }
-    if (taken) {
-      other.unlock();
-    }
-    if (inTime) {
-      assertThat(taken).isFalse();
-      assertThat(held).isTrue();
-    }
-    return inTime;
   }
 
   @Test

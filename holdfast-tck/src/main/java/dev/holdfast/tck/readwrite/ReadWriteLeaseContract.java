@@ -54,10 +54,11 @@ final class ReadWriteLeaseContract {
 
   @Test
   void downgradedLease_keepsItsBound() throws Exception {
-    assertThat(lock.writeLock().tryLock(Duration.ZERO, Duration.ofSeconds(2))).isTrue();
+    Duration bound = Duration.ofSeconds(5);
+    assertThat(lock.writeLock().tryLock(Duration.ZERO, bound)).isTrue();
     lock.readLock().lock();
     lock.writeLock().unlock();
-    assertThat(lock.readLock().remaining()).isPositive().isLessThan(Duration.ofSeconds(2));
+    assertThat(lock.readLock().remaining()).isPositive().isLessThan(bound);
     assertThat(other.writeLock().tryLock(LONG)).isTrue();
     assertThat(lock.readLock().isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(lock.readLock()::unlock).isInstanceOf(LockLostException.class);

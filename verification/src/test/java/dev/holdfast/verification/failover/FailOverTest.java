@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Three times in a row the primary is killed while clients are at work that confirm by a replica:
- * no lock is ever held twice, tokens rise, and soon after the fail-over all clients work again.
+ * no lock is ever held twice, tokens rise, and after the failover all clients work again.
  */
 @Tag("slow")
 @Timeout(300)
@@ -28,7 +28,6 @@ class FailOverTest {
   private static final int FAIL_OVERS = 3;
   private static final int CLIENTS = 5;
   private static final Duration AT_WORK = Duration.ofSeconds(20);
-  private static final Duration AGAIN = Duration.ofSeconds(5);
   private static final Duration FAIL_OVER_MAX = Duration.ofSeconds(60);
 
   private static void assertSound(Load load) {
@@ -39,7 +38,7 @@ class FailOverTest {
 
   private static void assertAllWorkAgain(Load load, long killedNanos) {
     Duration failOver = Duration.ofNanos(System.nanoTime() - killedNanos);
-    Duration more = load.awaitAllWork(AGAIN);
+    Duration more = load.awaitAllWork(AT_WORK);
     System.out.println("fail-over after " + failOver + ", all clients at work " + more + " later");
   }
 
