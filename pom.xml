@@ -123,7 +123,7 @@
     <!-- When tests on further library versions run; "none" in dev/test without its full option. -->
     <matrix.phase>test</matrix.phase>
     <!-- Tests live for minutes at most: the better compiler would cost more than it brings. -->
-    <test.jvm>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=3 -XX:+UseSerialGC</test.jvm>
+    <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm>
   </properties>
 
   <dependencyManagement>
