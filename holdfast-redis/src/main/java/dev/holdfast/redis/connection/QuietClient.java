@@ -16,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The driver's client, which leaves alone at its end what is closed already. By itself it closes
- * every connection again that is not gone yet, and logs a warning for each.
+ * every connection again that is not gone yet, and logs a warning for each. It creates {@link
+ * AsyncConnections}.
  */
 final class QuietClient extends RedisClient {
 

@@ -48,9 +48,9 @@ final class C051_ttlInTheWrongUnitTest {
         .hasMessageContaining("500 milliseconds");
   }
 
-  /** A busy machine can miss so short a deadline. RenewalTest checks it in virtual time. */
+  /** A busy machine can miss so short a deadline. RenewalTest checks the renewals. */
   @Test
-  void shortestTtl_isRenewed_andNeverEndsBeforeItsDeadline() throws Exception {
+  void shortestTtl_neverEndsBeforeItsDeadline() throws Exception {
     DistributedLock other = arena.client().lock(arena.name());
     LockClient client = arena.client(options -> options.sessionTtl(SHORTEST));
     Lease lease = client.lock(arena.name()).acquire(Patience.LIMIT);
