@@ -61,28 +61,30 @@ public final class LatchWaiters implements Watcher {
       return CompletableFuture.failedFuture(budget.exhausted());
     }
     waits.put(id, wait);
+    // The watch comes first: once its node exists, a waiter must be notified of the round's end.
     return calls
-        .get(wait.path(), deadlineNanos)
-        .thenCompose(node -> claim(wait, node, deadlineNanos))
+        .get(wait.marker(), this, deadlineNanos)
         .thenCompose(
-            claimed ->
-                claimed
+            marker ->
+                marker.filter(node -> node.version() == 0).isPresent()
                     ? calls
-                        .get(wait.marker(), this, deadlineNanos)
-                        .thenApply(marker -> marker.filter(node -> node.version() == 0).isPresent())
+                        .get(wait.path(), deadlineNanos)
+                        .thenCompose(node -> claim(wait, node, deadlineNanos))
                     : completedFuture(false));
   }
 
+  /** Creates the waiter's node or takes it over, unless the watch has already fired. */
   private CompletableFuture<Boolean> claim(Wait wait, Optional<Node> existing, long deadlineNanos) {
     if (isOwn(existing)) {
       return completedFuture(true);
     }
+    Op open = Op.check(wait.marker(), 0);
     Op create = calls.create(wait.path(), "", CreateMode.EPHEMERAL);
     return calls
         .multi(
             existing.isEmpty()
-                ? List.of(create)
-                : List.of(Op.delete(wait.path(), Calls.ANY_VERSION), create),
+                ? List.of(open, create)
+                : List.of(open, Op.delete(wait.path(), Calls.ANY_VERSION), create),
             deadlineNanos)
         .thenApply(WriteResult::ok);
   }

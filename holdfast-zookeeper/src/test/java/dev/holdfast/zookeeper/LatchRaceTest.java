@@ -1,0 +1,57 @@
+package dev.holdfast.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedCountDownLatch;
+import dev.holdfast.LatchLostException;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.zookeeper.layout.NodePaths;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A round that ends just before or after the transaction that registers a waiter. */
+final class LatchRaceTest extends ServerFixture {
+  private final DistributedCountDownLatch other = client().countDownLatch("l");
+  private CompletableFuture<Void> awaited;
+  private Runnable registration;
+
+  @BeforeEach
+  void delayTheRegistration() {
+    other.trySetCount(1);
+    DistributedCountDownLatch latch = client().countDownLatch("l");
+    // Opens the session, which has transactions of its own.
+    assertThat(latch.trySetCount(1)).isFalse();
+    CompletableFuture<Runnable> write = server.delayNextTransaction();
+    awaited = latch.awaitAsync();
+    assertThat(write).succeedsWithin(WAIT);
+    registration = write.join();
+  }
+
+  @Test
+  void deletedRightAfterTheRegistration_throwsLatchLostException() {
+    CompletableFuture<Runnable> deletion = server.delayNextTransaction();
+    CompletableFuture<Boolean> deleted = CompletableFuture.supplyAsync(other::delete);
+    assertThat(deletion).succeedsWithin(WAIT);
+    registration.run();
+    deletion.join().run();
+
+    assertThat(deleted).succeedsWithin(WAIT).isEqualTo(true);
+    assertThat(awaited)
+        .failsWithin(WAIT)
+        .withThrowableThat()
+        .withCauseInstanceOf(LatchLostException.class);
+  }
+
+  @Test
+  void countedDownBeforeTheRegistration_returnsAndLeavesNoWaiter() {
+    other.countDown();
+    registration.run();
+
+    assertThat(awaited).succeedsWithin(WAIT);
+    assertThat(children(new NodePaths("/hf", false).of(new ResourceId(ResourceKind.LATCH, "l"))))
+        .contains("state")
+        .noneMatch(child -> child.startsWith("await~"));
+  }
+}
