@@ -46,10 +46,21 @@ final class NodeSteps implements AutoCloseable {
   }
 
   /** A node: the value that is set, empty for none, and its number, 0 for none. */
-  record State(String holder, int number) {}
+  record State(String holder, int number) {
+    /** Part of the search's keys, for which the generated method is too slow. */
+    @Override
+    public String toString() {
+      return holder + "/" + number;
+    }
+  }
 
   /** A command with its arguments. */
-  record Command(Kind kind, String value, int number) {}
+  record Command(Kind kind, String value, int number) {
+    @Override
+    public String toString() {
+      return kind + " " + value + "/" + number;
+    }
+  }
 
   /** What came of it: the first word of the answer, the number in it, and the node. */
   record Step(String answer, int number, State after) {}
