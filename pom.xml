@@ -124,6 +124,8 @@
     <matrix.phase>test</matrix.phase>
     <!-- Tests live for minutes at most: the better compiler would cost more than it brings. -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm>
+    <!-- dev/test asks for huge pages where the kernel has them. -->
+    <test.pages/>
   </properties>
 
   <dependencyManagement>
@@ -366,7 +368,7 @@
             <!-- Tests mostly wait, so several classes at a time; each in a JVM of its own, because
                  some look at all threads and at the heap. -->
             <forkCount>${test.forks}</forkCount>
-            <argLine>${test.jvm}</argLine>
+            <argLine>${test.jvm} ${test.pages}</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <!-- The reports name the case of a parameterised test, not only its number. -->

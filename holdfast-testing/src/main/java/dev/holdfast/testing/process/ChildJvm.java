@@ -1,10 +1,12 @@
 package dev.holdfast.testing.process;
 
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Runs a main class in a JVM of its own, with our class path.
@@ -19,16 +21,25 @@ import java.util.Map;
  */
 public final class ChildJvm {
 
+  /** This JVM's option for huge pages, if it has one. Not every platform accepts it. */
+  public static final List<String> HUGE_PAGES =
+      ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+          .filter("-XX:+UseTransparentHugePages"::equals)
+          .toList();
+
   /** Options that save CPU time in a JVM that lives for seconds. */
   public static final List<String> SHORT_LIVED =
-      List.of(
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
-          "-XX:CompileThresholdScaling=3",
-          "-XX:-UsePerfData",
-          "-XX:+UnlockDiagnosticVMOptions",
-          "-XX:-BytecodeVerificationRemote",
-          "-Dio.lettuce.core.jfr=false");
+      Stream.concat(
+              HUGE_PAGES.stream(),
+              Stream.of(
+                  "-XX:+UseSerialGC",
+                  "-XX:TieredStopAtLevel=1",
+                  "-XX:CompileThresholdScaling=3",
+                  "-XX:-UsePerfData",
+                  "-XX:+UnlockDiagnosticVMOptions",
+                  "-XX:-BytecodeVerificationRemote",
+                  "-Dio.lettuce.core.jfr=false"))
+          .toList();
 
   private final Class<?> main;
   private final List<String> arguments;

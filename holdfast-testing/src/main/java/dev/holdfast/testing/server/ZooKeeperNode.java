@@ -1,5 +1,6 @@
 package dev.holdfast.testing.server;
 
+import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.ServerProcess;
 import dev.holdfast.testing.process.Waiting;
 import java.io.File;
@@ -58,6 +59,7 @@ public final class ZooKeeperNode implements AutoCloseable {
 
   ZooKeeperNode(int id, boolean onDisk, List<String> settings) {
     List<String> all = new ArrayList<>(DEFAULTS);
+    all.addAll(ChildJvm.HUGE_PAGES);
     all.addAll(settings);
     try {
       String prefix = "holdfast-zookeeper-";

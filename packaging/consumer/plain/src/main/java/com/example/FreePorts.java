@@ -1,24 +1,33 @@
 package com.example;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.Random;
+import java.util.stream.Collectors;
 
 /** Prints four free loopback ports for the test's servers. */
 public class FreePorts {
-  public static void main(String[] arguments) throws Exception {
-    InetAddress loopback = InetAddress.getLoopbackAddress();
-    try (var a = new ServerSocket(0, 1, loopback);
-        var b = new ServerSocket(0, 1, loopback);
-        var c = new ServerSocket(0, 1, loopback);
-        var d = new ServerSocket(0, 1, loopback)) {
-      System.out.println(
-          a.getLocalPort()
-              + " "
-              + b.getLocalPort()
-              + " "
-              + c.getLocalPort()
-              + " "
-              + d.getLocalPort());
+  // Above the ports of the other tests, and below those that Linux gives to outgoing connections.
+  private static final int LOWEST = 30_000;
+  private static final int LIMIT = 32_768;
+
+  public static void main(String[] arguments) {
+    System.out.println(
+        new Random()
+            .ints(200, LOWEST, LIMIT)
+            .distinct()
+            .filter(FreePorts::isFree)
+            .limit(4)
+            .mapToObj(Integer::toString)
+            .collect(Collectors.joining(" ")));
+  }
+
+  private static boolean isFree(int port) {
+    try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      return socket.isBound();
+    } catch (IOException taken) {
+      return false;
     }
   }
 }
