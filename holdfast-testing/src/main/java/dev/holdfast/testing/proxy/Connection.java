@@ -102,11 +102,17 @@ final class Connection {
   }
 
   private void readClient() throws InterruptedException {
-    note(toServer.readAll(fromClient));
+    note(toServer.readAll(this::nextRequest));
     if (orphaned) {
       orphanEnded.await();
     }
     toServer.end();
+  }
+
+  /** A read that was blocked when the socket closed can still return bytes sent after that. */
+  private @Nullable Packet nextRequest() throws IOException {
+    Packet packet = fromClient.next();
+    return client.isClosed() ? null : packet;
   }
 
   private void readServer() throws InterruptedException {

@@ -171,6 +171,20 @@ class TcpProxyTest {
   }
 
   @Test
+  void cut_forwardsNothingThatIsSentAfterwards() throws IOException {
+    for (int i = 0; i < 200; i++) {
+      try (RawRedis redis = connect()) {
+        redis.command("PING");
+        proxy.cut();
+        assertThatThrownBy(() -> redis.command("INCR", "late"))
+            .isInstanceOf(UncheckedIOException.class);
+      }
+    }
+    await().until(() -> clients() == 1);
+    assertThat(direct.command("EXISTS", "late")).isEqualTo(0L);
+  }
+
+  @Test
   void reset_isSeenAsReset() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("PING");
