@@ -4,7 +4,6 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -17,74 +16,82 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * A class-data archive for child JVMs that use this JVM's class path. It nearly halves the CPU time
- * of a start, and takes as long to build as about six starts save.
+ * A class-data archive for child JVMs that use this JVM's class path. It halves the CPU time of a
+ * start, and takes as long to build as about six starts save.
  *
- * <p>The first children record the classes that they load. When enough of them have exited, the
- * archive is built in the background, and later children use it. All state is in files, which the
- * test JVMs of a module share. Any thread may call.
+ * <p>Children record the classes that they load. When enough of them have exited, the archive is
+ * built in the background, and later children use it. It is rebuilt a few times, because later
+ * tests load other classes, such as another store's driver. All state is in files, which the test
+ * JVMs of a module share. Any thread may call.
  */
 public final class ClassArchive {
 
   /** Names a folder that lives for one test run. Without it, no archive is built. */
   private static final String FOLDER_VARIABLE = "HOLDFAST_TEST_CLASS_ARCHIVES";
 
-  private static final int LISTS_NEEDED = 3;
+  /** How many children have exited before each build. */
+  private static final List<Integer> BUILDS = List.of(1, 8, 30, 75);
+
   private static final String LIST = "list-pid";
 
   private final Path folder;
-  private final List<String> jars;
+  private final String classPath;
 
   ClassArchive(Path parent, String classPath) {
     String key = System.getProperty("java.home") + File.pathSeparator + classPath;
-    folder =
+    this.folder =
         parent.resolve(UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)).toString());
-    jars = entries(classPath, true).toList();
+    this.classPath = classPath;
   }
 
   /** The JVM options for the next child, including its class path. */
   public static List<String> options() {
     String classPath = System.getProperty("java.class.path");
-    List<String> options = new ArrayList<>();
     String parent = System.getenv(FOLDER_VARIABLE);
-    if (parent != null) {
-      options.add(new ClassArchive(Path.of(parent), classPath).nextOption());
-    }
-    options.addAll(List.of("-cp", jarsFirst(classPath)));
-    return options;
+    return parent == null
+        ? List.of("-cp", classPath)
+        : new ClassArchive(Path.of(parent), classPath).nextOptions();
   }
 
-  /** An archive covers only jars, and fits only a class path that begins with them. */
-  static String jarsFirst(String classPath) {
-    return String.join(
-        File.pathSeparator,
-        Stream.concat(entries(classPath, true), entries(classPath, false)).toList());
-  }
-
-  private static Stream<String> entries(String classPath, boolean jars) {
-    return Stream.of(classPath.split(File.pathSeparator, -1))
-        .filter(entry -> Files.isRegularFile(Path.of(entry)) == jars);
-  }
-
-  /** The option that uses the archive, or else prepares for it. */
-  String nextOption() {
-    Path archive = folder.resolve("archive");
-    if (Files.exists(archive)) {
-      return "-XX:SharedArchiveFile=" + archive;
-    }
+  List<String> nextOptions() {
     try {
-      Files.createDirectories(folder);
-      List<Path> lists = completeLists();
-      if (lists.size() < LISTS_NEEDED) {
-        return "-XX:DumpLoadedClassList=" + folder.resolve("list-%p");
+      // An archive covers only jars.
+      String jars = PackedClassPath.of(classPath, Files.createDirectories(folder));
+      List<String> options = new ArrayList<>();
+      if (Files.exists(archive())) {
+        options.add("-XX:SharedArchiveFile=" + archive());
       }
-      build(lists, Files.createFile(folder.resolve("merged")), archive);
-    } catch (FileAlreadyExistsException claimed) {
-      // Another caller has started the build.
+      if (!Files.exists(merged(BUILDS.size() - 1))) {
+        options.add("-XX:DumpLoadedClassList=" + folder.resolve("list-%p"));
+        buildIfDue(jars);
+      }
+      options.addAll(List.of("-cp", jars));
+      return options;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return "-Xshare:auto";
+  }
+
+  private Path archive() {
+    return folder.resolve("archive");
+  }
+
+  private Path merged(int build) {
+    return folder.resolve("merged-" + build);
+  }
+
+  private void buildIfDue(String jars) throws IOException {
+    List<Path> lists = completeLists();
+    int build = (int) BUILDS.stream().filter(needed -> needed <= lists.size()).count() - 1;
+    if (build < 0 || !merged(build).toFile().createNewFile()) {
+      return;
+    }
+    Files.write(merged(build), merge(lists), StandardCharsets.ISO_8859_1);
+    long before = build == 0 ? 0 : merged(build - 1).toFile().length();
+    // Less growth does not repay a build.
+    if (Files.size(merged(build)) > before * 1.05) {
+      dump(merged(build), jars, folder.resolve("partial-" + build));
+    }
   }
 
   private List<Path> completeLists() throws IOException {
@@ -98,7 +105,7 @@ public final class ClassArchive {
     }
   }
 
-  private void build(List<Path> lists, Path merged, Path archive) throws IOException {
+  private static Set<String> merge(List<Path> lists) throws IOException {
     Set<String> lines = new LinkedHashSet<>();
     for (Path list : lists) {
       List<String> recorded = Files.readAllLines(list, StandardCharsets.ISO_8859_1);
@@ -108,8 +115,10 @@ public final class ClassArchive {
           .filter(line -> !line.contains(" source: "))
           .forEach(line -> lines.add(line.replaceFirst(" id: .*", "")));
     }
-    Files.write(merged, lines, StandardCharsets.ISO_8859_1);
-    Path partial = folder.resolve("partial");
+    return lines;
+  }
+
+  private void dump(Path merged, String jars, Path partial) throws IOException {
     ProcessBuilder dump =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -118,14 +127,14 @@ public final class ClassArchive {
                 "-XX:SharedClassListFile=" + merged,
                 "-XX:SharedArchiveFile=" + partial,
                 "-cp",
-                String.join(File.pathSeparator, jars))
+                jars)
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("log").toFile());
     CompletableFuture<Void> unused =
-        Spawner.start(dump).onExit().thenAccept(ended -> publish(ended, partial, archive));
+        Spawner.start(dump).onExit().thenAccept(ended -> publish(ended, partial, archive()));
   }
 
-  /** After a failed build the children go on without an archive. */
+  /** After a failed build the children go on as before. */
   private static void publish(Process dump, Path partial, Path archive) {
     try {
       if (dump.exitValue() == 0) {

@@ -2,71 +2,73 @@ package dev.holdfast.testing.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.assertj.core.util.Strings;
+import java.util.ArrayList;
+import java.util.List;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class ClassArchiveTest {
 
   private static final Duration LONG = Duration.ofSeconds(90);
-  private static final String CLASS_PATH =
-      ClassArchive.jarsFirst(System.getProperty("java.class.path"));
+  private static final String CLASS_PATH = System.getProperty("java.class.path");
+  private static final String ARCHIVED = " source: shared objects file";
 
   @TempDir Path folder;
 
-  /** Loads a class from a jar. */
+  /** Lives in a folder of the class path. With an argument, it loads many classes from a jar. */
   public static final class Main {
     public static void main(String[] arguments) {
-      System.out.println(Strings.quote("done"));
+      if (arguments.length > 0) {
+        Assertions.assertThat(List.of(arguments)).isNotEmpty();
+      }
     }
   }
 
   @Test
-  @Tag("slow")
-  void afterThreeChildrenHaveExited_theNextOnesLoadFromTheArchive() throws IOException {
-    ClassArchive archive = new ClassArchive(folder, CLASS_PATH);
-    for (int i = 0; i < 3; i++) {
-      assertThat(sourceOfTheClass(archive.nextOption())).endsWith(".jar");
-    }
+  void classesOfEarlierChildren_areArchived_andThoseOfLaterOnesAreAdded() {
+    assertThat(run()).doesNotContain(Main.class.getName() + ARCHIVED);
     Waiting.until(
-        LONG, () -> archive.nextOption().contains("SharedArchiveFile"), () -> "the archive");
+        LONG, () -> nextOptions().get(0).contains("SharedArchiveFile"), () -> "the archive");
+    assertThat(run("more"))
+        .contains(Main.class.getName() + ARCHIVED)
+        .doesNotContain(Assertions.class.getName() + ARCHIVED);
 
-    // Another test JVM of the module has only the files.
-    String option = new ClassArchive(folder, CLASS_PATH).nextOption();
-    assertThat(sourceOfTheClass(option)).endsWith("shared objects file");
-    assertThat(new ClassArchive(folder, "other").nextOption()).contains("DumpLoadedClassList");
+    Waiting.until(
+        LONG,
+        () -> run("more").contains(Assertions.class.getName() + ARCHIVED),
+        () -> "the second archive");
+    assertThat(new ClassArchive(folder, "other").nextOptions())
+        .noneMatch(option -> option.contains("SharedArchiveFile"));
   }
 
-  @Test
-  void classPath_beginsWithTheJars() throws IOException {
-    Path jar = Files.createFile(folder.resolve("a.jar"));
-    assertThat(ClassArchive.jarsFirst(folder + File.pathSeparator + jar))
-        .isEqualTo(jar + File.pathSeparator + folder);
+  /** From a new object, as in another test JVM of the module. */
+  private List<String> nextOptions() {
+    return new ClassArchive(folder, CLASS_PATH).nextOptions();
   }
 
-  private String sourceOfTheClass(String option) throws IOException {
-    Path log = Files.createTempFile(folder, "loaded", ".txt");
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    ProcessBuilder child =
-        new ProcessBuilder(
-                java,
-                "-XX:+UseSerialGC",
-                option,
-                "-verbose:class",
-                "-cp",
-                CLASS_PATH,
-                Main.class.getName())
-            .redirectOutput(log.toFile());
-    assertThat(ChildProcess.start("child", child).awaitExit(LONG)).isZero();
-    return Files.readAllLines(log).stream()
-        .filter(line -> line.contains(Strings.class.getName() + " source: "))
-        .findFirst()
-        .orElseThrow();
+  /** Returns the classes that a child loaded, with their sources. */
+  private String run(String... arguments) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(ChildJvm.SHORT_LIVED);
+    command.addAll(nextOptions());
+    command.addAll(List.of("-verbose:class", Main.class.getName()));
+    command.addAll(List.of(arguments));
+    Path log = folder.resolve("loaded.txt");
+    ProcessBuilder child = new ProcessBuilder(command).redirectOutput(log.toFile());
+    try {
+      assertThat(ChildProcess.start("child", child).awaitExit(LONG)).isZero();
+      return Files.readString(log);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
