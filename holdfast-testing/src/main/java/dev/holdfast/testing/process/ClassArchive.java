@@ -76,6 +76,11 @@ public final class ClassArchive {
     return folder.resolve("archive");
   }
 
+  /** The classes of the present archive. */
+  private Path archivedList() {
+    return folder.resolve("archived");
+  }
+
   private Path merged(int build) {
     return folder.resolve("merged-" + build);
   }
@@ -87,9 +92,8 @@ public final class ClassArchive {
       return;
     }
     Files.write(merged(build), merge(lists), StandardCharsets.ISO_8859_1);
-    long before = build == 0 ? 0 : merged(build - 1).toFile().length();
     // Less growth does not repay a build.
-    if (Files.size(merged(build)) > before * 1.05) {
+    if (Files.size(merged(build)) > archivedList().toFile().length() * 1.05) {
       dump(merged(build), jars, folder.resolve("partial-" + build));
     }
   }
@@ -131,14 +135,15 @@ public final class ClassArchive {
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("log").toFile());
     CompletableFuture<Void> unused =
-        Spawner.start(dump).onExit().thenAccept(ended -> publish(ended, partial, archive()));
+        Spawner.start(dump).onExit().thenAccept(ended -> publish(ended, merged, partial));
   }
 
   /** After a failed build the children go on as before. */
-  private static void publish(Process dump, Path partial, Path archive) {
+  private void publish(Process dump, Path merged, Path partial) {
     try {
       if (dump.exitValue() == 0) {
-        Files.move(partial, archive, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(partial, archive(), StandardCopyOption.ATOMIC_MOVE);
+        Files.copy(merged, archivedList(), StandardCopyOption.REPLACE_EXISTING);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
