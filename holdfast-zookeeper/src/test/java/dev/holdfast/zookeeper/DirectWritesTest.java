@@ -19,12 +19,11 @@ import org.junit.jupiter.api.Test;
 class DirectWritesTest extends ServerFixture {
   private final TcpProxy proxy = proxy();
   private final LockClient client = client(proxy.port(), QUIET);
-  private final DistributedLock lock = client.lock("k");
+  private DistributedLock lock;
 
   @BeforeEach
   void useTwice() throws Exception {
-    lock.acquire(WAIT).close();
-    lock.acquire(WAIT).close();
+    lock = usedTwice(client);
   }
 
   @Test

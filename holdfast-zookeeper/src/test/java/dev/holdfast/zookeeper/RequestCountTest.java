@@ -73,16 +73,9 @@ class RequestCountTest extends ServerFixture {
     assertThat(List.copyOf(requests)).containsSubsequence(OpCode.multi, OpCode.sync, OpCode.multi);
   }
 
-  private DistributedLock usedTwice() throws Exception {
-    DistributedLock lock = client().lock("k");
-    lock.acquire(WAIT).close();
-    lock.acquire(WAIT).close();
-    return lock;
-  }
-
   @Test
   void soleUser_needsOnlyACreate_andNoticesAnotherHolder() throws Exception {
-    DistributedLock lock = usedTwice();
+    DistributedLock lock = usedTwice(client());
     List<Integer> requests = recordRequests();
     lock.acquire(WAIT).close();
     assertThat(requests).containsExactly(OpCode.create2, OpCode.delete);
@@ -92,14 +85,14 @@ class RequestCountTest extends ServerFixture {
 
   @Test
   void soleUser_waitsForItsOwnMinimumHold() throws Exception {
-    DistributedLock lock = usedTwice();
+    DistributedLock lock = usedTwice(client());
     lock.atLeast(Duration.ofHours(1)).acquire(WAIT).close();
     assertThat(lock.tryLock()).isFalse();
   }
 
   @Test
   void soleUser_recreatesARemovedParent() throws Exception {
-    DistributedLock lock = usedTwice();
+    DistributedLock lock = usedTwice(client());
     server.reapContainers();
     await(() -> server.tree().getNode(path("k")) == null);
     assertThat(lock.tryLock()).isTrue();
@@ -108,8 +101,8 @@ class RequestCountTest extends ServerFixture {
 
   @Test
   void nextCounterOfARecreatedParent_grantsNothing() throws Exception {
+    DistributedLock lock = usedTwice(client());
     DistributedLock other = client().lock("k");
-    DistributedLock lock = usedTwice();
     server.reapContainers();
     await(() -> server.tree().getNode(path("k")) == null);
     other.acquire(WAIT).close();

@@ -1,5 +1,6 @@
 package dev.holdfast.zookeeper;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -52,6 +53,20 @@ public abstract class ServerFixture {
 
   protected final LockClient client(int port, String options) {
     return closing(LockClient.connect(uri(port, options)));
+  }
+
+  /**
+   * Returns lock "k" of the server's only client, whose next acquisition is a plain create. That
+   * takes two acquisitions with no other transaction between them.
+   */
+  protected final DistributedLock usedTwice(LockClient client) throws InterruptedException {
+    client.lock("other").acquire(WAIT).close();
+    // The session that tested the connection is closed in the background.
+    await(() -> server.getZKDatabase().getSessionWithTimeOuts().size() == 1);
+    DistributedLock lock = client.lock("k");
+    lock.acquire(WAIT).close();
+    lock.acquire(WAIT).close();
+    return lock;
   }
 
   protected static String uri(int port, String options) {
