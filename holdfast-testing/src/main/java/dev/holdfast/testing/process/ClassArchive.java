@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * A class-data archive for child JVMs that use this JVM's class path. It halves the CPU time of a
- * start, and takes as long to build as about six starts save.
+ * A class-data archive for child JVMs that use this JVM's class path. It nearly halves the CPU time
+ * of a start, and takes as long to build as about six starts save.
  *
  * <p>Children record the classes that they load. When enough of them have exited, the archive is
  * built in the background, and later children use it. It is rebuilt a few times, because later
