@@ -66,7 +66,8 @@ public interface SessionListener {
 
   /**
    * An operator has revoked a lease of this session. Repeated on every renewal and reattachment
-   * until {@link StoreSession#acknowledge} succeeds, even if the request has finished.
+   * until {@link StoreSession#acknowledge} succeeds, even if the request has finished. Of several
+   * revocations of one request, only the latest is certain to be delivered.
    *
    * @param revocation the revocation
    */

@@ -95,6 +95,7 @@ final class RevokeContract {
     long sequence = holder.granted().sequence();
     Visitor operator = arena.visitor();
     assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), false));
+    awaitTold(holding, 1);
     assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), true));
     awaitTold(holding, 2);
     holder.acknowledge();
@@ -154,6 +155,8 @@ final class RevokeContract {
     Ask next = arena.visitor().ask();
     Visitor operator = arena.visitor();
     operator.revoke(holder.granted().sequence());
+    // A store may deliver only the later of two revocations that follow each other closely.
+    awaitTold(holding, 1);
     Visitor.await(
         operator
             .store()
