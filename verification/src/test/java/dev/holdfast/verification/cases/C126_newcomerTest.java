@@ -20,20 +20,17 @@ class C126_newcomerTest {
   @Test
   void holderIsDead_newcomerIsIn_atOnceAfterTheLease() throws Exception {
     try (Scene scene = Scene.set()) {
-      RemoteClient a = scene.process(Duration.ofSeconds(60));
+      RemoteClient a = scene.process(Duration.ofHours(1));
       LockClient early = scene.client(Duration.ofSeconds(60));
+      assertThat(a.call("t1", "tryLockLease", "unexpired 0 3600000").get(0)).isEqualTo("true");
       assertThat(a.call("t1", "tryLockLease", "k 0 " + LEASE.toMillis()).get(0)).isEqualTo("true");
-      long takenNanos = RemoteClient.nanos(a.call("t1", "isHeld", "k"));
       a.process().kill();
-      boolean tooEarly = early.lock("k").tryLock();
-      if (System.nanoTime() - takenNanos < LEASE.dividedBy(2).toNanos()) {
-        assertThat(tooEarly).isFalse();
-      }
+      assertThat(early.lock("unexpired").tryLock()).isFalse();
 
       Scene.pass(LEASE);
 
       try (LockClient newcomer = LockClient.connect(scene.server().uri())) {
-        assertThat(tooEarly || newcomer.lock("k").tryLock()).isTrue();
+        assertThat(newcomer.lock("k").tryLock()).isTrue();
       }
     }
   }
