@@ -122,7 +122,6 @@ class RollingRestartTest {
                 "--holdfast.session.ttl=1h",
                 "--shop.payments.url=" + bank.url())
             .options("-Xmx192m")
-            .withClassArchive()
             .start();
     processes.add(process);
     process.await(line -> line.contains("Started Application"), LONG);
