@@ -34,14 +34,33 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   /** A standalone server. */
   public static final class Single extends ZooKeeperUnderTest {
     public Single() {
-      super(false);
+      super(false, false);
     }
   }
 
   /** Three servers. */
   public static final class Ensemble extends ZooKeeperUnderTest {
     public Ensemble() {
-      super(true);
+      super(true, false);
+    }
+  }
+
+  /** A standalone server on which locks have Curator's paths. */
+  public static final class Curator extends ZooKeeperUnderTest {
+    public Curator() {
+      super(false, true);
+    }
+
+    @Override
+    public String uri() {
+      return super.uri() + "&layout=curator&prefix=hf";
+    }
+
+    @Override
+    public Set<Capability> capabilities() {
+      Set<Capability> all = super.capabilities();
+      all.removeAll(Set.of(Capability.PLACES, Capability.UNITS, Capability.LATCHES));
+      return all;
     }
   }
 
@@ -53,11 +72,12 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   private final boolean ensemble;
   private final Servers servers;
   private final String chroot = "/" + UUID.randomUUID().toString().substring(0, 8);
-  private final NodePaths paths = new NodePaths(chroot + "/hf", false);
+  private final NodePaths paths;
   private final ZooKeeper raw;
 
-  private ZooKeeperUnderTest(boolean ensemble) {
+  private ZooKeeperUnderTest(boolean ensemble, boolean curator) {
     this.ensemble = ensemble;
+    paths = new NodePaths(chroot + "/hf", curator);
     servers =
         RUNNING.compute(
             ensemble,
@@ -103,8 +123,11 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   public List<String> leftovers() {
     List<String> left = new ArrayList<>();
     sync();
-    for (ResourceKind kind : ResourceKind.values()) {
-      collect(paths.of(kind), left);
+    for (String top : list(paths.root())) {
+      String path = paths.root() + "/" + top;
+      if (!path.equals(paths.sessions())) {
+        collect(path, left);
+      }
     }
     return left;
   }

@@ -87,6 +87,7 @@ final class ListContract {
   }
 
   @Test
+  @Tag("any-name")
   void pattern_choosesNames_ofAnyCharacters() throws Exception {
     List<Lease> leases = new ArrayList<>();
     for (String end :

@@ -8,6 +8,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.tck.arena.Arena;
 import dev.holdfast.tck.arena.ContractExtension;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -57,6 +58,7 @@ final class NamesContract {
   }
 
   @Test
+  @Tag("any-name")
   void strangeNames_work_andNoTwoShareALock() {
     List<DistributedLock> locks =
         strangeNames().stream().map(name -> client.lock(prefix + name)).toList();
@@ -73,6 +75,7 @@ final class NamesContract {
   }
 
   @Test
+  @Tag("any-name")
   void nameOfOneByteAndOfTheMost_work() {
     // Bare on purpose: what other tests prefix must not be needed.
     String longest = "n".repeat(NAME_BYTES_MAX - prefix.length()) + prefix;
