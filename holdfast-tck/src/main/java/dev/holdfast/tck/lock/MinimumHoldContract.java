@@ -62,7 +62,7 @@ final class MinimumHoldContract {
     Visitor visitor = arena.visitor();
     HoldAnswer answer =
         Visitor.await(visitor.session().holdAtLeast(arena.resource(), visitor.freshId(), HOUR));
-    assumeTrue(answer != HoldAnswer.UNSUPPORTED);
+    assumeTrue(answer != HoldAnswer.UNSUPPORTED, "The store lacks minimum holds");
     assertThat(answer).isEqualTo(HoldAnswer.NOT_HOLDING);
   }
 
