@@ -23,9 +23,15 @@ class C126_newcomerTest {
       RemoteClient a = scene.process(Duration.ofHours(1));
       LockClient early = scene.client(Duration.ofSeconds(60));
       assertThat(a.call("t1", "tryLockLease", "unexpired 0 3600000").get(0)).isEqualTo("true");
+      long startNanos = System.nanoTime();
       assertThat(a.call("t1", "tryLockLease", "k 0 " + LEASE.toMillis()).get(0)).isEqualTo("true");
       a.process().kill();
       assertThat(early.lock("unexpired").tryLock()).isFalse();
+      // On a stalled machine the short lease may be over by now, but never before its time.
+      if (early.lock("k").tryLock()) {
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(LEASE);
+        early.lock("k").unlock();
+      }
 
       Scene.pass(LEASE);
 
