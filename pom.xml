@@ -81,6 +81,7 @@
     <!-- Databases that the guards are tested with. -->
     <postgresql.version>42.7.13</postgresql.version>
     <mariadb.version>3.5.11</mariadb.version>
+    <mysql.version>9.7.0</mysql.version>
     <h2.version>2.3.232</h2.version>
     <sqlite.version>3.53.4.0</sqlite.version>
     <hikari.version>5.1.0</hikari.version>
@@ -94,6 +95,9 @@
     <jackson.version>2.21.0</jackson.version>
     <curator.version>5.9.0</curator.version>
     <archunit.version>1.5.1</archunit.version>
+    <mybatis.version>3.5.19</mybatis.version>
+    <mybatis-spring-boot3.version>3.0.5</mybatis-spring-boot3.version>
+    <mybatis-spring-boot4.version>4.1.0</mybatis-spring-boot4.version>
 
     <!-- Static checks. -->
     <errorprone.version>2.42.0</errorprone.version>
@@ -257,6 +261,23 @@
         <groupId>org.mariadb.jdbc</groupId>
         <artifactId>mariadb-java-client</artifactId>
         <version>${mariadb.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Only the X DevAPI needs Protobuf, whose version would conflict with that of gRPC. -->
+        <groupId>com.mysql</groupId>
+        <artifactId>mysql-connector-j</artifactId>
+        <version>${mysql.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.protobuf</groupId>
+            <artifactId>protobuf-java</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.mybatis</groupId>
+        <artifactId>mybatis</artifactId>
+        <version>${mybatis.version}</version>
       </dependency>
       <dependency>
         <groupId>com.h2database</groupId>

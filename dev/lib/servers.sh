@@ -1,11 +1,12 @@
 # shellcheck shell=sh
-# Current Redis-compatible servers from conda-forge, for tests. Source it after ensure.sh.
+# Servers from conda-forge that Debian lacks, for tests. Source it after ensure.sh.
 #
 #   ensure_valkey   exports HOLDFAST_TEST_VALKEY, the path of valkey-server
 #   ensure_redis8   exports HOLDFAST_TEST_REDIS8, the path of a redis-server of version 8
+#   ensure_mysql    exports HOLDFAST_TEST_MYSQL, the path of a mysqld of MySQL 8.4
 #
 # A variable that is already set is kept. Otherwise the server is installed once with micromamba,
-# into the user's cache folder. On failure, both print the reason and return 1.
+# into the user's cache folder. On failure, each prints the reason and returns 1.
 
 ensure_valkey() {
   HOLDFAST_TEST_VALKEY=$(_conda_server valkey-server 9.1.0 "${HOLDFAST_TEST_VALKEY:-}") &&
@@ -17,11 +18,16 @@ ensure_redis8() {
     export HOLDFAST_TEST_REDIS8
 }
 
+ensure_mysql() {
+  HOLDFAST_TEST_MYSQL=$(_conda_server mysql-server 8.4.2 "${HOLDFAST_TEST_MYSQL:-}" mysqld) &&
+    export HOLDFAST_TEST_MYSQL
+}
+
 # Prints the absolute path of a server program.
-# $1: the package, which is also the program's name; $2: its version; $3: a path to use instead.
+# $1: the package; $2: its version; $3: a path to use instead; $4: the program's name, if not $1.
 _conda_server() {
   _prefix=${XDG_CACHE_HOME:-$HOME/.cache}/holdfast/test-servers/$1-$2
-  _program=${3:-$_prefix/bin/$1}
+  _program=${3:-$_prefix/bin/${4:-$1}}
   if [ -z "$3" ] && ! "$_program" --version >/dev/null 2>&1; then
     if ! command -v micromamba >/dev/null 2>&1; then
       say "installing $1 $2 needs micromamba, which is not in PATH."

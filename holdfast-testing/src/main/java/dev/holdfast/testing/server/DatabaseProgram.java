@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Database servers of the distribution's packages, and how each is started in an empty folder.
+ * Database servers, and how each is started in an empty folder.
  *
  * <p>Nothing is kept after a test, so none of them waits for its disk.
  */
 public enum DatabaseProgram {
   /** PostgreSQL. */
-  POSTGRESQL("postgresql", "database system is ready to accept connections", "QUIT") {
+  POSTGRESQL("postgresql", "database system is ready to accept", "QUIT") {
     @Override
     List<String> preparation(Path data) {
       return List.of(
@@ -46,7 +46,10 @@ public enum DatabaseProgram {
           "-c",
           "full_page_writes=off",
           "-c",
-          "shared_buffers=16MB");
+          "shared_buffers=16MB",
+          // Keeps the log that a standby needs between its base backup and its first connection.
+          "-c",
+          "wal_keep_size=64MB");
     }
 
     @Override
@@ -86,7 +89,70 @@ public enum DatabaseProgram {
           + port
           + "/holdfast?user=root&createDatabaseIfNotExist=true";
     }
+  },
+
+  /**
+   * MySQL 8.4, which Debian lacks: {@code HOLDFAST_TEST_MYSQL} is the path of its {@code mysqld}.
+   * Check {@link #isAvailable()} first.
+   */
+  MYSQL("", "ready for connections", "KILL") {
+    @Override
+    public boolean isAvailable() {
+      return !System.getenv().getOrDefault(MYSQL_VARIABLE, "").isEmpty();
+    }
+
+    @Override
+    List<String> preparation(Path data) {
+      return mysqld(data, "--initialize-insecure");
+    }
+
+    @Override
+    List<String> command(Path data, int port) {
+      return mysqld(
+          data,
+          "--bind-address=127.0.0.1",
+          "--port=" + port,
+          "--socket=" + data.resolveSibling("mysql.sock"),
+          "--pid-file=" + data.resolveSibling("mysql.pid"),
+          "--mysqlx=OFF");
+    }
+
+    private List<String> mysqld(Path data, String... options) {
+      if (!isAvailable()) {
+        throw new IllegalStateException(
+            "No MySQL: run dev/test-servers mysql, or set " + MYSQL_VARIABLE + ".");
+      }
+      Stream<String> common =
+          Stream.of(
+              System.getenv(MYSQL_VARIABLE),
+              "--no-defaults",
+              "--user=" + System.getProperty("user.name"),
+              "--datadir=" + data,
+              "--secure-file-priv=NULL",
+              "--skip-log-bin",
+              "--innodb-redo-log-capacity=8M",
+              "--innodb-buffer-pool-size=32M",
+              "--innodb-doublewrite=OFF",
+              "--innodb-flush-method=nosync",
+              "--innodb-flush-log-at-trx-commit=0");
+      return Stream.concat(common, Stream.of(options)).toList();
+    }
+
+    /** It is installed in the user's cache folder, which no other user may be able to read. */
+    @Override
+    boolean runsUnprivileged() {
+      return false;
+    }
+
+    @Override
+    String jdbcUrl(int port) {
+      return "jdbc:mysql://127.0.0.1:"
+          + port
+          + "/holdfast?user=root&createDatabaseIfNotExist=true&sslMode=DISABLED";
+    }
   };
+
+  private static final String MYSQL_VARIABLE = "HOLDFAST_TEST_MYSQL";
 
   private final String debianPackage;
   private final String ready;
@@ -96,6 +162,21 @@ public enum DatabaseProgram {
     this.debianPackage = debianPackage;
     this.ready = ready;
     this.endSignal = endSignal;
+  }
+
+  /**
+   * Whether tests should use this server. Those that {@code dev/test} installs always count as
+   * available, so that a missing one fails its tests instead of skipping them.
+   *
+   * @return false only for an optional server that was not provided
+   */
+  public boolean isAvailable() {
+    return true;
+  }
+
+  /** Whether the server runs as another user when root starts it. */
+  boolean runsUnprivileged() {
+    return true;
   }
 
   /** The command that makes the data folder; empty if the server does. */

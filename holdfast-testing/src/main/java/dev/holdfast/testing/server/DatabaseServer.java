@@ -5,8 +5,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * A real database server on a free port of the loopback interface, with a folder of its own.
@@ -25,13 +27,23 @@ public final class DatabaseServer implements AutoCloseable {
   private int port;
   private ServerProcess process;
 
-  private DatabaseServer(DatabaseProgram program) throws IOException {
+  private DatabaseServer(DatabaseProgram program, Function<Path, List<String>> preparation)
+      throws IOException {
     this.program = program;
     this.folder = Files.createTempDirectory("holdfast-database-");
-    Unprivileged.give(folder);
     Path data = Files.createDirectory(folder.resolve("data"));
-    Unprivileged.give(data);
-    prepare(data);
+    // PostgreSQL requires this, and pg_basebackup does not set it.
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
+    if (program.runsUnprivileged()) {
+      Unprivileged.give(folder);
+      Unprivileged.give(data);
+    }
+    try {
+      prepare(preparation.apply(data));
+    } catch (IOException | RuntimeException | Error e) {
+      FileTree.delete(folder);
+      throw e;
+    }
     this.port = Ports.free();
     this.process = launch();
   }
@@ -43,9 +55,40 @@ public final class DatabaseServer implements AutoCloseable {
    * @return the running server
    */
   public static DatabaseServer start(DatabaseProgram program) {
+    return start(program, program::preparation);
+  }
+
+  /**
+   * Starts a hot standby of this PostgreSQL server, which streams its changes asynchronously.
+   *
+   * <p>The standby begins with everything that was committed before this call. Await later commits:
+   * they can take a few hundred milliseconds to arrive. Close it before this server.
+   *
+   * @return the running, read-only standby
+   */
+  public DatabaseServer startStandby() {
+    if (program != DatabaseProgram.POSTGRESQL) {
+      throw new UnsupportedOperationException("Only PostgreSQL has a standby, not " + program);
+    }
+    return start(
+        program,
+        data ->
+            List.of(
+                program.find("pg_basebackup"),
+                "--pgdata=" + data,
+                "--host=127.0.0.1",
+                "--port=" + port,
+                "--username=holdfast",
+                "--write-recovery-conf",
+                "--checkpoint=fast",
+                "--no-sync"));
+  }
+
+  private static DatabaseServer start(
+      DatabaseProgram program, Function<Path, List<String>> preparation) {
     DatabaseServer server;
     try {
-      server = new DatabaseServer(program);
+      server = new DatabaseServer(program, preparation);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -61,8 +104,7 @@ public final class DatabaseServer implements AutoCloseable {
     }
   }
 
-  private void prepare(Path data) throws IOException {
-    List<String> preparation = program.preparation(data);
+  private void prepare(List<String> preparation) throws IOException {
     if (preparation.isEmpty()) {
       return;
     }
@@ -80,7 +122,8 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   private ServerProcess start(String name, List<String> command) throws IOException {
-    return ServerProcess.start(name, Unprivileged.command(command), folder);
+    return ServerProcess.start(
+        name, program.runsUnprivileged() ? Unprivileged.command(command) : command, folder);
   }
 
   /** Somebody may take the port after we had looked at it: then the server ends; try another. */

@@ -1,11 +1,21 @@
 package dev.holdfast.testing.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -16,6 +26,7 @@ class DatabaseServerTest {
   @ParameterizedTest
   @EnumSource
   void server_startsAndLeavesNothing(DatabaseProgram program) throws Exception {
+    assumeTrue(program.isAvailable(), "no MySQL: run dev/test-servers mysql");
     Path folder;
     try (DatabaseServer server = DatabaseServer.start(program)) {
       Matcher address = ADDRESS.matcher(server.jdbcUrl());
@@ -25,5 +36,43 @@ class DatabaseServerTest {
       assertThat(folder).isDirectory();
     }
     assertThat(Files.exists(folder)).isFalse();
+  }
+
+  @Test
+  @Tag("slow")
+  void standby_followsThePrimary_exceptWhileReplayIsPaused() throws Exception {
+    try (DatabaseServer primary = DatabaseServer.start(DatabaseProgram.POSTGRESQL)) {
+      run(primary, "CREATE TABLE note AS SELECT 'first' AS word");
+      try (DatabaseServer standby = primary.startStandby()) {
+        assertThat(run(standby, "SELECT word FROM note")).isEqualTo("first");
+        assertThatThrownBy(() -> run(standby, "DELETE FROM note"))
+            .hasMessageContaining("read-only");
+
+        run(standby, "SELECT pg_wal_replay_pause()");
+        await()
+            .until(() -> run(standby, "SELECT pg_get_wal_replay_pause_state()"), "paused"::equals);
+        run(primary, "UPDATE note SET word = 'second'");
+        String written = run(primary, "SELECT pg_current_wal_insert_lsn()");
+        String received = "SELECT pg_last_wal_receive_lsn() >= '" + written + "'";
+        await().until(() -> run(standby, received), "t"::equals);
+        assertThat(run(standby, "SELECT word FROM note")).isEqualTo("first");
+
+        run(standby, "SELECT pg_wal_replay_resume()");
+        await().until(() -> run(standby, "SELECT word FROM note"), "second"::equals);
+      }
+    }
+  }
+
+  /** Returns the first value of the result, or an empty string if there is none. */
+  private static String run(DatabaseServer server, String sql) throws SQLException {
+    try (Connection connection = DriverManager.getConnection(server.jdbcUrl());
+        Statement statement = connection.createStatement()) {
+      if (!statement.execute(sql)) {
+        return "";
+      }
+      try (ResultSet rows = statement.getResultSet()) {
+        return rows.next() ? rows.getString(1) : "";
+      }
+    }
   }
 }
