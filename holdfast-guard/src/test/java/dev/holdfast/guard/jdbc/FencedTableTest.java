@@ -16,7 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tables that carry their own fence. */
 class FencedTableTest {
@@ -41,7 +41,7 @@ class FencedTableTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void risingAndEqualTokens_write_lowerOnesAreRefused(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
@@ -65,7 +65,7 @@ class FencedTableTest {
 
   /** Some drivers would write another row. */
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void moreOrFewerValuesThanParameters_areRefused(TestDatabase database) throws SQLException {
     create(database);
     database.execute("INSERT INTO " + table + " (id, body) VALUES (33, 'other')");
@@ -104,7 +104,7 @@ class FencedTableTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void missingRow_isNoStaleToken(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
@@ -117,7 +117,7 @@ class FencedTableTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void delete_isRefusedToo(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
@@ -130,7 +130,7 @@ class FencedTableTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void rollback_takesValueAndFenceBack(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.begin()) {
@@ -146,7 +146,7 @@ class FencedTableTest {
 
   /** The read of the later holder stands: after its check, the earlier one's write is refused. */
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void check_keepsEarlierHoldersOut_untilTheEnd(TestDatabase database) throws Exception {
     create(database);
     ExecutorService other = Executors.newSingleThreadExecutor();
@@ -176,7 +176,7 @@ class FencedTableTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void rowsThatAreNotAsTheyShouldBe_areToldApart(TestDatabase database) throws SQLException {
     create(database);
     database.execute("INSERT INTO " + table + " (id, body, fence) VALUES (44, 'x', NULL)");
@@ -195,10 +195,12 @@ class FencedTableTest {
   }
 
   /** Such a connection counts a row that is already as it should be as no row. */
-  @Test
-  void connectionThatCountsChangedRowsOnly_writesAllTheSame() throws SQLException {
-    create(TestDatabase.MARIADB);
-    String url = TestDatabase.MARIADB.url() + "&useAffectedRows=true";
+  @ParameterizedTest
+  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
+  void connectionThatCountsChangedRowsOnly_writesAllTheSame(TestDatabase database)
+      throws SQLException {
+    create(database);
+    String url = database.url() + "&useAffectedRows=true";
     JdbcGuard guard = JdbcGuard.create();
     try (Connection connection = DriverManager.getConnection(url)) {
       assertThat(reports.update(connection, ID, 34, "body = ?", "same")).isTrue();

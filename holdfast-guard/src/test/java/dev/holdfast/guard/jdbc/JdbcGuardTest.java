@@ -20,9 +20,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What one transaction after the other sees of the guard. */
 class JdbcGuardTest {
@@ -41,7 +42,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void risingAndEqualTokens_pass_lowerOnesAreRefused(TestDatabase database) throws SQLException {
     for (long token : List.of(FIRST, FIRST, FIRST + 1, FIRST + 1_024, FIRST + 1_024)) {
       commit(database, resource, token);
@@ -62,7 +63,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void refusal_leavesTheTransactionUsable_andTheTokenAsItWas(TestDatabase database)
       throws SQLException {
     String other = TestDatabase.unique("other");
@@ -81,7 +82,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void readers_passInAnyOrder_untilALaterWriter(TestDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
       for (long token : List.of(5L, 4L)) {
@@ -103,7 +104,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void rollback_takesTheTokenBack(TestDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
       guard.check(connection, resource, FIRST);
@@ -123,7 +124,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void manyChecksAndABatch_ofOneTransaction(TestDatabase database) throws SQLException {
     String table = TestDatabase.unique("lines");
     database.execute("CREATE TABLE " + table + " (n INT NOT NULL)");
@@ -155,7 +156,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void oddNames_areDifferentResources(TestDatabase database) throws SQLException {
     List<String> odd =
         List.of("A", "a", "a ", " a", "caf\u00e9", "cafe\u0301", "cafe", "\ud83d\udd12", "'", "%");
@@ -173,7 +174,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void outsideOfATransaction_isRefused(TestDatabase database) throws SQLException {
     try (Connection connection = database.connect()) {
       assertThatThrownBy(() -> guard.check(connection, resource, FIRST))
@@ -187,7 +188,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void noTable_isAnErrorOfTheDatabase(TestDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
       assertThatThrownBy(() -> JdbcGuard.inTable("nowhere").check(connection, resource, 1))
@@ -196,7 +197,7 @@ class JdbcGuardTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void table_isMadeOnce_byManyAtOnce(TestDatabase database) throws Exception {
     JdbcGuard other = JdbcGuard.inTable(TestDatabase.unique("guard"));
     ExecutorService threads = Executors.newFixedThreadPool(4);
@@ -252,9 +253,13 @@ class JdbcGuardTest {
     }
   }
 
+  static Stream<TestDatabase> servers() {
+    return Stream.concat(Stream.of(TestDatabase.POSTGRESQL), TestDatabase.mysqlFamily());
+  }
+
   /** Read-only sessions, and replicas: the guard can't do its work there, and says so. */
   @ParameterizedTest
-  @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  @MethodSource("servers")
   void readOnlyTransaction_isAnErrorOfTheDatabase(TestDatabase database) throws SQLException {
     try (Connection connection = database.connect();
         Statement statement = connection.createStatement()) {

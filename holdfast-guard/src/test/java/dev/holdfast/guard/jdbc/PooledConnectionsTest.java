@@ -14,7 +14,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The guard needs no connection beside the caller's, and leaves none changed. */
 class PooledConnectionsTest {
@@ -30,7 +29,7 @@ class PooledConnectionsTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void fewConnectionsForManyTransactions_noneWaitsForEver(TestDatabase database) throws Exception {
     for (int size : new int[] {1, 2}) {
       ExecutorService threads = Executors.newFixedThreadPool(4);
@@ -58,7 +57,7 @@ class PooledConnectionsTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void connectionThatSawARefusal_goesBackClean(TestDatabase database) throws Exception {
     try (HikariDataSource pool = pool(database, 1)) {
       try (Connection connection = pool.getConnection()) {

@@ -38,6 +38,13 @@ public enum TestDatabase {
       return serve(DatabaseProgram.MARIADB);
     }
   },
+  /** Only where it was provided, as by {@code dev/test-servers mysql}. */
+  MYSQL(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
+    @Override
+    String launch() {
+      return serve(DatabaseProgram.MYSQL);
+    }
+  },
   /** In this JVM, and served to others. */
   H2(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
     @Override
@@ -111,9 +118,19 @@ public enum TestDatabase {
     }
   }
 
-  /** Each database with each of its isolation levels from READ COMMITTED upwards. */
+  /** The databases that this run tests. */
+  public static Stream<TestDatabase> available() {
+    return Stream.of(values()).filter(it -> it != MYSQL || DatabaseProgram.MYSQL.isAvailable());
+  }
+
+  /** MariaDB and, if it is available, MySQL. */
+  static Stream<TestDatabase> mysqlFamily() {
+    return available().filter(it -> it == MARIADB || it == MYSQL);
+  }
+
+  /** Each available database with each of its isolation levels from READ COMMITTED upwards. */
   static Stream<Level> levels() {
-    return Stream.of(values())
+    return available()
         .flatMap(database -> database.isolations.stream().map(level -> new Level(database, level)));
   }
 

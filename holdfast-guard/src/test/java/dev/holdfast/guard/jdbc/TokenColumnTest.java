@@ -2,15 +2,18 @@ package dev.holdfast.guard.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import java.sql.Connection;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A column that would truncate or round a token must not accept it. */
 class TokenColumnTest {
@@ -22,7 +25,7 @@ class TokenColumnTest {
 
   private static Connection lenient(TestDatabase database) throws SQLException {
     Connection connection = database.connect();
-    if (database == TestDatabase.MARIADB) {
+    if (database == TestDatabase.MARIADB || database == TestDatabase.MYSQL) {
       try (Statement statement = connection.createStatement()) {
         statement.execute("SET sql_mode = ''");
       }
@@ -41,19 +44,27 @@ class TokenColumnTest {
         .hasMessageContainingAll(table + ".token", "BIGINT");
   }
 
+  static Stream<Arguments> narrowColumns() {
+    return Stream.concat(
+        TestDatabase.mysqlFamily()
+            .flatMap(
+                database ->
+                    Stream.of(
+                        arguments(database, "INT", 2147483647L),
+                        arguments(database, "INT UNSIGNED", 4294967295L),
+                        arguments(database, "MEDIUMINT", 8388607L),
+                        arguments(database, "DECIMAL(10)", 9999999999L),
+                        arguments(database, "DECIMAL(10, 2) UNSIGNED", 99999999L),
+                        arguments(database, "FLOAT", 16777216L))),
+        Stream.of(
+            arguments(TestDatabase.POSTGRESQL, "INT", 2147483647L),
+            arguments(TestDatabase.POSTGRESQL, "DOUBLE PRECISION", 9007199254740992L),
+            arguments(TestDatabase.H2, "REAL", 16777216L),
+            arguments(TestDatabase.SQLITE, "REAL", 9007199254740992L)));
+  }
+
   @ParameterizedTest
-  @CsvSource({
-    "MARIADB, INT, 2147483647",
-    "MARIADB, INT UNSIGNED, 4294967295",
-    "MARIADB, MEDIUMINT, 8388607",
-    "MARIADB, DECIMAL(10), 9999999999",
-    "MARIADB, 'DECIMAL(10, 2) UNSIGNED', 99999999",
-    "MARIADB, FLOAT, 16777216",
-    "POSTGRESQL, INT, 2147483647",
-    "POSTGRESQL, DOUBLE PRECISION, 9007199254740992",
-    "H2, REAL, 16777216",
-    "SQLITE, REAL, 9007199254740992",
-  })
+  @MethodSource("narrowColumns")
   void fencedTable_acceptsOnlyTokensThatFit(TestDatabase database, String type, long max)
       throws SQLException {
     create(database, type);
@@ -66,8 +77,17 @@ class TokenColumnTest {
     }
   }
 
+  static Stream<Arguments> wideColumns() {
+    return Stream.concat(
+        TestDatabase.mysqlFamily().map(database -> arguments(database, "DECIMAL(19)")),
+        Stream.of(
+            arguments(TestDatabase.POSTGRESQL, "NUMERIC"),
+            arguments(TestDatabase.H2, "BIGINT"),
+            arguments(TestDatabase.SQLITE, "INT")));
+  }
+
   @ParameterizedTest
-  @CsvSource({"MARIADB, DECIMAL(19)", "POSTGRESQL, NUMERIC", "H2, BIGINT", "SQLITE, INT"})
+  @MethodSource("wideColumns")
   void wideColumns_areAccepted(TestDatabase database, String type) throws SQLException {
     create(database, type);
     try (Connection connection = database.connect()) {
@@ -86,9 +106,9 @@ class TokenColumnTest {
     }
   }
 
-  @Test
-  void guardTable_isRefusedUntilItsColumnIsWidened() throws SQLException {
-    TestDatabase database = TestDatabase.MARIADB;
+  @ParameterizedTest
+  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
+  void guardTable_isRefusedUntilItsColumnIsWidened(TestDatabase database) throws SQLException {
     database.execute(Dialect.MYSQL.createTable(table).replace("token BIGINT", "token INT"));
     JdbcGuard guard = JdbcGuard.inTable(table);
     try (Connection connection = lenient(database)) {

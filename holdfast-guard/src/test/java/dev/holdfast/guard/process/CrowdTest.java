@@ -2,6 +2,7 @@ package dev.holdfast.guard.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.guard.jdbc.EachDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.TestDatabase;
 import dev.holdfast.guard.jdbc.Writer;
@@ -19,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Many processes write under one lock, stopped past their leases and killed at random, and write
@@ -45,7 +45,7 @@ class CrowdTest {
   private int kills;
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void stoppedAndKilled_noStaleWriteIsCommitted(TestDatabase database) throws Exception {
     BooleanSupplier enough = () -> said("refused") > 0 && said("committed") > PROCESSES;
     run(database, "guarded", Duration.ofSeconds(SECONDS), true, enough);

@@ -1,9 +1,11 @@
 package dev.holdfast.guard.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.guard.jdbc.EachDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.TestDatabase;
 import dev.holdfast.guard.jdbc.Writer;
@@ -14,17 +16,19 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A holder, process and all, is stopped past its lease, at each place of its work, and goes on
@@ -80,7 +84,7 @@ class PausedWriterTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void stoppedBeforeItsCheck_isRefused_andStoppedAfterIt_comesFirst(TestDatabase database)
       throws Exception {
     try (LineProcess a = start(database, "");
@@ -130,12 +134,20 @@ class PausedWriterTest {
     }
   }
 
+  static Stream<Arguments> idleTimeouts() {
+    Map<TestDatabase, String> options =
+        Map.of(
+            TestDatabase.POSTGRESQL, "&options=-c%20idle_in_transaction_session_timeout=1000",
+            TestDatabase.MARIADB, "&sessionVariables=idle_write_transaction_timeout=1",
+            TestDatabase.MYSQL, "&sessionVariables=wait_timeout=1");
+    return TestDatabase.available()
+        .filter(options::containsKey)
+        .map(database -> arguments(database, options.get(database)));
+  }
+
   /** What docs/guards.md advises, so that nobody waits for a process that does not wake up. */
   @ParameterizedTest
-  @CsvSource({
-    "POSTGRESQL, '&options=-c%20idle_in_transaction_session_timeout=1000'",
-    "MARIADB, '&sessionVariables=idle_write_transaction_timeout=1'"
-  })
+  @MethodSource("idleTimeouts")
   void databaseEndsTheStoppedTransaction_andTheNextGoesOn(TestDatabase database, String option)
       throws Exception {
     try (LineProcess a = start(database, option);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.guard.jdbc.EachDatabase;
 import dev.holdfast.guard.jdbc.FencedTable;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.TestDatabase;
@@ -28,7 +29,7 @@ class JdbcTemplateGuardTest {
   private final String table = TestDatabase.unique("note");
 
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void transactionTemplate_commitsUnderTheGuard_andARefusalRollsBack(TestDatabase database)
       throws SQLException {
     database.execute("CREATE TABLE " + table + " (body VARCHAR(20), fence BIGINT)");
@@ -68,7 +69,7 @@ class JdbcTemplateGuardTest {
 
   /** It is a savepoint of the outer one. */
   @ParameterizedTest
-  @EnumSource
+  @EachDatabase
   void nestedTransaction_takesBackItsOwnChecksOnly(TestDatabase database) throws SQLException {
     DriverManagerDataSource source = new DriverManagerDataSource(database.url());
     JdbcTransactionManager manager = new JdbcTransactionManager(source);
