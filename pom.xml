@@ -36,6 +36,7 @@
     <module>holdfast-spring-boot3-starter</module>
     <module>holdfast-spring-boot-starter</module>
     <module>holdfast-spring-boot-starter-test</module>
+    <module>holdfast-spring-boot4-tests</module>
     <module>holdfast-cli</module>
     <module>holdfast-demo</module>
     <module>holdfast-testing</module>
@@ -98,6 +99,8 @@
     <mybatis.version>3.5.19</mybatis.version>
     <mybatis-spring-boot3.version>3.0.5</mybatis-spring-boot3.version>
     <mybatis-spring-boot4.version>4.1.0</mybatis-spring-boot4.version>
+    <mybatis-slice-boot3.version>3.0.5</mybatis-slice-boot3.version>
+    <mybatis-slice-boot4.version>4.0.1</mybatis-slice-boot4.version>
 
     <!-- Static checks. -->
     <errorprone.version>2.42.0</errorprone.version>

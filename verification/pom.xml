@@ -370,6 +370,11 @@
                   <version>${spring-boot3.version}</version>
                 </artifactItem>
                 <artifactItem>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-test</artifactId>
+                  <version>${spring.version}</version>
+                </artifactItem>
+                <artifactItem>
                   <groupId>org.springframework.integration</groupId>
                   <artifactId>spring-integration-core</artifactId>
                   <version>${spring-integration.version}</version>

@@ -1,4 +1,4 @@
-/** In-memory locks for application tests. */
+/** In-memory locks and test-managed transactions for application tests. */
 @NullMarked
 package dev.holdfast.spring.test;
 

@@ -1,0 +1,30 @@
+package dev.holdfast.spring.test;
+
+import dev.holdfast.spring.fence.TestTransactions;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.test.context.transaction.TestTransaction;
+
+/**
+ * Lets fenced methods join the transaction of a {@code @Transactional} test, so that its rollback
+ * undoes their writes. This applies to any store, also with {@code holdfast.test.memory=false}.
+ */
+@AutoConfiguration
+@ConditionalOnClass(
+    name = {
+      "org.springframework.test.context.transaction.TestTransaction",
+      "org.springframework.transaction.TransactionStatus"
+    })
+public class TestTransactionsAutoConfiguration {
+
+  /** Called by Spring. */
+  public TestTransactionsAutoConfiguration() {}
+
+  @Bean
+  @ConditionalOnMissingBean
+  TestTransactions holdfastTestTransactions() {
+    return () -> TestTransaction.isActive() && !TestThreadListener.isStartedByTest();
+  }
+}

@@ -1,0 +1,99 @@
+package dev.holdfast.spring.test.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.spring.fence.TestTransactions;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.annotation.Import;
+import org.springframework.test.context.transaction.TestTransaction;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** What holds in every kind of test that Spring runs in a transaction and rolls back. */
+@Import(NoteService.class)
+@Transactional // A subclass's annotation does not apply to the methods that it inherits.
+public abstract class TransactionalTestContract {
+
+  @Autowired private NoteService service;
+  @Autowired private Notes notes;
+  @Autowired private LockClient locks;
+  @Autowired private TestTransactions testTransactions;
+  @Autowired private PlatformTransactionManager transactions;
+
+  @Test
+  void lockedMethod_holdsItsLockInMemory() {
+    assertThat(locks.store()).startsWith("memory://test-");
+
+    service.addLocked(() -> assertThat(isHeld()).isTrue());
+
+    assertThat(isHeld()).isFalse();
+    assertRollbackUndoes(1);
+  }
+
+  @Test
+  void testTransaction_isRecognizedOnlyOnItsThread_andUntilItEnds() throws Exception {
+    assertThat(testTransactions.isActive()).isTrue();
+    assertThat(onNewThread(testTransactions::isActive)).isFalse();
+
+    TestTransaction.end();
+    assertThat(testTransactions.isActive()).isFalse();
+
+    TestTransaction.start();
+    assertThat(testTransactions.isActive()).isTrue();
+  }
+
+  @Test
+  @Transactional(propagation = Propagation.NOT_SUPPORTED)
+  void fencedMethod_inACallersTransactionThatNoTestManages_isRefused() {
+    assertRefusedInACallersTransaction();
+  }
+
+  @Test
+  void fencedMethod_inTheTransactionOfAThreadThatTheTestStarted_isRefused() throws Exception {
+    onNewThread(Executors.callable(this::assertRefusedInACallersTransaction));
+  }
+
+  private void assertRefusedInACallersTransaction() {
+    assertThatThrownBy(
+            () ->
+                new TransactionTemplate(transactions)
+                    .executeWithoutResult(status -> service.addFenced(() -> {})))
+        .hasMessageContainingAll("addFenced", "transaction");
+    assertThat(notes.count()).isZero();
+    assertThat(isHeld()).isFalse();
+  }
+
+  private void assertRollbackUndoes(long added) {
+    assertThat(notes.count()).isEqualTo(added);
+    TestTransaction.end();
+    assertThat(notes.count()).isZero();
+  }
+
+  /** Asks with a second client, for which the lock is not reentrant. */
+  private boolean isHeld() {
+    try (LockClient other = LockClient.connect(locks.store())) {
+      Optional<Lease> lease = other.lock(NoteService.LOCK).tryAcquire(Duration.ZERO);
+      lease.ifPresent(Lease::close);
+      return lease.isEmpty();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static <T> T onNewThread(Callable<T> work) throws Exception {
+    FutureTask<T> task = new FutureTask<>(work);
+    new Thread(task).start();
+    return task.get();
+  }
+}
