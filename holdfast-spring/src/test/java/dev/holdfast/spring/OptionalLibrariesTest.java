@@ -43,7 +43,8 @@ class OptionalLibrariesTest {
     List<URL> required = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       File file = new File(entry);
-      if (!file.getName().matches("(spring-(tx|jdbc|orm)|jakarta.persistence|reactor)-.*")) {
+      if (!file.getName()
+          .matches("(spring-(tx|jdbc|orm)|jakarta.persistence|hibernate|reactor)-.*")) {
         required.add(file.toURI().toURL());
       }
     }

@@ -5,6 +5,8 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.intercept.LockedMethod.Result;
+import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -56,20 +58,34 @@ record Call(
 
   /** Goes on under a lease that an outer call has taken. */
   @Nullable Object proceed(Lease lease) throws Throwable {
+    return run(lease, false);
+  }
+
+  private @Nullable Object run(Lease lease, boolean refresh) throws Throwable {
     if (invocation instanceof ProxyMethodInvocation proxied) {
       proxied.setArguments(method.withLease(invocation.getArguments(), lease));
     }
     FencedMethod fenced = method.fenced();
     return fenced == null
-        ? invocation.proceed()
-        : fenced.run(lease, client.store(), method.exclusive(), invocation::proceed);
+        ? body(refresh)
+        : fenced.run(lease, client.store(), method.exclusive(), () -> body(refresh));
+  }
+
+  /** The refresh is a read like the method's own, so it must follow the claim of a token. */
+  private @Nullable Object body(boolean refresh) throws Throwable {
+    if (refresh) {
+      PersistenceContexts.refresh(
+          method.where(), invocation.getArguments(), method.suspendsTransaction());
+    }
+    return invocation.proceed();
   }
 
   /** Goes on under a lease of its own, which the thread has until the method returns. */
   @Nullable Object inside(Lease lease) throws Throwable {
     HeldLocks.push(client, name, method.exclusive(), lease);
     try {
-      return proceed(lease);
+      // A publisher's method runs on any thread, whose persistence context is not the caller's.
+      return run(lease, method.result() == Result.VALUE || method.result() == Result.STAGE);
     } finally {
       HeldLocks.pop();
     }

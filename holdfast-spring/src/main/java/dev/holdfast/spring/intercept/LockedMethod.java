@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param mode how others are excluded
  * @param fair whether strict order is asked for
  * @param skip whether to do nothing when it is held by others
+ * @param suspendsTransaction whether it runs apart from a transaction of its caller
  * @param onLost what is done when the lock is lost
  * @param fallback what to call when it is held by others; null for nothing
  * @param leaseParameter the index of the parameter that gets the lease; -1 for none
@@ -37,6 +38,7 @@ record LockedMethod(
     Mode mode,
     boolean fair,
     boolean skip,
+    boolean suspendsTransaction,
     OnLost onLost,
     @Nullable Method fallback,
     int leaseParameter,

@@ -134,6 +134,7 @@ public final class LockedMethods {
         locked.mode(),
         locked.fair(),
         skip,
+        OpenTransactions.suspendedBy(method, targetClass),
         locked.onLost(),
         fallback(locked, method, targetClass),
         leaseParameter(method, where),

@@ -2,13 +2,13 @@ package dev.holdfast.spring.intercept;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.transaction.annotation.Propagation;
-import org.springframework.transaction.annotation.Transactional;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
@@ -31,7 +31,7 @@ final class OpenTransactions {
     if (THERE
         && TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-        && !apart(call.invocation().getMethod(), call.target().getClass())
+        && !call.method().suspendsTransaction()
         && warned.add(call.method().where())) {
       LOGGER.log(
           Level.WARNING,
@@ -43,15 +43,22 @@ final class OpenTransactions {
   }
 
   /** Whether what the method writes is no part of its caller's transaction. */
-  private static boolean apart(Method method, Class<?> type) {
-    Method specific = ClassUtils.getMostSpecificMethod(method, type);
-    @Nullable Transactional own =
-        AnnotatedElementUtils.findMergedAnnotation(specific, Transactional.class);
-    if (own == null) {
-      own = AnnotatedElementUtils.findMergedAnnotation(type, Transactional.class);
+  static boolean suspendedBy(Method method, Class<?> type) {
+    String propagation = propagation(method);
+    if (propagation == null) {
+      propagation = propagation(type);
     }
-    return own != null
-        && (own.propagation() == Propagation.REQUIRES_NEW
-            || own.propagation() == Propagation.NOT_SUPPORTED);
+    return "REQUIRES_NEW".equals(propagation) || "NOT_SUPPORTED".equals(propagation);
+  }
+
+  /** Finds the annotations by name, because their libraries are optional. */
+  private static @Nullable String propagation(AnnotatedElement element) {
+    MergedAnnotations annotations = MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY);
+    return annotations
+        .get("org.springframework.transaction.annotation.Transactional")
+        .getValue("propagation")
+        .or(() -> annotations.get("jakarta.transaction.Transactional").getValue("value"))
+        .map(Object::toString)
+        .orElse(null);
   }
 }

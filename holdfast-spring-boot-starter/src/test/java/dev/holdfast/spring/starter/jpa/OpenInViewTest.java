@@ -1,0 +1,141 @@
+package dev.holdfast.spring.starter.jpa;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.starter.jpa.Model.Wallet;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.RedisServer;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.PersistenceContext;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.Banner;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Two web instances with Boot's defaults, whose controller loads the entity before the lock. */
+@Tag("slow")
+class OpenInViewTest {
+
+  private static final int THREADS = 8;
+  private static final int DEPOSITS = 200;
+
+  @Configuration(proxyBeanMethods = false)
+  @EnableAutoConfiguration
+  @Import({Wallets.class, Controller.class})
+  static class Application {
+    @Bean
+    PersistenceManagedTypes types() {
+      return PersistenceManagedTypes.of(
+          Model.TYPES.stream().map(Class::getName).toArray(String[]::new));
+    }
+  }
+
+  static class Wallets {
+    @PersistenceContext EntityManager entities;
+
+    /** As in a Spring Data repository. */
+    @Transactional(readOnly = true)
+    public Wallet findById(int id) {
+      return entities.find(Wallet.class, id);
+    }
+
+    @Locked(name = "wallet", waitFor = "60s")
+    @Transactional
+    public void deposit(int id) {
+      entities.find(Wallet.class, id).balance++;
+    }
+  }
+
+  @RestController
+  static class Controller {
+    private final Wallets wallets;
+
+    Controller(Wallets wallets) {
+      this.wallets = wallets;
+    }
+
+    @PostMapping("/wallets/{id}/deposits")
+    String deposit(@PathVariable("id") int id) {
+      Wallet wallet = wallets.findById(id);
+      wallets.deposit(id);
+      // The owner is lazy, so this needs the open context.
+      return wallet.owner.name() + " " + wallet.balance;
+    }
+  }
+
+  @Test
+  void concurrentDeposits_areAllCounted() throws Exception {
+    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    try (RedisServer redis = RedisServer.start();
+        DatabaseServer postgres = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+        var first = start(redis, postgres, "create-only");
+        var second = start(redis, postgres, "none")) {
+      JdbcTemplate database = new JdbcTemplate(new DriverManagerDataSource(postgres.jdbcUrl()));
+      database.update("INSERT INTO owner (id, name) VALUES (1, 'Ann')");
+      database.update("INSERT INTO wallet (id, balance, owner_id) VALUES (1, 0, 1)");
+      HttpClient client = HttpClient.newHttpClient();
+      List<Future<HttpResponse<String>>> responses = new ArrayList<>();
+      List<String> expected = new ArrayList<>();
+      for (int i = 1; i <= DEPOSITS; i++) {
+        HttpRequest request = deposit(i % 2 == 0 ? first : second);
+        responses.add(
+            threads.submit(() -> client.send(request, HttpResponse.BodyHandlers.ofString())));
+        expected.add("Ann " + i);
+      }
+      List<String> answers = new ArrayList<>();
+      for (Future<HttpResponse<String>> response : responses) {
+        answers.add(response.get().body());
+      }
+      assertThat(database.queryForObject("SELECT balance FROM wallet", Integer.class))
+          .isEqualTo(DEPOSITS);
+      assertThat(answers).containsExactlyInAnyOrderElementsOf(expected);
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+
+  private static ConfigurableApplicationContext start(
+      RedisServer redis, DatabaseServer database, String schema) {
+    return new SpringApplicationBuilder(Application.class)
+        .bannerMode(Banner.Mode.OFF)
+        .run(
+            // The other tests' properties exclude JPA.
+            "--spring.autoconfigure.exclude=",
+            "--server.address=127.0.0.1",
+            "--server.port=0",
+            "--spring.data.redis.host=" + redis.host(),
+            "--spring.data.redis.port=" + redis.port(),
+            "--spring.datasource.url=" + database.jdbcUrl(),
+            "--spring.jpa.hibernate.ddl-auto=" + schema);
+  }
+
+  private static HttpRequest deposit(ConfigurableApplicationContext instance) {
+    String port = instance.getEnvironment().getRequiredProperty("local.server.port");
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/wallets/1/deposits"))
+        .POST(HttpRequest.BodyPublishers.noBody())
+        .build();
+  }
+}

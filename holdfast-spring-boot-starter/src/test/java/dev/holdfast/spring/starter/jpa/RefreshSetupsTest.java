@@ -1,0 +1,167 @@
+package dev.holdfast.spring.starter.jpa;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.spring.starter.jpa.Model.Document;
+import dev.holdfast.spring.starter.jpa.Model.Owner;
+import dev.holdfast.spring.starter.jpa.Model.Rate;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.Id;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.logging.Logger;
+import org.hibernate.annotations.TenantId;
+import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.dao.DataAccessException;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** The refresh with other caches, pools, databases and providers. */
+class RefreshSetupsTest {
+
+  @Entity(name = "stock")
+  static class Stock {
+    @Id int id;
+    @TenantId String tenant;
+    int items;
+  }
+
+  static class OneTenant implements CurrentTenantIdentifierResolver<String> {
+    @Override
+    public String resolveCurrentTenantIdentifier() {
+      return "acme";
+    }
+
+    @Override
+    public boolean validateExistingCurrentSessions() {
+      return false;
+    }
+  }
+
+  @Test
+  void entitiesOfATenant_areCurrent() {
+    Map<String, Object> tenants = Map.of("hibernate.tenant_identifier_resolver", new OneTenant());
+    try (Shop shop = new Shop(Shop.inMemoryUrl(), true, tenants, List.of(Stock.class))) {
+      shop.execute("INSERT INTO stock (id, tenant, items) VALUES (1, 'acme', 0), (2, 'acme', 0)");
+      shop.openView();
+      Stock stock = shop.entities.find(Stock.class, 1);
+      Stock deleted = shop.entities.find(Stock.class, 2);
+      shop.execute("UPDATE stock SET items = 5", "DELETE FROM stock WHERE id = 2");
+      shop.service.locked(() -> stock.items++);
+      assertThat(shop.entities.contains(deleted)).isFalse();
+      assertThat(shop.number("SELECT items FROM stock")).isEqualTo(6);
+    }
+  }
+
+  @Test
+  void staleSecondLevelCache_isBypassedAndEvicted() {
+    Map<String, Object> cache = Map.of("hibernate.cache.region.factory_class", new MapCache());
+    try (Shop shop = new Shop(Shop.inMemoryUrl(), true, cache)) {
+      shop.execute("INSERT INTO rate (dtype, id, cents) VALUES ('rate', 1, 1), ('rate', 2, 1)");
+      shop.entities.find(Rate.class, 1);
+      shop.entities.find(Rate.class, 2);
+      shop.execute("UPDATE rate SET cents = 2", "DELETE FROM rate WHERE id = 2");
+      shop.openView();
+      Rate rate = shop.entities.find(Rate.class, 1);
+      assertThat(rate.cents).as("from the cache").isEqualTo(1);
+      assertThat(shop.entities.find(Rate.class, 2)).isNotNull();
+      shop.service.locked(() -> assertThat(shop.entities.find(Rate.class, 2)).isNull());
+      assertThat(rate.cents).isEqualTo(2);
+      shop.closeView();
+      assertThat(shop.entities.find(Rate.class, 1).cents).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void sessionThatDoesNotHoldItsConnection_releasesIt() {
+    Map<String, Object> release =
+        Map.of(
+            "hibernate.connection.handling_mode",
+            "DELAYED_ACQUISITION_AND_RELEASE_AFTER_TRANSACTION");
+    try (Shop shop = new Shop(Shop.inMemoryUrl(), true, release)) {
+      shop.execute("INSERT INTO wallet (id, balance) VALUES (1, 0)");
+      shop.openView();
+      Model.Wallet wallet = shop.entities.find(Model.Wallet.class, 1);
+      for (int lines = 0; lines < 2; lines++) {
+        shop.service.withoutTransaction(
+            () -> assertThat(shop.pool.getHikariPoolMXBean().getActiveConnections()).isZero());
+        assertThat(wallet.lines.size()).isEqualTo(lines);
+        shop.execute("INSERT INTO line (wallet_id, amount) VALUES (1, 1)");
+      }
+    }
+  }
+
+  @Test
+  void failedQuery_isTranslated_andLeavesTheSessionUsable() {
+    try (Shop shop = Shop.inMemory()) {
+      shop.execute("INSERT INTO owner (id) VALUES (1)");
+      shop.openView();
+      Owner owner = shop.entities.find(Owner.class, 1);
+      shop.execute("ALTER TABLE owner RENAME TO moved");
+      assertThatThrownBy(() -> shop.service.locked(() -> {}))
+          .isInstanceOf(DataAccessException.class);
+      shop.execute("ALTER TABLE moved RENAME TO owner");
+      shop.service.locked(() -> owner.name = "Ann");
+      assertThat(shop.column("SELECT name FROM owner")).containsExactly("Ann");
+    }
+  }
+
+  @Test
+  void otherProvider_isWarnedOfOnce() {
+    Object foreign =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {EntityManager.class},
+            (proxy, method, args) -> method.getName().equals("isOpen") ? true : proxy);
+    List<String> events = new ArrayList<>();
+    Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
+    try (Shop shop = Shop.inMemory()) {
+      logger.setFilter(record -> !events.add(record.getLevel().getName()));
+      TransactionSynchronizationManager.bindResource(
+          this, new EntityManagerHolder((EntityManager) foreign));
+      shop.service.locked(() -> events.add("ran"));
+      shop.service.locked(() -> events.add("ran"));
+    } finally {
+      logger.setFilter(null);
+      TransactionSynchronizationManager.unbindResourceIfPossible(this);
+    }
+    assertThat(events).containsExactly("WARNING", "ran", "ran");
+  }
+
+  @Test
+  @Tag("slow")
+  void largeObjectOnPostgres_isReadInATransaction() {
+    try (DatabaseServer postgres = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+        Shop shop = new Shop(postgres.jdbcUrl(), true, Map.of())) {
+      Document document = new Document();
+      document.text = "long";
+      shop.openView();
+      shop.transaction(() -> shop.entities.persist(document));
+      shop.execute("UPDATE document SET readers = 1");
+      shop.service.locked(() -> document.readers++);
+      assertThat(shop.number("SELECT readers FROM document")).isEqualTo(2);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void snapshotOfAPoolWithoutAutoCommit_isEndedFirst() {
+    try (DatabaseServer mariadb = DatabaseServer.start(DatabaseProgram.MARIADB);
+        Shop shop = new Shop(mariadb.jdbcUrl(), false, Map.of())) {
+      shop.execute("INSERT INTO owner (id, name) VALUES (1, 'a')");
+      shop.openView();
+      Owner owner = shop.entities.find(Owner.class, 1);
+      shop.execute("UPDATE owner SET name = 'b'");
+      shop.service.locked(() -> owner.name += "c");
+      assertThat(shop.column("SELECT name FROM owner")).containsExactly("bc");
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package dev.holdfast.spring.jpa;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import org.hibernate.Hibernate;
+import org.jspecify.annotations.Nullable;
+
+/** The objects that a locked method is given: it can change them without looking them up. */
+final class Arguments {
+
+  private final @Nullable Object[] arguments;
+  private @Nullable Set<Object> objects;
+
+  Arguments(@Nullable Object[] arguments) {
+    this.arguments = arguments;
+  }
+
+  /** Whether it is an argument, or an element of one that is a collection or an array. */
+  boolean include(Object object) {
+    if (objects == null) {
+      objects = Collections.newSetFromMap(new IdentityHashMap<>());
+      for (Object argument : arguments) {
+        add(objects, argument);
+        if (argument instanceof Collection<?> elements && Hibernate.isInitialized(elements)) {
+          for (Object element : elements) {
+            add(objects, element);
+          }
+        } else if (argument instanceof Object[] elements) {
+          for (Object element : elements) {
+            add(objects, element);
+          }
+        }
+      }
+    }
+    return objects.contains(object);
+  }
+
+  private static void add(Set<Object> objects, @Nullable Object object) {
+    if (object != null && Hibernate.isInitialized(object)) {
+      objects.add(Hibernate.unproxy(object));
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package dev.holdfast.spring.jpa;
+
+import jakarta.persistence.EntityManager;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.support.DataAccessUtils;
+import org.springframework.dao.support.PersistenceExceptionTranslator;
+import org.springframework.orm.ObjectOptimisticLockingFailureException;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
+import org.springframework.orm.jpa.EntityManagerFactoryUtils;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Finds the entity managers that Spring has bound to the thread, and has each refreshed. */
+final class BoundContexts {
+
+  private static final Logger LOGGER = System.getLogger(PersistenceContexts.class.getName());
+  private static final boolean HIBERNATE = PersistenceContexts.isPresent("org.hibernate.Session");
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+  /** A refresh loads entities, whose listeners may call locked methods. */
+  private static final ThreadLocal<Boolean> REFRESHING = new ThreadLocal<>();
+
+  private BoundContexts() {}
+
+  static void refresh(String where, @Nullable Object[] arguments, boolean suspendsTransaction) {
+    Map<Object, Object> resources = TransactionSynchronizationManager.getResourceMap();
+    if (resources.isEmpty() || REFRESHING.get() != null) {
+      return;
+    }
+    boolean suspends =
+        suspendsTransaction && TransactionSynchronizationManager.isActualTransactionActive();
+    REFRESHING.set(true);
+    try {
+      // A copy, because those listeners may also bind resources.
+      for (Map.Entry<Object, Object> resource : List.copyOf(resources.entrySet())) {
+        if (resource.getValue() instanceof EntityManagerHolder holder
+            && !(suspends && holder.isSynchronizedWithTransaction())) {
+          refresh(resource.getKey(), holder, where, arguments);
+        }
+      }
+    } finally {
+      REFRESHING.remove();
+    }
+  }
+
+  private static void refresh(
+      Object factory, EntityManagerHolder holder, String where, @Nullable Object[] arguments) {
+    EntityManager manager = openManager(holder);
+    if (manager == null) {
+      return;
+    }
+    // Unlike unwrap, this does not fail for another provider.
+    Object provider = manager.getDelegate();
+    try {
+      if (!HIBERNATE || !SessionRefresh.supports(provider)) {
+        // JPA can neither list a context's entities nor tell which of them have changes.
+        warn(where, provider, "only Hibernate is supported");
+      } else {
+        SessionRefresh.refresh(provider, arguments);
+      }
+    } catch (NoSuchMethodError | NoClassDefFoundError incompatible) {
+      warn(where, provider, "this version of Hibernate is not supported: " + incompatible);
+    } catch (Conflict conflict) {
+      throw new ObjectOptimisticLockingFailureException(
+          conflict.entityName(),
+          conflict.id(),
+          where
+              + " was not run: "
+              + conflict.getMessage()
+              + ". Load and change the entity inside the locked method",
+          null);
+    } catch (RuntimeException failure) {
+      throw DataAccessUtils.translateIfNecessary(failure, translator(factory));
+    }
+  }
+
+  private static @Nullable EntityManager openManager(EntityManagerHolder holder) {
+    try {
+      EntityManager manager = holder.getEntityManager();
+      return manager.isOpen() ? manager : null;
+    } catch (IllegalStateException onlyAStatelessSession) {
+      return null;
+    }
+  }
+
+  private static PersistenceExceptionTranslator translator(Object factory) {
+    PersistenceExceptionTranslator dialect =
+        factory instanceof EntityManagerFactoryInfo info ? info.getJpaDialect() : null;
+    return dialect != null
+        ? dialect
+        : EntityManagerFactoryUtils::convertJpaAccessExceptionIfPossible;
+  }
+
+  private static void warn(String where, Object provider, String reason) {
+    String type = provider.getClass().getName();
+    if (WARNED.add(type)) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} is called with an open persistence context ({1}) that cannot be refreshed: {2}."
+              + " Entities loaded before the lock may be stale, and updates may be lost. Set"
+              + " spring.jpa.open-in-view=false and acquire the lock outside the transaction, or"
+              + " call EntityManager.refresh in the method",
+          where,
+          type,
+          reason);
+    }
+  }
+}

@@ -1,0 +1,244 @@
+package dev.holdfast.spring.jpa;
+
+import dev.holdfast.spring.jpa.Elements.Element;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.collection.spi.PersistentIdentifierBag;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.Status;
+import org.hibernate.persister.collection.CollectionPersister;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges one collection with its rows: loads it again if they have changed, and then repeats the
+ * caller's additions and removals.
+ *
+ * <p>The owner gets a new collection object, as it does from {@code EntityManager.refresh}, because
+ * the caller may be iterating over the old one. Only an argument of the call is refilled.
+ */
+final class CollectionMerge {
+
+  private final ManagedCollection collection;
+  private final PersistentCollection<?> instance;
+  private final CollectionPersister persister;
+  private final Values values;
+  private final Elements elements;
+
+  private List<Element> stored = List.of();
+  private List<Element> added = List.of();
+  private List<Element> removed = List.of();
+  private boolean stale;
+  private boolean refill;
+
+  CollectionMerge(ManagedCollection collection, Values values) {
+    this.collection = collection;
+    this.values = values;
+    instance = collection.instance();
+    persister = collection.persister();
+    elements = new Elements(collection, values);
+  }
+
+  boolean isChangedByCaller() {
+    return isReplaced()
+        || instance.hasQueuedOperations()
+        || (instance.wasInitialized()
+            && !Elements.same(elements.ofSnapshot(), elements.of(instance)));
+  }
+
+  boolean incrementsVersion() {
+    return collection.isVersioned() && isChangedByCaller();
+  }
+
+  boolean isStale() {
+    return stale;
+  }
+
+  /** Whether the caller has assigned another collection, so that a flush deletes all the rows. */
+  private boolean isReplaced() {
+    ManagedEntity owner = collection.owner();
+    Object value = instance.getValue();
+    // An enhanced entity does not hold a lazy collection before the first access.
+    return (instance.wasInitialized() || owner.heldWhenLoaded(value)) && !owner.holds(value);
+  }
+
+  /** Decides what to do, and changes nothing yet. */
+  void plan(StoredState state, Arguments arguments) throws Conflict {
+    if (!instance.wasInitialized()) {
+      return;
+    }
+    stored = elements.of(state.collection(collection));
+    List<Element> current = elements.of(instance);
+    List<Element> loaded = elements.ofSnapshot();
+    if (persister.isInverse() && instance.isDirty()) {
+      loaded = withoutQueuedChanges(loaded);
+    }
+    added = Elements.minus(current, loaded);
+    removed = Elements.minus(loaded, current);
+    boolean unchanged = added.isEmpty() && removed.isEmpty();
+    if (Elements.same(loaded, stored)) {
+      // @OrderBy sorts by attributes that may have changed.
+      stale =
+          unchanged
+              && (persister.hasOrdering() || persister.hasManyToManyOrdering())
+              && !instance.isDirty()
+              && !Elements.sameOrder(current, stored)
+              && !isReplaced();
+    } else if (isReplaced() || !(unchanged || isMergeable(loaded))) {
+      throw collection.owner().changedByBoth(collection.path());
+    } else {
+      stale = true;
+    }
+    refill =
+        stale
+            && !persister.isArray()
+            // Its row ids can be set only by loading it.
+            && !(instance instanceof PersistentIdentifierBag)
+            && arguments.include(instance);
+  }
+
+  /**
+   * Changes that were queued before an inverse collection was initialized are in its snapshot,
+   * although they are not in the database.
+   */
+  private List<Element> withoutQueuedChanges(List<Element> snapshot) {
+    List<Element> loaded = new ArrayList<>(snapshot);
+    for (Element element : Elements.minus(snapshot, stored)) {
+      if (isPending(element.value())) {
+        loaded.remove(position(loaded, element));
+      }
+    }
+    for (Element element : Elements.minus(stored, snapshot)) {
+      if (isPending(values.managed(element.value()))) {
+        loaded.add(element);
+      }
+    }
+    return loaded;
+  }
+
+  /** Whether the next flush inserts an element, deletes it, or moves it to another owner. */
+  private boolean isPending(@Nullable Object element) {
+    if (values.isUnsaved(element)) {
+      return true;
+    }
+    Object entity = values.managed(element);
+    if (entity == null) {
+      return false;
+    }
+    EntityEntry entry = collection.owner().session.getPersistenceContextInternal().getEntry(entity);
+    if (entry.getStatus() == Status.DELETED) {
+      return true;
+    }
+    int owner = List.of(entry.getPersister().getPropertyNames()).indexOf(mappedBy());
+    return owner >= 0
+        && entry.getLoadedState() != null
+        && !values.same(
+            entry.getPersister().getPropertyTypes()[owner],
+            entry.getLoadedState()[owner],
+            entry.getPersister().getValue(entity, owner));
+  }
+
+  private String mappedBy() {
+    return Objects.requireNonNullElse(persister.getMappedByProperty(), "");
+  }
+
+  private boolean isMergeable(List<Element> loaded) {
+    if (persister.hasIndex() && !(instance instanceof Map)) {
+      // A position means something else once the others have moved.
+      return false;
+    }
+    if (persister.hasIndex()) {
+      List<Element> theirs = Elements.minus(stored, loaded);
+      theirs.addAll(Elements.minus(loaded, stored));
+      return theirs.stream().noneMatch(it -> hasKey(added, it) || hasKey(removed, it));
+    }
+    // A value that both have removed may be one that both have edited.
+    return collection.elementType().isEntityType() || Elements.minus(removed, stored).isEmpty();
+  }
+
+  private static boolean hasKey(List<Element> entries, Element entry) {
+    return entries.stream()
+        .anyMatch(it -> Objects.equals(it.identity().get(0), entry.identity().get(0)));
+  }
+
+  private static int position(List<Element> elements, Element element) {
+    for (int i = 0; i < elements.size(); i++) {
+      if (elements.get(i).identity().equals(element.identity())) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  void apply() {
+    if (stale) {
+      Object fresh = refill ? refill() : collection.reload();
+      if (fresh instanceof PersistentCollection<?> target) {
+        repeatChanges(target);
+      }
+    } else if (!instance.wasInitialized() && !instance.isDirty()) {
+      // Drops the size that it may have cached.
+      instance.postAction();
+    }
+  }
+
+  private Object refill() {
+    Object owner = collection.owner().instance;
+    if (instance instanceof Map<?, ?> map) {
+      map.clear();
+    } else {
+      ((Collection<?>) instance).clear();
+    }
+    for (Element element : stored) {
+      Object index =
+          persister.hasIndex()
+              ? values.adopt(collection.indexType(), element.index(), null, owner)
+              : null;
+      add(instance, index, values.adopt(collection.elementType(), element.value(), null, owner));
+    }
+    collection.entry().postInitialize(instance, collection.owner().session);
+    instance.clearDirty();
+    collection.evictFromSharedCache();
+    return instance;
+  }
+
+  private void repeatChanges(PersistentCollection<?> target) {
+    if (added.isEmpty() && removed.isEmpty()) {
+      return;
+    }
+    List<Element> present = elements.of(target);
+    for (Element element : removed) {
+      int position = position(present, element);
+      if (position >= 0) {
+        Element found = present.remove(position);
+        if (target instanceof Map<?, ?> map) {
+          map.remove(found.index());
+        } else {
+          ((Collection<?>) target).remove(found.value());
+        }
+      }
+    }
+    boolean unique = target instanceof Set || collection.elementType().isEntityType();
+    for (Element element : unique ? Elements.minus(added, present) : added) {
+      add(target, element.index(), element.value());
+    }
+  }
+
+  // The elements come from a collection of the same mapping.
+  @SuppressWarnings("unchecked")
+  private static void add(Object target, @Nullable Object index, @Nullable Object value) {
+    if (target instanceof Map) {
+      ((Map<@Nullable Object, @Nullable Object>) target).put(index, value);
+      return;
+    }
+    Collection<@Nullable Object> collection = (Collection<@Nullable Object>) target;
+    while (index instanceof Integer position && collection.size() < position) {
+      collection.add(null);
+    }
+    collection.add(value);
+  }
+}

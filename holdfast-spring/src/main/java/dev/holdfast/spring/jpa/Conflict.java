@@ -1,0 +1,25 @@
+package dev.holdfast.spring.jpa;
+
+/** An entity cannot be brought up to date without losing a change. */
+final class Conflict extends Exception {
+
+  private static final long serialVersionUID = 1L;
+
+  private final String entityName;
+  private final transient Object id;
+
+  /** {@code what} continues a sentence that begins with the entity. */
+  Conflict(String entityName, Object id, String what) {
+    super(entityName + " with id " + id + " " + what, null, false, false);
+    this.entityName = entityName;
+    this.id = id;
+  }
+
+  String entityName() {
+    return entityName;
+  }
+
+  Object id() {
+    return id;
+  }
+}

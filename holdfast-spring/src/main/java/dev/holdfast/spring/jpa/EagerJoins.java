@@ -1,0 +1,68 @@
+package dev.holdfast.spring.jpa;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.hibernate.engine.FetchTiming;
+import org.hibernate.metamodel.mapping.AttributeMapping;
+import org.hibernate.metamodel.mapping.EmbeddableValuedModelPart;
+import org.hibernate.metamodel.mapping.EntityAssociationMapping;
+import org.hibernate.metamodel.mapping.ForeignKeyDescriptor;
+import org.hibernate.metamodel.mapping.ManagedMappingType;
+import org.jspecify.annotations.Nullable;
+
+/** Fetch joins for the to-one associations that Hibernate would load with a query for each row. */
+final class EagerJoins {
+
+  private static final int MAX_DEPTH = 4;
+  private static final int MAX_JOINS = 16;
+
+  /** An entity or embeddable in the query, and the association that led to it. */
+  private record Source(
+      String path, ManagedMappingType type, @Nullable EntityAssociationMapping via, int depth) {}
+
+  private EagerJoins() {}
+
+  /** The HQL to follow {@code from Type e}. */
+  static String of(ManagedMappingType root) {
+    StringBuilder hql = new StringBuilder();
+    int joins = 0;
+    Queue<Source> sources = new ArrayDeque<>();
+    sources.add(new Source("e", root, null, 0));
+    while (!sources.isEmpty()) {
+      Source source = sources.remove();
+      for (int i = 0; i < source.type().getNumberOfAttributeMappings(); i++) {
+        AttributeMapping attribute = source.type().getAttributeMapping(i);
+        String path = source.path() + "." + attribute.getAttributeName();
+        if (attribute instanceof EmbeddableValuedModelPart embedded && !embedded.isVirtual()) {
+          sources.add(
+              new Source(
+                  path, embedded.getEmbeddableTypeDescriptor(), source.via(), source.depth()));
+        } else if (attribute instanceof EntityAssociationMapping association
+            && attribute.getMappedFetchOptions().getTiming() == FetchTiming.IMMEDIATE
+            && !leadsBack(association, source.via())
+            && source.depth() < MAX_DEPTH
+            && joins < MAX_JOINS) {
+          String alias = "j" + joins++;
+          hql.append(" left join fetch ").append(path).append(' ').append(alias);
+          sources.add(
+              new Source(
+                  alias,
+                  association.getAssociatedEntityMappingType(),
+                  association,
+                  source.depth() + 1));
+        }
+      }
+    }
+    return hql.toString();
+  }
+
+  /** Whether the two are the sides of one one-to-one. */
+  private static boolean leadsBack(
+      EntityAssociationMapping association, @Nullable EntityAssociationMapping via) {
+    if (via == null || via.getSideNature() == association.getSideNature()) {
+      return false;
+    }
+    ForeignKeyDescriptor key = association.getForeignKeyDescriptor();
+    return key.getAssociationKey().equals(via.getForeignKeyDescriptor().getAssociationKey());
+  }
+}

@@ -1,0 +1,264 @@
+package dev.holdfast.spring.jpa;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.hibernate.LockMode;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.ComponentType;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges one entity with its row. Each attribute has three values: {@code loaded} when the session
+ * last read or wrote it, {@code current} in the entity, and {@code stored} in the database.
+ */
+final class EntityMerge {
+
+  private final ManagedEntity entity;
+  private final EntityPersister persister;
+  private final Values values;
+  private final Type[] types;
+  private final Object[] current;
+  private final Object[] loaded;
+  private final Object[] stored;
+
+  /** Null if the row is deleted. */
+  private final @Nullable EntityEntry row;
+
+  private final BitSet stale = new BitSet();
+  private final List<CollectionMerge> collections = new ArrayList<>();
+  private boolean dirty;
+
+  /** Decides what to do, and changes nothing yet. */
+  EntityMerge(ManagedEntity entity, StoredState state, Values values, Arguments arguments)
+      throws Conflict {
+    this.entity = entity;
+    this.values = values;
+    persister = entity.persister;
+    types = persister.getPropertyTypes();
+    current = persister.getValues(entity.instance);
+    // A read-only entity has no loaded state, and no changes that would be written.
+    loaded = entity.entry.getLoadedState() == null ? current : entity.entry.getLoadedState();
+    row = state.entry(entity);
+    stored = row == null ? loaded : state.attributes(entity, row, loaded);
+    for (ManagedCollection collection : entity.collections) {
+      collections.add(new CollectionMerge(collection, values));
+    }
+    if (row == null) {
+      checkDeletion(arguments);
+      return;
+    }
+    checkVersion(row);
+    if (!entity.isRemoved()) {
+      findStaleAttributes();
+      for (CollectionMerge collection : collections) {
+        collection.plan(state, arguments);
+      }
+      dirty = isStale() && hasChangedAttributes();
+    }
+  }
+
+  private void checkDeletion(Arguments arguments) throws Conflict {
+    if (entity.isRemoved()
+        || hasChangedAttributes()
+        || checksVersionAtCommit()
+        || collections.stream().anyMatch(CollectionMerge::isChangedByCaller)) {
+      throw entity.conflict("has unflushed changes, but its row has been deleted");
+    }
+    if (arguments.include(entity.instance)) {
+      // Once it is detached, the method's changes to it would be dropped without an error.
+      throw entity.conflict("is an argument, but its row has been deleted");
+    }
+  }
+
+  private void checkVersion(EntityEntry row) throws Conflict {
+    Object version = entity.entry.getVersion();
+    if (versionDiffers(row)
+        && !Rounding.explains(version, row.getVersion())
+        && (entity.isRemoved()
+            || hasChangedAttributes()
+            || checksVersionAtCommit()
+            || collections.stream().anyMatch(CollectionMerge::incrementsVersion))) {
+      throw entity.conflict(
+          (checksVersionAtCommit() ? "is locked optimistically" : "has unflushed changes")
+              + " at version "
+              + version
+              + ", but the database has version "
+              + row.getVersion());
+    }
+  }
+
+  private boolean versionDiffers(EntityEntry row) {
+    return persister.isVersioned()
+        && !values.same(persister.getVersionType(), entity.entry.getVersion(), row.getVersion());
+  }
+
+  private boolean checksVersionAtCommit() {
+    LockMode mode = entity.entry.getLockMode();
+    return mode == LockMode.OPTIMISTIC || mode == LockMode.OPTIMISTIC_FORCE_INCREMENT;
+  }
+
+  private boolean hasChangedAttributes() {
+    for (int i = 0; i < types.length; i++) {
+      if (isMerged(i)
+          && isWritten(i)
+          && (Values.isUnfetched(loaded[i]) || !values.same(types[i], loaded[i], current[i]))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** False for collections, unloaded lazy attributes, and those that Hibernate has made up. */
+  private boolean isMerged(int i) {
+    String name = persister.getPropertyNames()[i];
+    return !types[i].isCollectionType()
+        && !Values.isUnfetched(current[i])
+        && !(name.startsWith("_") && name.endsWith("Backref"))
+        && !(types[i] instanceof ComponentType virtual && virtual.isEmbedded());
+  }
+
+  /** False for formulas, read-only columns and the inverse side of a one-to-one. */
+  private boolean isWritten(int i) {
+    return persister.getPropertyUpdateability()[i];
+  }
+
+  private void findStaleAttributes() throws Conflict {
+    for (int i = 0; i < types.length; i++) {
+      if (!isMerged(i) || Values.isUnfetched(loaded[i])) {
+        continue;
+      }
+      String name = persister.getPropertyNames()[i];
+      boolean differs = !values.same(types[i], loaded[i], stored[i]);
+      if (isWritten(i)) {
+        if (differs) {
+          checkMergeable(name, types[i], loaded[i], current[i], stored[i]);
+        }
+      } else if (Values.isReference(types[i])) {
+        // No flush updates the loaded value for these, so it does not show what is unflushed.
+        if (differs
+            && values.isUnsaved(current[i])
+            && !values.same(types[i], current[i], stored[i])) {
+          throw entity.changedByBoth(name);
+        }
+        differs |= values.isDeleted(current[i]);
+      }
+      stale.set(i, differs);
+    }
+  }
+
+  /** Equal changes conflict too: both may have added 1 to the same balance. */
+  private void checkMergeable(
+      String name,
+      Type type,
+      @Nullable Object loaded,
+      @Nullable Object current,
+      @Nullable Object stored)
+      throws Conflict {
+    if (values.same(type, loaded, current)
+        || values.same(type, loaded, stored)
+        || Rounding.explains(loaded, stored)) {
+      return;
+    }
+    if (!(type instanceof ComponentType embeddable) || !sameClass(loaded, current, stored)) {
+      throw entity.changedByBoth(name);
+    }
+    Object[] loadedParts = Values.parts(embeddable, loaded);
+    Object[] currentParts = Values.parts(embeddable, current);
+    Object[] storedParts = Values.parts(embeddable, stored);
+    for (int i = 0; i < embeddable.getSubtypes().length; i++) {
+      checkMergeable(
+          name + "." + embeddable.getPropertyNames()[i],
+          embeddable.getSubtypes()[i],
+          loadedParts[i],
+          currentParts[i],
+          storedParts[i]);
+    }
+  }
+
+  private static boolean sameClass(
+      @Nullable Object loaded, @Nullable Object current, @Nullable Object stored) {
+    return current != null
+        && stored != null
+        && current.getClass() == stored.getClass()
+        && (loaded == null || loaded.getClass() == current.getClass());
+  }
+
+  private boolean isStale() {
+    return !stale.isEmpty() || collections.stream().anyMatch(CollectionMerge::isStale);
+  }
+
+  void forgetIfDeleted() {
+    if (row == null) {
+      entity.forget();
+    }
+  }
+
+  void applyToAttributes() {
+    if (row == null || stale.isEmpty()) {
+      return;
+    }
+    for (int i = stale.nextSetBit(0); i >= 0; i = stale.nextSetBit(i + 1)) {
+      Object value =
+          isWritten(i)
+              ? merged(types[i], loaded[i], current[i], stored[i], entity.instance)
+              : values.adopt(types[i], stored[i], current[i], entity.instance);
+      entity.set(i, value, values.adopt(types[i], stored[i], loaded[i], entity.instance));
+    }
+    EntityEntry entry = entity.entry;
+    if (versionDiffers(row) && !dirty) {
+      // The only way to set the version. It also notes a write lock, which we do not have.
+      LockMode mode = entry.getLockMode();
+      entry.postUpdate(entity.instance, entry.getLoadedState(), row.getVersion());
+      entry.setLockMode(mode);
+    }
+    entity.evictFromSharedCache();
+  }
+
+  /** An embeddable is replaced, not changed: the application may share it, as a constant. */
+  private @Nullable Object merged(
+      Type type,
+      @Nullable Object loaded,
+      @Nullable Object current,
+      @Nullable Object stored,
+      Object owner) {
+    if (values.same(type, loaded, stored)) {
+      return current;
+    }
+    if (values.same(type, loaded, current)) {
+      return values.adopt(type, stored, current, owner);
+    }
+    if (current == null || !(type instanceof ComponentType embeddable)) {
+      // The stored value differs only by rounding.
+      return current;
+    }
+    Object copy = values.copy(type, current);
+    Object[] loadedParts = Values.parts(embeddable, loaded);
+    Object[] parts = Values.parts(embeddable, current);
+    Object[] storedParts = Values.parts(embeddable, stored);
+    for (int i = 0; i < embeddable.getSubtypes().length; i++) {
+      parts[i] =
+          merged(embeddable.getSubtypes()[i], loadedParts[i], parts[i], storedParts[i], copy);
+    }
+    return embeddable.replacePropertyValues(copy, parts, entity.session);
+  }
+
+  void applyToCollections() {
+    if (row != null) {
+      collections.forEach(CollectionMerge::apply);
+    }
+  }
+
+  /** Lets {@code @PostLoad} derive its fields again, unless it could undo unflushed changes. */
+  void notifyListeners() {
+    if (isStale()
+        && !dirty
+        // For these lock modes, the event would check or increment the version once more.
+        && !checksVersionAtCommit()
+        && entity.entry.getLockMode() != LockMode.PESSIMISTIC_FORCE_INCREMENT) {
+      entity.firePostLoad();
+    }
+  }
+}

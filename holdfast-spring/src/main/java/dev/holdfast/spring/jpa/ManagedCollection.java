@@ -1,0 +1,111 @@
+package dev.holdfast.spring.jpa;
+
+import java.util.IdentityHashMap;
+import java.util.List;
+import org.hibernate.cache.spi.access.CollectionDataAccess;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.CollectionEntry;
+import org.hibernate.engine.spi.CollectionKey;
+import org.hibernate.engine.spi.PersistenceContext;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.type.CollectionType;
+import org.hibernate.type.Type;
+
+/**
+ * A collection of the caller's session, with Hibernate's records about it.
+ *
+ * @param owner the entity that it was loaded for
+ * @param instance what the entity's attribute holds, or the holder of an array
+ * @param entry has the snapshot
+ * @param persister its mapping
+ * @param key the foreign key of its rows
+ */
+record ManagedCollection(
+    ManagedEntity owner,
+    PersistentCollection<?> instance,
+    CollectionEntry entry,
+    CollectionPersister persister,
+    Object key) {
+
+  /** Leaves out collections that have never been written. */
+  static void assignToOwners(SessionImplementor session, List<ManagedEntity> entities) {
+    PersistenceContext context = session.getPersistenceContextInternal();
+    if (context.getCollectionEntriesSize() == 0) {
+      return;
+    }
+    IdentityHashMap<Object, ManagedEntity> owners = new IdentityHashMap<>();
+    entities.forEach(entity -> owners.put(entity.instance, entity));
+    context.forEachCollectionEntry(
+        (instance, entry) -> {
+          ManagedEntity owner = owners.get(instance.getOwner());
+          CollectionPersister persister = entry.getLoadedPersister();
+          Object key = entry.getLoadedKey();
+          if (owner != null && persister != null && key != null) {
+            owner.collections.add(new ManagedCollection(owner, instance, entry, persister, key));
+          }
+        },
+        false);
+  }
+
+  /** The attribute's name, after those of the embeddables that contain it. */
+  String path() {
+    String entityName = persister.getOwnerEntityPersister().getEntityName();
+    return persister.getRole().substring(entityName.length() + 1);
+  }
+
+  // Deprecated since 6.0, but still in 7, and the mapping model has no counterpart of a Type.
+  @SuppressWarnings("removal")
+  CollectionType type() {
+    return persister.getCollectionType();
+  }
+
+  @SuppressWarnings("removal") // As above.
+  Type elementType() {
+    return persister.getElementType();
+  }
+
+  @SuppressWarnings("removal") // As above.
+  Type indexType() {
+    return persister.getIndexType();
+  }
+
+  /** Whether a change to it increments its owner's version. */
+  boolean isVersioned() {
+    return persister.isVersioned() && !persister.isInverse();
+  }
+
+  /** Gives the owner a newly loaded collection instead of this one, and returns that. */
+  Object reload() {
+    forget();
+    Object fresh = type().getCollection(key, owner.session, owner.instance, false);
+    owner.replace(instance.getValue(), fresh);
+    if (fresh instanceof PersistentCollection<?> lazy) {
+      lazy.forceInitialization();
+    }
+    return fresh;
+  }
+
+  /** Detaches it, so that a flush does not delete its rows when no entity refers to it. */
+  void forget() {
+    PersistenceContext context = owner.session.getPersistenceContextInternal();
+    if (persister.isArray()) {
+      context.removeCollectionHolder(instance.getValue());
+    }
+    instance.unsetSession(owner.session);
+    context.getBatchFetchQueue().removeBatchLoadableCollection(entry);
+    context.removeCollectionEntry(instance);
+    context.removeCollectionByKey(new CollectionKey(persister, key));
+    evictFromSharedCache();
+  }
+
+  void evictFromSharedCache() {
+    if (persister.hasCache()) {
+      SessionImplementor session = owner.session;
+      CollectionDataAccess cache = persister.getCacheAccessStrategy();
+      cache.evict(
+          cache.generateCacheKey(
+              key, persister, session.getFactory(), session.getTenantIdentifier()));
+    }
+  }
+}

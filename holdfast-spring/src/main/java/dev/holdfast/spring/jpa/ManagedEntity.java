@@ -1,0 +1,144 @@
+package dev.holdfast.spring.jpa;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.hibernate.cache.spi.access.EntityDataAccess;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.PersistenceContext;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.engine.spi.Status;
+import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.PostLoadEvent;
+import org.hibernate.event.spi.PostLoadEventListener;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.ComponentType;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
+
+/** An entity of the caller's session, with Hibernate's records about it. */
+final class ManagedEntity {
+
+  final SessionImplementor session;
+  final Object instance;
+  final EntityEntry entry;
+  final EntityPersister persister;
+  final List<ManagedCollection> collections = new ArrayList<>();
+
+  ManagedEntity(SessionImplementor session, Object instance, EntityEntry entry) {
+    this.session = session;
+    this.instance = instance;
+    this.entry = entry;
+    this.persister = entry.getPersister();
+  }
+
+  /** Whether the caller has removed it, and not yet flushed. */
+  boolean isRemoved() {
+    return entry.getStatus() == Status.DELETED;
+  }
+
+  Conflict conflict(String what) {
+    return new Conflict(persister.getEntityName(), entry.getId(), what);
+  }
+
+  Conflict changedByBoth(String attribute) {
+    return conflict(
+        "has an unflushed change to '"
+            + attribute
+            + "', which has also changed in the database since it was loaded");
+  }
+
+  /** Sets an attribute, and the value that the next flush compares it with. */
+  void set(int attribute, @Nullable Object value, @Nullable Object loaded) {
+    persister.setValue(instance, attribute, value);
+    Object[] loadedState = entry.getLoadedState();
+    if (loadedState != null) {
+      loadedState[attribute] = loaded;
+    }
+  }
+
+  /** Whether an attribute, or one of an embeddable, is this very collection. */
+  boolean holds(Object collection) {
+    return holds(persister.getPropertyTypes(), persister.getValues(instance), collection);
+  }
+
+  boolean heldWhenLoaded(Object collection) {
+    Object[] loadedState = entry.getLoadedState();
+    return loadedState != null && holds(persister.getPropertyTypes(), loadedState, collection);
+  }
+
+  private static boolean holds(Type[] types, Object[] values, Object collection) {
+    for (int i = 0; i < types.length; i++) {
+      if (values[i] == collection
+          || (types[i] instanceof ComponentType embeddable
+              && Values.isPresent(values[i])
+              && holds(
+                  embeddable.getSubtypes(), embeddable.getPropertyValues(values[i]), collection))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Puts one collection in the place of another, without making the entity dirty. */
+  void replace(Object collection, Object replacement) {
+    Type[] types = persister.getPropertyTypes();
+    Object[] values = persister.getValues(instance);
+    int attribute = replace(types, values, collection, replacement);
+    if (attribute >= 0) {
+      persister.setValue(instance, attribute, values[attribute]);
+    }
+    if (entry.getLoadedState() != null) {
+      replace(types, entry.getLoadedState(), collection, replacement);
+    }
+  }
+
+  private int replace(Type[] types, Object[] values, Object collection, Object replacement) {
+    for (int i = 0; i < types.length; i++) {
+      if (values[i] == collection) {
+        values[i] = replacement;
+        return i;
+      }
+      if (types[i] instanceof ComponentType embeddable && Values.isPresent(values[i])) {
+        Object[] parts = embeddable.getPropertyValues(values[i]);
+        if (replace(embeddable.getSubtypes(), parts, collection, replacement) >= 0) {
+          values[i] = embeddable.replacePropertyValues(values[i], parts, session);
+          return i;
+        }
+      }
+    }
+    return -1;
+  }
+
+  /** Detaches it alone: {@code detach} would cascade to children whose rows still exist. */
+  void forget() {
+    collections.forEach(ManagedCollection::forget);
+    PersistenceContext context = session.getPersistenceContextInternal();
+    context.removeEntityHolder(entry.getEntityKey());
+    context.removeEntry(instance);
+    evictFromSharedCache();
+  }
+
+  /** The second-level cache may be where the stale state came from. */
+  void evictFromSharedCache() {
+    if (persister.canWriteToCache()) {
+      EntityDataAccess cache = persister.getCacheAccessStrategy();
+      cache.evict(
+          cache.generateCacheKey(
+              entry.getId(), persister, session.getFactory(), session.getTenantIdentifier()));
+    }
+  }
+
+  void firePostLoad() {
+    PostLoadEvent event =
+        new PostLoadEvent(session.asEventSource())
+            .setEntity(instance)
+            .setId(entry.getId())
+            .setPersister(persister);
+    session
+        .getFactory()
+        .getEventEngine()
+        .getListenerRegistry()
+        .getEventListenerGroup(EventType.POST_LOAD)
+        .fireEventOnEachListener(event, PostLoadEventListener::onPostLoad);
+  }
+}

@@ -1,0 +1,54 @@
+package dev.holdfast.spring.jpa;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The session's own connection, in the caller's transaction or else in a short one. PostgreSQL
+ * cannot read a {@code @Lob} without a transaction.
+ */
+final class ReadTransaction implements AutoCloseable {
+
+  private final SessionImplementor session;
+  private final Connection connection;
+  private final boolean autoCommit;
+  private final boolean own;
+
+  ReadTransaction(SessionImplementor session) throws SQLException {
+    this.session = session;
+    connection = session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
+    boolean joined = session.isTransactionInProgress();
+    autoCommit = !joined && connection.getAutoCommit();
+    own = autoCommit || !(joined || TransactionSynchronizationManager.isActualTransactionActive());
+    if (autoCommit) {
+      connection.setAutoCommit(false);
+    } else if (own) {
+      // In a pool without auto-commit, an earlier lazy load has left its snapshot open.
+      connection.rollback();
+    }
+  }
+
+  Connection connection() {
+    return connection;
+  }
+
+  @Override
+  public void close() throws SQLException {
+    try {
+      // A session that does not hold its connection releases it after a load of its own.
+      if (own && !connection.isClosed()) {
+        connection.rollback();
+        if (autoCommit) {
+          connection.setAutoCommit(true);
+        }
+      }
+    } finally {
+      if (!session.isTransactionInProgress()) {
+        // As after any query: releases the connection, if that is how the session is configured.
+        session.getJdbcCoordinator().afterTransaction();
+      }
+    }
+  }
+}

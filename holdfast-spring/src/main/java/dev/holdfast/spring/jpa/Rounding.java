@@ -1,0 +1,81 @@
+package dev.holdfast.spring.jpa;
+
+import static java.time.temporal.ChronoField.NANO_OF_SECOND;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.sql.Blob;
+import java.sql.Clob;
+import java.sql.Timestamp;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.Date;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes differences that need no other writer. A session remembers the value that it wrote,
+ * which its column may have rounded or padded.
+ */
+final class Rounding {
+
+  private Rounding() {}
+
+  static boolean explains(@Nullable Object written, @Nullable Object stored) {
+    if (written instanceof BigDecimal exact && stored instanceof BigDecimal rounded) {
+      return exact.setScale(rounded.scale(), RoundingMode.HALF_UP).compareTo(rounded) == 0;
+    }
+    if (written instanceof String text && stored instanceof String padded) {
+      return padded.stripTrailing().equals(text);
+    }
+    if (written instanceof Blob || written instanceof Clob) {
+      // Two locators are never equal, so a difference means nothing.
+      return stored != null;
+    }
+    Instant exact = instant(written);
+    Instant rounded = instant(stored);
+    if (exact == null || rounded == null) {
+      return false;
+    }
+    Duration error = Duration.between(exact, rounded).abs();
+    for (int unit = 1; unit < 1_000_000_000; ) {
+      unit *= 10;
+      if (rounded.get(NANO_OF_SECOND) % unit == 0
+          && exact.get(NANO_OF_SECOND) % unit != 0
+          && error.compareTo(Duration.ofNanos(unit)) < 0) {
+        return true;
+      }
+    }
+    // The column may not keep the offset.
+    return error.isZero();
+  }
+
+  // Entities may have attributes of the old date types.
+  @SuppressWarnings("JavaUtilDate")
+  private static @Nullable Instant instant(@Nullable Object value) {
+    if (value instanceof Instant instant) {
+      return instant;
+    }
+    if (value instanceof LocalDateTime local) {
+      return local.toInstant(ZoneOffset.UTC);
+    }
+    if (value instanceof LocalTime time) {
+      return time.atDate(LocalDate.EPOCH).toInstant(ZoneOffset.UTC);
+    }
+    if (value instanceof OffsetDateTime offset) {
+      return offset.toInstant();
+    }
+    if (value instanceof ZonedDateTime zoned) {
+      return zoned.toInstant();
+    }
+    if (value instanceof Timestamp timestamp) {
+      return timestamp.toInstant();
+    }
+    return value instanceof Date date ? Instant.ofEpochMilli(date.getTime()) : null;
+  }
+}

@@ -1,0 +1,108 @@
+package dev.holdfast.spring.jpa;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.hibernate.CacheMode;
+import org.hibernate.FlushMode;
+import org.hibernate.Hibernate;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.PersistenceContext;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.engine.spi.Status;
+import org.hibernate.resource.transaction.spi.TransactionStatus;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refreshes one Hibernate session by a three-way merge of what it loaded, what its entities hold
+ * now, and what the database has.
+ *
+ * <p>Hibernate's own refresh would cost a query for each entity, discard unflushed changes, and
+ * cascade to children that are changed or not yet inserted.
+ */
+final class SessionRefresh {
+
+  private SessionRefresh() {}
+
+  static boolean supports(Object provider) {
+    return provider instanceof SessionImplementor;
+  }
+
+  static void refresh(Object provider, @Nullable Object[] arguments) throws Conflict {
+    SessionImplementor session = (SessionImplementor) provider;
+    PersistenceContext context = session.getPersistenceContextInternal();
+    if (context.getNumberOfManagedEntities() == 0 || isBusy(context) || isDoomed(session)) {
+      return;
+    }
+    List<ManagedEntity> entities = entities(session);
+    if (entities.isEmpty()) {
+      return;
+    }
+    FlushMode flushMode = session.getHibernateFlushMode();
+    CacheMode cacheMode = session.getCacheMode();
+    session.setHibernateFlushMode(FlushMode.MANUAL);
+    session.setCacheMode(CacheMode.IGNORE);
+    try (ReadTransaction transaction = new ReadTransaction(session);
+        StoredState stored = new StoredState(session, transaction.connection())) {
+      merge(session, entities, stored, new Arguments(arguments));
+    } catch (SQLException failure) {
+      throw session
+          .getJdbcServices()
+          .getSqlExceptionHelper()
+          .convert(failure, "Could not refresh the persistence context");
+    } finally {
+      session.setHibernateFlushMode(flushMode);
+      session.setCacheMode(cacheMode);
+    }
+  }
+
+  /** Whether the call comes from an entity listener, while Hibernate works on the context. */
+  private static boolean isBusy(PersistenceContext context) {
+    return context.isFlushing() || !context.isLoadFinished() || context.getCascadeLevel() > 0;
+  }
+
+  /** Such a transaction cannot lose an update, and the database may refuse its queries. */
+  private static boolean isDoomed(SessionImplementor session) {
+    return session.isTransactionInProgress()
+        && session.getTransactionCoordinator().getTransactionDriverControl().getStatus()
+            == TransactionStatus.MARKED_ROLLBACK;
+  }
+
+  /** Those that were read from, or written to, the database. */
+  private static List<ManagedEntity> entities(SessionImplementor session) {
+    PersistenceContext context = session.getPersistenceContextInternal();
+    List<ManagedEntity> entities = new ArrayList<>();
+    for (Map.Entry<Object, EntityEntry> managed : context.reentrantSafeEntityEntries()) {
+      EntityEntry entry = managed.getValue();
+      Status status = entry.getStatus();
+      if (entry.isExistsInDatabase()
+          && (status == Status.MANAGED || status == Status.READ_ONLY || status == Status.DELETED)
+          && Hibernate.isInitialized(managed.getKey())) {
+        entities.add(new ManagedEntity(session, managed.getKey(), entry));
+      }
+    }
+    ManagedCollection.assignToOwners(session, entities);
+    return entities;
+  }
+
+  private static void merge(
+      SessionImplementor session,
+      List<ManagedEntity> entities,
+      StoredState stored,
+      Arguments arguments)
+      throws Conflict {
+    stored.read(entities);
+    Values values = new Values(session, stored);
+    // Every conflict is found before anything is changed.
+    List<EntityMerge> merges = new ArrayList<>();
+    for (ManagedEntity entity : entities) {
+      merges.add(new EntityMerge(entity, stored, values, arguments));
+    }
+    merges.forEach(EntityMerge::forgetIfDeleted);
+    merges.forEach(EntityMerge::applyToAttributes);
+    // Sets hash their elements, which must be up to date by now.
+    merges.forEach(EntityMerge::applyToCollections);
+    merges.forEach(EntityMerge::notifyListeners);
+  }
+}

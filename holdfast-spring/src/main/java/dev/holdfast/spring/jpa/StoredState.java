@@ -1,0 +1,223 @@
+package dev.holdfast.spring.jpa;
+
+import jakarta.persistence.EntityManager;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.hibernate.CacheMode;
+import org.hibernate.Filter;
+import org.hibernate.FlushMode;
+import org.hibernate.Hibernate;
+import org.hibernate.SessionBuilder;
+import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.CollectionKey;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.LoadQueryInfluencers;
+import org.hibernate.engine.spi.PersistenceContext;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.persister.entity.EntityPersister;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * What the database has now, as copies in a temporary session on the caller's connection. Takes one
+ * query for each entity type and for each kind of initialized collection.
+ */
+final class StoredState implements AutoCloseable {
+
+  /** Oracle allows no longer list, and SQL Server not many more parameters. */
+  private static final int MAX_PARAMETERS = 1000;
+
+  /** For eager collections of the copies. Hibernate pads these lists to their full length. */
+  private static final int FETCH_BATCH_SIZE = 250;
+
+  /** Hibernate 7 has this in place of {@code LoadQueryInfluencers.getFilterParameterValue}. */
+  private static final @Nullable Method FILTER_PARAMETER =
+      ReflectionUtils.findMethod(Filter.class, "getParameterValue", String.class);
+
+  private final SessionImplementor caller;
+  private final SessionImplementor session;
+  private final PersistenceContext context;
+
+  StoredState(SessionImplementor caller, Connection connection) {
+    this.caller = caller;
+    // Sharing the caller's transaction instead would keep the session open until that ends.
+    SessionBuilder builder = caller.sessionWithOptions();
+    session =
+        (SessionImplementor)
+            builder
+                .connection(connection)
+                .interceptor(caller.getInterceptor())
+                .jdbcTimeZone(caller.getJdbcTimeZone())
+                .autoJoinTransactions(false)
+                .flushMode(FlushMode.MANUAL)
+                .openSession();
+    context = session.getPersistenceContextInternal();
+  }
+
+  void read(List<ManagedEntity> entities) {
+    session.setCacheMode(CacheMode.IGNORE);
+    session.setFetchBatchSize(FETCH_BATCH_SIZE);
+    // Only then are the copies' states kept as they were before their @PostLoad methods.
+    session.setDefaultReadOnly(false);
+    boolean filtered = copyFilters();
+    readEntities(entities);
+    readCollections(entities);
+    if (filtered) {
+      // A row that a filter hides is not deleted.
+      disableFilters();
+      readEntities(entities);
+      copyFilters();
+      readCollections(entities);
+    }
+  }
+
+  /** Null if the row is deleted. */
+  @Nullable EntityEntry entry(ManagedEntity entity) {
+    Object copy = copy(entity.entry.getEntityKey());
+    EntityEntry entry = copy == null ? null : context.getEntry(copy);
+    // The id may have been reused for another class of the hierarchy.
+    return entry != null && entry.getPersister() == entity.persister ? entry : null;
+  }
+
+  /** The attributes of an entity whose row exists, including the lazy ones that it has loaded. */
+  Object[] attributes(ManagedEntity entity, EntityEntry entry, Object[] loaded) {
+    Object copy = context.getEntity(entry.getEntityKey());
+    EntityPersister persister = entity.persister;
+    Object[] state =
+        entry.getLoadedState() == null ? persister.getValues(copy) : entry.getLoadedState().clone();
+    for (int i = 0; i < state.length; i++) {
+      if (Values.isUnfetched(state[i])
+          && !Values.isUnfetched(loaded[i])
+          && !persister.getPropertyTypes()[i].isCollectionType()) {
+        state[i] =
+            ((LazyPropertyInitializer) persister)
+                .initializeLazyProperty(persister.getPropertyNames()[i], copy, session);
+      }
+    }
+    return state;
+  }
+
+  /** The copy of an initialized collection whose owner's row exists. */
+  PersistentCollection<?> collection(ManagedCollection collection) {
+    PersistentCollection<?> copy = find(collection);
+    if (copy == null) {
+      // Bytecode enhancement creates a lazy collection at the first access.
+      Object owner = context.getEntity(collection.owner().entry.getEntityKey());
+      collection.type().getCollection(collection.key(), session, owner, false);
+      copy = context.getCollection(new CollectionKey(collection.persister(), collection.key()));
+    }
+    copy.forceInitialization();
+    return copy;
+  }
+
+  /** Null if the object is not one of the copies. */
+  @Nullable EntityEntry entryOfCopy(Object object) {
+    return context.getEntry(object);
+  }
+
+  /** Whether the row of an entity that was asked for exists. */
+  boolean has(EntityKey key) {
+    return copy(key) != null;
+  }
+
+  private @Nullable Object copy(EntityKey key) {
+    Object copy = context.getEntity(key);
+    return copy != null && Hibernate.isInitialized(copy) ? copy : null;
+  }
+
+  private @Nullable PersistentCollection<?> find(ManagedCollection collection) {
+    return context.getCollection(new CollectionKey(collection.persister(), collection.key()));
+  }
+
+  private void readEntities(List<ManagedEntity> entities) {
+    Map<EntityPersister, List<ManagedEntity>> types = new LinkedHashMap<>();
+    for (ManagedEntity entity : entities) {
+      types.computeIfAbsent(entity.persister, type -> new ArrayList<>()).add(entity);
+    }
+    types.forEach(
+        (type, ofType) -> {
+          // Some came with an earlier type.
+          ofType.removeIf(entity -> has(entity.entry.getEntityKey()));
+          select(type, EagerJoins.of(type), ofType);
+        });
+  }
+
+  private void readCollections(List<ManagedEntity> entities) {
+    Map<String, List<ManagedCollection>> roles = new LinkedHashMap<>();
+    for (ManagedEntity entity : entities) {
+      for (ManagedCollection collection : entity.collections) {
+        if (collection.instance().wasInitialized()
+            && !entity.isRemoved()
+            && entry(entity) != null) {
+          roles
+              .computeIfAbsent(collection.persister().getRole(), role -> new ArrayList<>())
+              .add(collection);
+        }
+      }
+    }
+    for (List<ManagedCollection> role : roles.values()) {
+      ManagedCollection first = role.get(0);
+      select(
+          first.persister().getOwnerEntityPersister(),
+          " left join fetch e." + first.path(),
+          role.stream().filter(it -> !isRead(it)).map(ManagedCollection::owner).toList());
+    }
+  }
+
+  private boolean isRead(ManagedCollection collection) {
+    PersistentCollection<?> copy = find(collection);
+    return copy != null && copy.wasInitialized();
+  }
+
+  private void select(EntityPersister type, String joins, List<ManagedEntity> entities) {
+    String query = "select e from " + type.getEntityName() + " e" + joins + " where id(e) in :ids";
+    List<Object> ids = entities.stream().map(entity -> entity.entry.getId()).toList();
+    int batch = MAX_PARAMETERS / type.getIdentifierMapping().getJdbcTypeCount();
+    EntityManager manager = session;
+    for (int from = 0; from < ids.size(); from += batch) {
+      manager
+          .createQuery(query, Object.class)
+          .setParameter("ids", ids.subList(from, Math.min(ids.size(), from + batch)))
+          .getResultList();
+    }
+  }
+
+  /** Filters decide what the caller's collections contain. Returns whether there are any. */
+  private boolean copyFilters() {
+    disableFilters();
+    LoadQueryInfluencers influencers = caller.getLoadQueryInfluencers();
+    for (String name : influencers.getEnabledFilterNames()) {
+      Filter filter = session.enableFilter(name);
+      for (String parameter : caller.getFactory().getFilterDefinition(name).getParameterNames()) {
+        Object value =
+            FILTER_PARAMETER == null
+                ? influencers.getFilterParameterValue(name + "." + parameter)
+                : ReflectionUtils.invokeMethod(
+                    FILTER_PARAMETER, caller.getEnabledFilter(name), parameter);
+        if (value instanceof Collection<?> list) {
+          filter.setParameterList(parameter, list);
+        } else if (value != null) {
+          filter.setParameter(parameter, value);
+        }
+      }
+    }
+    return influencers.hasEnabledFilters();
+  }
+
+  private void disableFilters() {
+    List.copyOf(session.getLoadQueryInfluencers().getEnabledFilterNames())
+        .forEach(session::disableFilter);
+  }
+
+  @Override
+  public void close() {
+    session.close();
+  }
+}

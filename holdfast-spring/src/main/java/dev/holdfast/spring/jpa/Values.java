@@ -1,0 +1,207 @@
+package dev.holdfast.spring.jpa;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.hibernate.Hibernate;
+import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.property.access.spi.PropertyAccess;
+import org.hibernate.proxy.HibernateProxy;
+import org.hibernate.proxy.LazyInitializer;
+import org.hibernate.type.ComponentType;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares values of the caller's session with those of the stored copies, and carries them over.
+ * Never relies on {@code equals} of entities or embeddables, and loads nothing to compare.
+ */
+final class Values {
+
+  private final SessionImplementor session;
+  private final StoredState stored;
+
+  Values(SessionImplementor session, StoredState stored) {
+    this.session = session;
+    this.stored = stored;
+  }
+
+  /** Whether it stands for a lazy attribute of an enhanced entity that has not been loaded. */
+  static boolean isUnfetched(@Nullable Object value) {
+    return value == LazyPropertyInitializer.UNFETCHED_PROPERTY;
+  }
+
+  static boolean isPresent(@Nullable Object value) {
+    return value != null && !isUnfetched(value);
+  }
+
+  static boolean isReference(Type type) {
+    return type.isEntityType() || type.isAnyType();
+  }
+
+  /** Collections count as the same: they are merged separately. */
+  boolean same(Type type, @Nullable Object one, @Nullable Object other) {
+    return one == other || Objects.equals(comparable(type, one), comparable(type, other));
+  }
+
+  /** An object that equals that of another value if both are stored alike. */
+  @Nullable Object comparable(Type type, @Nullable Object value) {
+    if (type instanceof ComponentType embeddable) {
+      // An embeddable whose columns are all null is loaded as null.
+      List<@Nullable Object> parts = new ArrayList<>();
+      Object[] values = parts(embeddable, value);
+      Type[] types = embeddable.getSubtypes();
+      for (int i = 0; i < types.length; i++) {
+        parts.add(comparable(types[i], values[i]));
+      }
+      if (value == null || parts.stream().allMatch(Objects::isNull)) {
+        return null;
+      }
+      parts.add(value.getClass());
+      return parts;
+    }
+    if (value == null || type.isCollectionType()) {
+      return null;
+    }
+    if (isReference(type)) {
+      EntityKey key = key(value);
+      return key == null ? new Unsaved(value) : key;
+    }
+    return new Basic(type, value, session);
+  }
+
+  /** Null for an entity that has no id yet. */
+  private @Nullable EntityKey key(Object entity) {
+    LazyInitializer proxy = HibernateProxy.extractLazyInitializer(entity);
+    if (proxy != null) {
+      EntityPersister persister =
+          session.getFactory().getMappingMetamodel().getEntityDescriptor(proxy.getEntityName());
+      return session.generateEntityKey(proxy.getInternalIdentifier(), persister);
+    }
+    EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
+    if (entry == null) {
+      entry = stored.entryOfCopy(entity);
+    }
+    if (entry != null) {
+      return entry.getEntityKey();
+    }
+    EntityPersister persister = session.getEntityPersister(null, entity);
+    Object id = persister.getIdentifier(entity, session);
+    return id == null || Boolean.TRUE.equals(persister.isTransient(entity, session))
+        ? null
+        : session.generateEntityKey(id, persister);
+  }
+
+  /** The caller's instance of an entity, without a proxy; null if it has not loaded one. */
+  @Nullable Object managed(@Nullable Object entity) {
+    EntityKey key = entity == null ? null : key(entity);
+    return key == null ? null : session.getPersistenceContextInternal().getEntity(key);
+  }
+
+  /** Whether it is an entity that a flush has yet to insert, directly or by a cascade. */
+  boolean isUnsaved(@Nullable Object entity) {
+    if (entity == null || entity instanceof HibernateProxy || stored.entryOfCopy(entity) != null) {
+      return false;
+    }
+    EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
+    return entry == null || !entry.isExistsInDatabase();
+  }
+
+  /** Whether it is an entity that the caller has loaded and whose row is gone. */
+  boolean isDeleted(@Nullable Object entity) {
+    Object managed = managed(entity);
+    if (managed == null || !Hibernate.isInitialized(managed)) {
+      return false;
+    }
+    EntityEntry entry = session.getPersistenceContextInternal().getEntry(managed);
+    return entry.isExistsInDatabase() && !stored.has(entry.getEntityKey());
+  }
+
+  /**
+   * A stored value as it would be loaded by the caller's session.
+   *
+   * @param replaced the value that it replaces, whose collections it takes over
+   * @param owner what has the attribute
+   */
+  @Nullable Object adopt(
+      Type type, @Nullable Object value, @Nullable Object replaced, Object owner) {
+    if (type.isCollectionType()) {
+      return replaced;
+    }
+    if (value == null) {
+      return null;
+    }
+    if (isReference(type)) {
+      EntityKey key = Objects.requireNonNull(key(value));
+      boolean eager = Hibernate.isInitialized(value);
+      Object entity = session.internalLoad(key.getEntityName(), key.getIdentifier(), eager, false);
+      if (eager) {
+        Hibernate.initialize(entity);
+      }
+      return entity;
+    }
+    Object copy = copy(type, value);
+    if (type instanceof ComponentType embeddable) {
+      Object[] parts = parts(embeddable, value);
+      Object[] replacedParts = parts(embeddable, replaced);
+      Type[] types = embeddable.getSubtypes();
+      for (int i = 0; i < types.length; i++) {
+        parts[i] = adopt(types[i], parts[i], replacedParts[i], copy);
+      }
+      copy = embeddable.replacePropertyValues(copy, parts, session);
+      PropertyAccess parent =
+          embeddable.mappingModelPart().getParentInjectionAttributePropertyAccess();
+      if (parent != null) {
+        Objects.requireNonNull(parent.getSetter()).set(copy, owner);
+      }
+    }
+    return copy;
+  }
+
+  Object copy(Type type, Object value) {
+    return Objects.requireNonNull(type.deepCopy(value, session.getFactory()));
+  }
+
+  static Object[] parts(ComponentType type, @Nullable Object embeddable) {
+    return embeddable == null
+        ? new Object[type.getSubtypes().length]
+        : type.getPropertyValues(embeddable);
+  }
+
+  private record Unsaved(Object entity) {
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Unsaved that && entity == that.entity;
+    }
+
+    @Override
+    public int hashCode() {
+      return System.identityHashCode(entity);
+    }
+  }
+
+  private record Basic(Type type, Object value, SessionImplementor session) {
+    @Override
+    public boolean equals(@Nullable Object other) {
+      if (!(other instanceof Basic that)) {
+        return false;
+      }
+      // Classes that are converted, or stored as JSON, often lack equals.
+      return type.isEqual(value, that.value)
+          || (type.isMutable() && Objects.deepEquals(serialized(), that.serialized()));
+    }
+
+    private @Nullable Object serialized() {
+      return type.disassemble(value, session, null);
+    }
+
+    @Override
+    public int hashCode() {
+      return type.isMutable() ? 0 : type.getHashCode(value);
+    }
+  }
+}
