@@ -1,5 +1,6 @@
 package dev.holdfast.spring;
 
+import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.intercept.ClientShutdown;
 import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockTaker;
@@ -29,6 +30,13 @@ public class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static LockedMethods holdfastLockedMethods(ConfigurableListableBeanFactory factory) {
     return new LockedMethods(factory);
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static DataSourcePostProcessor holdfastDataSourcePostProcessor(
+      ConfigurableListableBeanFactory factory) {
+    return new DataSourcePostProcessor(() -> LockedChecks.findFenced(factory).isPresent());
   }
 
   @Bean

@@ -80,6 +80,15 @@ public final class JdbcGuard {
   }
 
   /**
+   * The name of this guard's table.
+   *
+   * @return the unquoted name, with its schema if one was given
+   */
+  public String table() {
+    return table;
+  }
+
+  /**
    * Creates the table if it does not exist. To use a migration instead, see {@code docs/guards.md}.
    *
    * @param connection with auto-commit on, because some databases commit before DDL

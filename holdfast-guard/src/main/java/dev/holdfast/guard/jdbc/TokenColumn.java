@@ -8,7 +8,6 @@ import java.sql.ResultSetMetaData;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +21,7 @@ final class TokenColumn {
   private static final long FLOAT_MAX = 1L << 24;
   private static final long DOUBLE_MAX = 1L << 53;
 
-  private record Capacity(@Nullable String url, String type, long max) {}
+  private record Capacity(String database, String type, long max) {}
 
   private final String table;
   private final String column;
@@ -37,11 +36,12 @@ final class TokenColumn {
 
   /** Call before writing: with auto-commit a write cannot be undone. */
   void requireFits(Connection connection, long token) throws SQLException {
-    String url = connection.getMetaData().getURL();
+    // On MariaDB and MySQL, which clamp, one URL can serve several databases.
+    String database = connection.getMetaData().getURL() + " " + connection.getCatalog();
     Capacity capacity = cached;
     // A refusal is never cached, so widening the column needs no restart.
-    if (capacity == null || !Objects.equals(capacity.url(), url) || token > capacity.max()) {
-      capacity = lookUp(connection, url);
+    if (capacity == null || !capacity.database().equals(database) || token > capacity.max()) {
+      capacity = lookUp(connection, database);
       cached = capacity;
     }
     if (token > capacity.max()) {
@@ -52,17 +52,17 @@ final class TokenColumn {
     }
   }
 
-  private Capacity lookUp(Connection connection, @Nullable String url) throws SQLException {
+  private Capacity lookUp(Connection connection, String database) throws SQLException {
     String sql = "SELECT " + column + " FROM " + table + " WHERE 1 = 0";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       if ("SQLite".equals(connection.getMetaData().getDatabaseProductName())) {
         // Not executed: after a read, SQLite fails a transaction instead of waiting for a writer.
         String type = typeName(statement.getMetaData());
-        return new Capacity(url, type, maxInSqlite(type));
+        return new Capacity(database, type, maxInSqlite(type));
       }
       try (ResultSet none = statement.executeQuery()) {
         ResultSetMetaData columns = none.getMetaData();
-        return new Capacity(url, typeName(columns), max(columns));
+        return new Capacity(database, typeName(columns), max(columns));
       }
     }
   }

@@ -16,6 +16,8 @@ final class DurationUnits implements SmartInitializingSingleton {
           "holdfast.default-wait",
           "holdfast.shutdown-timeout",
           "holdfast.session.ttl",
+          "holdfast.fencing.max-wait",
+          "holdfast.fencing.idle-timeout",
           "holdfast.redis.min-replicas-timeout");
 
   private final Environment environment;

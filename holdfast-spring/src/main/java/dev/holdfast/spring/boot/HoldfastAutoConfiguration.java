@@ -7,6 +7,7 @@ import dev.holdfast.LockListener;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.FencingSettings;
+import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.boot.StoreChoice.Store;
 import java.time.Duration;
@@ -26,7 +27,11 @@ import org.springframework.core.env.Environment;
 /** Configures a lock client and support for {@code @Locked} methods. */
 @AutoConfiguration
 @ConditionalOnProperty(prefix = "holdfast", name = "enabled", matchIfMissing = true)
-@EnableConfigurationProperties({HoldfastProperties.class, HoldfastJdbcProperties.class})
+@EnableConfigurationProperties({
+  HoldfastProperties.class,
+  HoldfastJdbcProperties.class,
+  HoldfastFencingProperties.class
+})
 @EnableLocked
 public class HoldfastAutoConfiguration {
 
@@ -39,6 +44,19 @@ public class HoldfastAutoConfiguration {
   @ConditionalOnMissingBean
   FencingSettings holdfastFencingSettings(HoldfastJdbcProperties properties) {
     return new FencingSettings(properties.initializeSchema());
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  FencingTimeouts holdfastFencingTimeouts(HoldfastFencingProperties properties) {
+    try {
+      return new FencingTimeouts(properties.maxWait(), properties.idleTimeout());
+    } catch (IllegalArgumentException wrong) {
+      throw new HoldfastConfigurationException(
+          "Invalid holdfast.fencing.max-wait or holdfast.fencing.idle-timeout: "
+              + wrong.getMessage(),
+          "Give it a duration such as 5s.");
+    }
   }
 
   @Bean

@@ -1,18 +1,19 @@
 package dev.holdfast.spring.fence;
 
+import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import javax.sql.DataSource;
-import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The transaction state around a fenced call: the caller's transactions are suspended, and every
- * data source is behind an {@link AutoCommitBarrier}. Confined to the calling thread.
+ * Makes a call the thread's current one, and ensures that none of its transactions outlives it.
+ * Confined to the calling thread.
  */
 final class CallScope implements AutoCloseable {
 
@@ -20,53 +21,73 @@ final class CallScope implements AutoCloseable {
       new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
 
   private final Fence fence;
-  private final Fencing.Databases databases;
-  private final int openBefore;
   private final Deque<Runnable> undo = new ArrayDeque<>();
-  private boolean succeeded;
 
-  CallScope(Fence fence, Fencing.Databases databases) {
+  /** Called by a completion callback, with the finished transaction's connection still bound. */
+  private final boolean inCallback =
+      !TransactionSynchronizationManager.isSynchronizationActive()
+          && TransactionSynchronizationManager.getResourceMap().values().stream()
+              .anyMatch(it -> it instanceof ConnectionHolder && !(it instanceof BoundConnection));
+
+  private boolean returned;
+
+  CallScope(Fence fence) {
     this.fence = fence;
-    this.databases = databases;
-    this.openBefore = fence.open.size();
+    Fence outer = Fence.current();
+    undo.push(() -> Fence.setCurrent(outer));
+    Fence.setCurrent(fence);
   }
 
-  void open() {
-    boolean suspends = TransactionSynchronizationManager.isActualTransactionActive();
-    for (FencedDatabase database : databases.all()) {
-      PlatformTransactionManager manager = database.manager();
-      TransactionStatus empty = manager.getTransaction(NO_TRANSACTION);
-      undo.push(
-          () -> {
-            if (succeeded) {
-              manager.commit(empty);
-            } else {
-              manager.rollback(empty);
-            }
-          });
-    }
-    fence.covered(() -> suspends);
-    AutoCommitBarrier.restoreAfterTransactions(fence);
-    for (DataSource source : databases.sources()) {
-      if (AutoCommitBarrier.install(source, fence)) {
-        undo.push(() -> AutoCommitBarrier.remove(source));
+  /** Has work to do only for data sources that the application can use without their proxy. */
+  void open(int propagation) {
+    for (FencedManager manager : fence.setup.managers()) {
+      if (manager.bypassable && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
+        // The method's own suspension would leave no moment to bind a connection.
+        TransactionStatus empty = manager.manager.getTransaction(NO_TRANSACTION);
+        undo.push(() -> manager.manager.commit(empty));
       }
     }
+    for (DataSource source : fence.setup.bypassable()) {
+      BoundConnection bound = BoundConnection.bind(source);
+      if (bound != null) {
+        undo.push(bound::close);
+      }
+    }
+    boolean transactional =
+        propagation == TransactionDefinition.PROPAGATION_REQUIRED
+            || propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
+            || propagation == TransactionDefinition.PROPAGATION_NESTED;
+    try {
+      for (FencedManager manager : fence.setup.managers()) {
+        manager.beforeCall(!transactional && manager == fence.setup.primary());
+      }
+    } catch (SQLException error) {
+      throw Fencing.translate("Record the fencing token", error);
+    }
   }
 
-  void succeeded() {
-    if (fence.open.size() > openBefore) {
-      throw fence.refusal("it returned with a transaction still open, which was rolled back");
+  void returned() {
+    if (fence.open.stream().anyMatch(open -> open.fence == fence)) {
+      throw fence.refuse(FencedMethod.LEFT_OPEN, null);
     }
-    succeeded = true;
+    fence.returned();
+    returned = true;
   }
 
   @Override
   public void close() {
-    List<FencedTransaction> open = List.copyOf(fence.open);
-    for (int i = open.size() - openBefore - 1; i >= 0; i--) {
-      undo.push(open.get(i)::rollback);
+    for (ConnectionFence connection : List.copyOf(fence.connections)) {
+      undo.push(() -> connection.callEnded(fence, inCallback, returned));
     }
+    fence
+        .open
+        .descendingIterator()
+        .forEachRemaining(
+            open -> {
+              if (open.fence == fence) {
+                undo.push(open::rollback);
+              }
+            });
     unwind();
   }
 

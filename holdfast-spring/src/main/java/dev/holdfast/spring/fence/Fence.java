@@ -1,22 +1,22 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
-import javax.sql.DataSource;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.TransactionException;
@@ -24,117 +24,175 @@ import org.springframework.transaction.TransactionException;
 /** One call of a fenced method and the outcome of its transactions. Confined to its thread. */
 final class Fence {
 
+  /** JDBC work. */
+  @FunctionalInterface
+  interface Sql<T> {
+    T run() throws SQLException;
+  }
+
+  /** JDBC work without a result. */
+  @FunctionalInterface
+  interface Action {
+    void run() throws SQLException;
+  }
+
+  private static final ThreadLocal<@Nullable Fence> CURRENT = new ThreadLocal<>();
+
   final Lease lease;
   final boolean exclusive;
+  final Fencing.Setup setup;
+
+  /** The longest wait for a guard row or a replica. */
+  final Duration maxWait;
 
   /** This call and the fenced calls that enclose it, outermost first: the order of locking. */
   final List<Fence> chain;
 
-  /** The thread's unfinished transactions, innermost first. Shared by the chain. */
-  final Deque<FencedTransaction> open;
+  /** The open connections that have run a statement in the outermost call. Shared by the chain. */
+  final Set<ConnectionFence> connections;
 
-  /** Where a check of this token has been committed, so that no earlier holder can still write. */
-  final Set<DataSource> claimed = new HashSet<>();
+  /** The unfinished Spring transactions, innermost first. Shared by the chain. */
+  final Deque<FencedManager.Open> open;
+
+  /** The guard row as this call last saw it in a writable database. */
+  GuardTable.@Nullable Row recorded;
 
   private final String where;
   private final String store;
-  private boolean begun;
-  private boolean uncovered;
-  private boolean gap;
+  private boolean reachedCommit;
   private boolean mayHaveCommitted;
   private @Nullable RuntimeException rejection;
 
-  Fence(String where, Lease lease, String store, boolean exclusive, @Nullable Fence outer) {
+  Fence(
+      String where,
+      Lease lease,
+      String store,
+      boolean exclusive,
+      Duration maxWait,
+      Fencing.Setup setup) {
+    Fence outer = current();
     this.where = where;
     this.lease = lease;
     this.store = store;
     this.exclusive = exclusive;
+    this.maxWait = maxWait;
+    this.setup = setup;
+    this.connections = outer == null ? new LinkedHashSet<>() : outer.connections;
     this.open = outer == null ? new ArrayDeque<>() : outer.open;
     this.chain = new ArrayList<>(outer == null ? List.of() : outer.chain);
     chain.add(this);
   }
 
-  void transactionBegun() {
-    begun = true;
+  /** The calling thread's innermost fenced call. */
+  static @Nullable Fence current() {
+    return CURRENT.get();
+  }
+
+  static void setCurrent(@Nullable Fence fence) {
+    CURRENT.set(fence);
+  }
+
+  /** Runs our own SQL, which the connection proxies must not mistake for the application's. */
+  static <T> T unfenced(Sql<T> work) throws SQLException {
+    Fence fence = current();
+    setCurrent(null);
+    try {
+      return work.run();
+    } finally {
+      setCurrent(fence);
+    }
+  }
+
+  static void runUnfenced(Action work) throws SQLException {
+    unfenced(
+        () -> {
+          work.run();
+          return true;
+        });
   }
 
   /** Recorded before the commit, because a commit that fails may still have taken effect. */
   void committing() {
-    mayHaveCommitted = true;
+    chain.forEach(fence -> fence.mayHaveCommitted = true);
   }
 
-  void suspended() {
-    uncovered = true;
+  /** The last check of a transaction, whether or not it has written. */
+  void requireLeasesAtCommit() {
+    requireLeases();
+    chain.forEach(fence -> fence.reachedCommit = true);
+  }
+
+  /** Throws unless every lock of the chain is held and none of their calls has been rejected. */
+  void requireLeases() {
+    for (Fence fence : chain) {
+      fence.throwIfRejected();
+      try {
+        fence.lease.requireRemaining(Duration.ZERO);
+      } catch (LockLostException lost) {
+        throw fence.reject(lost);
+      }
+    }
+  }
+
+  void throwIfChainRejected() {
+    chain.forEach(Fence::throwIfRejected);
+  }
+
+  private void throwIfRejected() {
+    if (rejection != null) {
+      throw outcome(rejection);
+    }
   }
 
   /**
-   * A new transaction or fenced call takes over from whatever was suspended.
-   *
-   * @param directly whether it did the suspending itself, so that nothing ran in between
+   * Fails the current statement, all later ones and the call itself, because Spring swallows
+   * exceptions in completion callbacks and while it resets a connection.
    */
-  void covered(BooleanSupplier directly) {
-    for (Fence fence : chain) {
-      if (fence.uncovered && !directly.getAsBoolean()) {
-        fence.resumed();
-      }
-      fence.uncovered = false;
+  RuntimeException reject(RuntimeException cause) {
+    if (rejection == null) {
+      rejection = cause;
     }
+    return outcome(rejection);
   }
 
-  void resumed() {
-    if (uncovered) {
-      gap = true;
-      chain.forEach(Fence::committing);
+  /** Rejects the call because it cannot be fenced. */
+  RuntimeException refuse(String reason, @Nullable Throwable cause) {
+    LockedDeclarationException refusal = FencedMethod.refusal(where, reason);
+    if (cause != null) {
+      refusal.initCause(cause);
     }
+    return reject(refusal);
   }
 
-  /** Spring offers no hook to install a barrier for NOT_SUPPORTED, so it is refused afterwards. */
-  void requireNoGap() {
-    if (gap) {
-      throw refusal(
-          "it suspended its transaction (NOT_SUPPORTED), and what ran meanwhile was not checked."
-              + " Move that work out of the transaction");
-    }
+  /** Rejects the call because {@link #maxWait} has passed. */
+  RuntimeException timeOut(String reason) {
+    String message =
+        "%s could not use lock '%s' within %s: %s"
+            .formatted(where, lease.name(), DurationText.of(maxWait), reason);
+    return reject(new LockNotAcquiredException(message, lease.name(), store, null));
   }
 
-  void requireLease() {
-    if (rejection != null) {
-      throw lost(lease.name(), rejection);
-    }
-    try {
-      lease.requireRemaining(Duration.ZERO);
-    } catch (LockLostException lost) {
-      throw reject(lost);
-    }
-  }
-
-  /** Rejects the current transaction and all later ones of this call. */
-  HoldfastException reject(RuntimeException cause) {
-    rejection = cause;
-    return lost(lease.name(), cause);
+  private RuntimeException outcome(RuntimeException cause) {
+    boolean unchanged =
+        cause instanceof LockedDeclarationException
+            || cause instanceof DataAccessException
+            || (cause instanceof LockNotAcquiredException && !chain.get(0).mayHaveCommitted);
+    return unchanged ? cause : lost(lease.name(), cause);
   }
 
   /** Judged by the outermost call, whose caller may be the one that retries. */
-  private HoldfastException lost(String lockName, Throwable cause) {
+  private RuntimeException lost(String lockName, Throwable cause) {
     return chain.get(0).mayHaveCommitted
         ? new PartialCommitException(where, lockName, store, cause)
         : new FencedRollbackException(where, lockName, store, cause);
   }
 
-  LockedDeclarationException refusal(String reason) {
-    return FencedMethod.refusal(where, reason);
-  }
-
   /** The method has returned. That counts as success only if it has not swallowed a rejection. */
   void returned() {
-    if (rejection != null) {
-      throw lost(lease.name(), rejection);
-    }
-    requireNoGap();
-    if (!begun) {
-      throw refusal(
-          "it returned without beginning a transaction, so nothing it did was checked. Add"
-              + " @Transactional, or use a TransactionTemplate on every path");
+    throwIfRejected();
+    if (!reachedCommit && !mayHaveCommitted) {
+      // Nothing else would report that the method ran without its lock.
+      requireLeases();
     }
   }
 
@@ -143,20 +201,30 @@ final class Fence {
     if (failure instanceof FencedRollbackException inner && mayHaveCommitted) {
       return lost(inner.lockName(), Objects.requireNonNull(inner.getCause()));
     }
-    // To the caller this exception would mean that the method has not run.
+    // To the caller this exception would mean that nothing was committed.
     if (failure instanceof LockNotAcquiredException busy && mayHaveCommitted) {
       return lost(busy.lockName(), busy);
     }
-    if (failure instanceof DataAccessException || failure instanceof TransactionException) {
-      if (failure.getCause() instanceof LockedDeclarationException refusal) {
-        return refusal;
+    if (isFromDataAccess(failure)) {
+      // Frameworks wrap our exception, or replace it with that of a failed rollback.
+      for (Fence fence : chain) {
+        if (fence.rejection != null) {
+          return fence.outcome(fence.rejection);
+        }
       }
-      // A database that has ended a paused holder's session also fails the rollback, and Spring
-      // then throws that error instead of ours.
-      if (rejection != null || (!mayHaveCommitted && !lease.isHeld())) {
+      // The database may have ended the session of a paused holder.
+      if (!mayHaveCommitted && !lease.isHeld()) {
         return lost(lease.name(), failure);
       }
     }
     return failure;
+  }
+
+  private static boolean isFromDataAccess(Throwable failure) {
+    return failure instanceof DataAccessException
+        || failure instanceof TransactionException
+        || failure instanceof SQLException
+        || Stream.of("jakarta.persistence.", "org.hibernate.", "org.apache.ibatis.", "org.jooq.")
+            .anyMatch(failure.getClass().getName()::startsWith);
   }
 }

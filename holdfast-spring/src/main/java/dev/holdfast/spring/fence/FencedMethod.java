@@ -3,12 +3,15 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.Lease;
 import dev.holdfast.spring.LockedDeclarationException;
 import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Runs a method so that every transaction it begins on its thread is fenced. Immutable. */
+/** Runs a method so that every commit on its thread is fenced. Immutable. */
 public final class FencedMethod {
 
   /** The method, including its transaction advice. */
@@ -17,6 +20,11 @@ public final class FencedMethod {
     /** Invokes the method. */
     @Nullable Object run() throws Throwable;
   }
+
+  static final String LEFT_OPEN =
+      "it returned with a transaction still open, which was rolled back";
+
+  private static final Duration WAIT_MIN = Duration.ofSeconds(1);
 
   private final Fencing fencing;
   private final String where;
@@ -39,54 +47,76 @@ public final class FencedMethod {
     return new LockedDeclarationException(where + " cannot be fenced: " + reason);
   }
 
-  /** Does at startup what the first call would otherwise do. */
-  public void prepare() {
-    fencing
-        .databases(where)
-        .primary()
-        .ifPresent(database -> database.table().initializeAtStartup());
+  /** False in completion callbacks, although Spring still calls the transaction active there. */
+  static boolean isTransactionOpen() {
+    return TransactionSynchronizationManager.isActualTransactionActive()
+        && TransactionSynchronizationManager.isSynchronizationActive();
   }
 
-  /** Refuses to join the caller's transaction. */
+  /** Does at startup what the first call would otherwise do. */
+  public void prepare() {
+    fencing.prepare(where);
+  }
+
+  /** Refuses to join the caller's transaction, unless it is a test's. */
   public void checkCaller() {
-    if (TransactionSynchronizationManager.isActualTransactionActive()
-        && propagation != TransactionDefinition.PROPAGATION_REQUIRES_NEW
-        && propagation != TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
+    if (joinsCaller() && !fencing.setup(where).tests().isActive()) {
       throw refusal(
           where,
           "its caller's transaction is already open, so it may have read stale data and would"
-              + " commit after the call. Call the method outside the transaction, or declare it"
-              + " @Transactional(propagation = REQUIRES_NEW)");
+              + " commit after the lock's release. Acquire the lock around that transaction. In a"
+              + " @Transactional test, add holdfast-spring-boot-starter-test");
+    }
+    // JPA would join the finished transaction, and never write the method's changes.
+    if (!TransactionSynchronizationManager.isSynchronizationActive()
+        && (propagation == TransactionDefinition.PROPAGATION_REQUIRED
+            || propagation == TransactionDefinition.PROPAGATION_MANDATORY)
+        && fencing.setup(where).managers().stream()
+            .anyMatch(it -> it.jpa && Jpa.isInTransaction(it.manager))) {
+      throw refusal(
+          where,
+          "it is called after its caller's JPA transaction has completed, and would join it."
+              + " Declare it @Transactional(propagation = REQUIRES_NEW)");
     }
   }
 
+  private boolean joinsCaller() {
+    return isTransactionOpen()
+        && propagation != TransactionDefinition.PROPAGATION_REQUIRES_NEW
+        && propagation != TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+  }
+
+  /** Whether an enclosing call on this thread already fences that lease. */
+  public static boolean isFenced(Lease lease, boolean exclusive) {
+    Fence outer = Fence.current();
+    return outer != null
+        && outer.chain.stream().anyMatch(it -> it.lease == lease && (it.exclusive || !exclusive));
+  }
+
   /** Runs the body under a lease that the calling thread holds. */
-  public @Nullable Object run(Lease lease, String store, boolean exclusive, Body body)
-      throws Throwable {
-    Fence outer = fencing.current();
-    if (outer != null
-        && outer.chain.stream().anyMatch(it -> it.lease == lease && (it.exclusive || !exclusive))) {
+  public @Nullable Object run(
+      Lease lease, String store, boolean exclusive, Duration waitFor, Body body) throws Throwable {
+    if (isFenced(lease, exclusive)) {
       return body.run();
     }
     checkCaller();
-    Fencing.Databases databases = fencing.databases(where);
-    Fence fence = new Fence(where, lease, store, exclusive, outer);
-    fencing.setCurrent(fence);
-    try (CallScope scope = new CallScope(fence, databases)) {
-      scope.open();
-      if (propagation != TransactionDefinition.PROPAGATION_REQUIRED
-          && propagation != TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
-        // JPA queries outside a transaction bypass the barrier, so shut out earlier holders now.
-        databases.primary().filter(FencedDatabase::usesJpa).ifPresent(it -> it.claim(fence));
-      }
+    if (joinsCaller()) {
+      // The test decides the outcome of its transaction, after the lock's release.
+      return body.run();
+    }
+    Fencing.Setup setup = fencing.setup(where);
+    // A commit in progress is worth a short wait even if the lock itself is not.
+    Duration wait =
+        Collections.min(
+            List.of(setup.timeouts().maxWait(), Collections.max(List.of(waitFor, WAIT_MIN))));
+    Fence fence = new Fence(where, lease, store, exclusive, wait, setup);
+    try (CallScope scope = new CallScope(fence)) {
+      scope.open(propagation);
       Object result = body.run();
-      fence.returned();
-      scope.succeeded();
+      scope.returned();
       return result;
     } catch (Throwable failure) {
       throw fence.failed(failure);
-    } finally {
-      fencing.setCurrent(outer);
     }
   }
 }

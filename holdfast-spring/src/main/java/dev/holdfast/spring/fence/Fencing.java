@@ -3,26 +3,33 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
+import dev.holdfast.spring.FencingTimeouts;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
-import org.springframework.util.ClassUtils;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * Attaches fencing to an application's transaction managers. Created for the first fenced method,
@@ -30,81 +37,149 @@ import org.springframework.util.ClassUtils;
  */
 public final class Fencing {
 
-  private static final boolean JPA =
-      ClassUtils.isPresent(
-              "org.springframework.orm.jpa.JpaTransactionManager", Fencing.class.getClassLoader())
-          && ClassUtils.isPresent(
-              "jakarta.persistence.EntityManager", Fencing.class.getClassLoader());
+  static final String PROXY_ADVICE =
+      "Declare the data source as a bean of a class that is not final, and give the @Bean methods"
+          + " of fenced services their class as the return type";
+
+  private static final Logger LOGGER = System.getLogger(Fencing.class.getName());
 
   /**
    * What the application has.
    *
-   * @param all one for each JDBC or JPA transaction manager
-   * @param primary that of the only or primary manager
-   * @param sources every data source, with or without a manager
+   * @param managers the JDBC and JPA transaction managers, with the primary one last
+   * @param primary the only or primary manager
+   * @param bypassable proxies of the data sources that the application can use without them
    */
-  record Databases(
-      List<FencedDatabase> all, Optional<FencedDatabase> primary, Set<DataSource> sources) {}
+  record Setup(
+      List<FencedManager> managers,
+      @Nullable FencedManager primary,
+      List<DataSource> bypassable,
+      CommitCheck check,
+      FencingTimeouts timeouts,
+      TestTransactions tests) {
+
+    List<DataSource> sources() {
+      return managers.stream().map(it -> it.source).distinct().toList();
+    }
+
+    SqlDialect.Reset limitIdleTime(Connection connection) throws SQLException {
+      SqlDialect dialect = timeouts.idleTimeout().isZero() ? null : SqlDialect.of(connection);
+      return dialect == null
+          ? SqlDialect.NOTHING
+          : dialect.limitIdleTime(connection, timeouts.idleTimeout());
+    }
+  }
 
   private final ListableBeanFactory beans;
-
-  // Per application context: each has listeners of its own, which must see only its calls.
-  @SuppressWarnings("ThreadLocalUsage")
-  private final ThreadLocal<@Nullable Fence> current = new ThreadLocal<>();
+  private final AtomicBoolean prepared = new AtomicBoolean();
 
   // Written once, under this object's monitor.
-  private volatile @Nullable Databases databases;
+  private volatile @Nullable Setup setup;
 
   /** Looks up no beans yet. */
   public Fencing(ListableBeanFactory beans) {
     this.beans = beans;
   }
 
-  /** The calling thread's innermost fenced call. */
-  @Nullable Fence current() {
-    return current.get();
+  /** Never a {@code TransactionException}. */
+  static DataAccessException translate(String task, SQLException error) {
+    DataAccessException known = new SQLExceptionSubclassTranslator().translate(task, null, error);
+    return known == null ? new UncategorizedSQLException(task, null, error) : known;
   }
 
-  void setCurrent(@Nullable Fence fence) {
-    current.set(fence);
-  }
-
-  Databases databases(String where) {
-    Databases known = databases;
+  Setup setup(String where) {
+    Setup known = setup;
     return known == null ? attach(where) : known;
   }
 
-  private Databases attach(String where) {
+  /** Creates the guard table in the primary database, so that a failure shows at startup. */
+  void prepare(String where) {
+    FencedManager primary = setup(where).primary();
+    InitializeSchema mode = mode();
+    if (primary == null || mode == InitializeSchema.NEVER || prepared.getAndSet(true)) {
+      return;
+    }
+    try (Connection connection = primary.source.getConnection();
+        var unused = GuardTable.autoCommit(connection, true)) {
+      table().create(connection);
+    } catch (SQLException | RuntimeException failure) {
+      // A router throws an unchecked exception if no request has chosen its database.
+      if (mode == InitializeSchema.ALWAYS && failure instanceof SQLException) {
+        throw new DataAccessResourceFailureException(
+            "Could not initialize the guard table (holdfast.jdbc.initialize-schema)", failure);
+      }
+      LOGGER.log(Level.DEBUG, "The first fenced call will initialize the guard table", failure);
+    }
+  }
+
+  private InitializeSchema mode() {
+    FencingSettings settings = beans.getBeanProvider(FencingSettings.class).getIfAvailable();
+    return settings == null ? InitializeSchema.EMBEDDED : settings.initializeSchema();
+  }
+
+  private GuardTable table() {
+    return new GuardTable(
+        beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create), mode());
+  }
+
+  private Setup attach(String where) {
     // Looking up beans may create them, so it happens outside the monitor.
     TransactionManager primary = beans.getBeanProvider(TransactionManager.class).getIfUnique();
-    Map<ConfigurableTransactionManager, TransactionExecutionListener> listeners = new HashMap<>();
-    List<FencedDatabase> all = new ArrayList<>();
-    Set<DataSource> sources = new HashSet<>(singletons(DataSource.class));
-    // Such a wrapper may hand out the connection of its target's transaction.
-    sources.removeIf(DelegatingDataSource.class::isInstance);
-    for (TransactionManager manager : singletons(TransactionManager.class)) {
-      if (manager instanceof ConfigurableTransactionManager configurable) {
-        FencedDatabase database = database(manager);
-        listeners.put(configurable, database == null ? new Unsupported(manager) : database);
-        if (database != null) {
-          all.add(database);
-          sources.add(database.source());
-        }
+    List<FencedManager> managers = new ArrayList<>();
+    for (ConfigurableTransactionManager manager : configurableManagers()) {
+      if (listen(manager) instanceof FencedManager fenced) {
+        managers.add(fenced);
       }
     }
-    if (all.isEmpty()) {
+    if (managers.isEmpty()) {
       throw FencedMethod.refusal(
           where, "the application has no JDBC or JPA transaction manager with a data source");
     }
+    managers.sort(Comparator.comparing(it -> it.manager == primary));
+    Setup created =
+        new Setup(
+            managers,
+            managers.stream().filter(it -> it.manager == primary).findAny().orElse(null),
+            bypassable(managers),
+            table(),
+            beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults),
+            beans.getBeanProvider(TestTransactions.class).getIfAvailable(() -> () -> false));
     synchronized (this) {
-      if (databases == null) {
-        listeners.forEach(Fencing::addListener);
-        databases =
-            new Databases(
-                all, all.stream().filter(it -> it.manager() == primary).findAny(), sources);
+      if (setup == null) {
+        setup = created;
       }
-      return databases;
+      return setup;
     }
+  }
+
+  private List<DataSource> bypassable(List<FencedManager> managers) {
+    Map<Object, DataSource> sources = new LinkedHashMap<>();
+    List<DataSource> candidates = new ArrayList<>();
+    managers.stream().filter(it -> it.bypassable).forEach(it -> candidates.add(it.source));
+    singletons(DataSource.class).stream()
+        .filter(DataSourceProxy::needsProxy)
+        .forEach(candidates::add);
+    for (DataSource source : candidates) {
+      sources.computeIfAbsent(
+          TransactionSynchronizationUtils.unwrapResourceIfNecessary(source),
+          key -> DataSourceProxy.of(source));
+    }
+    for (DataSource source : sources.values()) {
+      LOGGER.log(
+          Level.WARNING,
+          "A data source of {0} has no fencing proxy. Transactions and JdbcTemplate are fenced,"
+              + " but connections taken from it directly are not. {1}",
+          ((FencedDataSource) source).unfenced().getClass(),
+          PROXY_ADVICE);
+    }
+    return List.copyOf(sources.values());
+  }
+
+  private List<ConfigurableTransactionManager> configurableManagers() {
+    return singletons(TransactionManager.class).stream()
+        .filter(ConfigurableTransactionManager.class::isInstance)
+        .map(ConfigurableTransactionManager.class::cast)
+        .toList();
   }
 
   private <T> List<T> singletons(Class<T> type) {
@@ -115,49 +190,40 @@ public final class Fencing {
         .toList();
   }
 
-  private @Nullable FencedDatabase database(TransactionManager manager) {
+  /** Adds our listener, unless another thread or a related application context has. */
+  private static synchronized TransactionExecutionListener listen(
+      ConfigurableTransactionManager manager) {
+    for (TransactionExecutionListener listener : manager.getTransactionExecutionListeners()) {
+      if (listener instanceof FencedManager || listener instanceof Unsupported) {
+        return listener;
+      }
+    }
     DataSource source =
         manager instanceof DataSourceTransactionManager jdbc
             ? jdbc.getDataSource()
-            : JPA ? Jpa.dataSource(manager) : null;
-    if (source == null) {
-      return null;
+            : DataSourcePostProcessor.JPA ? Jpa.dataSource(manager) : null;
+    TransactionExecutionListener listener = new Unsupported(manager.getClass().getName());
+    if (source != null) {
+      FencedManager fenced = new FencedManager((PlatformTransactionManager) manager, source);
+      fenced.proxyConnections();
+      listener = fenced;
     }
-    JdbcGuard guard = beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create);
-    FencingSettings settings =
-        beans
-            .getBeanProvider(FencingSettings.class)
-            .getIfAvailable(() -> new FencingSettings(InitializeSchema.EMBEDDED));
-    return new FencedDatabase(
-        this,
-        (PlatformTransactionManager) manager,
-        source,
-        new GuardTable(source, guard, settings.initializeSchema()));
-  }
-
-  /** Replaces the list, which other threads may be iterating over. */
-  private static void addListener(
-      ConfigurableTransactionManager manager, TransactionExecutionListener listener) {
+    // Replaces the list, which other threads may be iterating over.
     List<TransactionExecutionListener> listeners =
         new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
     listeners.add(listener);
     manager.setTransactionExecutionListeners(listeners);
+    return listener;
   }
 
-  /** Keeps fenced methods away from a manager whose transactions cannot be checked. */
-  private final class Unsupported implements TransactionExecutionListener {
-
-    private final String type;
-
-    Unsupported(TransactionManager manager) {
-      this.type = manager.getClass().getName();
-    }
-
+  /** Keeps fenced methods away from a manager whose commits cannot be checked. */
+  private record Unsupported(String type) implements TransactionExecutionListener {
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-      Fence fence = current();
+      Fence fence = Fence.current();
       if (fence != null) {
-        throw fence.refusal(type + " is not a JDBC or JPA transaction manager with a data source");
+        throw fence.refuse(
+            type + " is not a JDBC or JPA transaction manager with a data source", null);
       }
     }
   }

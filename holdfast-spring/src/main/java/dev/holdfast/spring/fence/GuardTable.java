@@ -3,151 +3,312 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
-import dev.holdfast.spring.LockedDeclarationException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
-import org.springframework.dao.DataAccessResourceFailureException;
-import org.springframework.jdbc.BadSqlGrammarException;
-import org.springframework.jdbc.core.ConnectionCallback;
-import org.springframework.jdbc.core.JdbcTemplate;
+import org.jspecify.annotations.Nullable;
 
-/** The SQL of fencing on one data source. Checks use the calling thread's transaction. */
-final class GuardTable {
+/**
+ * Verifies tokens against the table of a {@link JdbcGuard}. It remembers nothing about a database,
+ * because one data source may lead to several. Immutable.
+ */
+final class GuardTable implements CommitCheck {
 
-  private static final Logger LOGGER = System.getLogger(GuardTable.class.getName());
+  /** A lock's row; {@code checks} is 0 if it is missing. */
+  record Row(long token, long checks, boolean serverIsReadOnly) {}
 
-  private final DataSource source;
-  private final JdbcTemplate jdbc;
+  private static final int ATTEMPTS = 3;
+
   private final JdbcGuard guard;
   private final InitializeSchema mode;
-  private final AtomicBoolean attemptedAtStartup = new AtomicBoolean();
-  // Threads may race to initialize: creating the table is idempotent.
-  private volatile boolean initialized;
 
-  GuardTable(DataSource source, JdbcGuard guard, InitializeSchema mode) {
-    this.source = source;
-    this.jdbc = new JdbcTemplate(source);
+  GuardTable(JdbcGuard guard, InitializeSchema mode) {
     this.guard = guard;
     this.mode = mode;
-    this.initialized = mode == InitializeSchema.NEVER;
   }
 
-  /** An unreachable database fails startup only if the table was explicitly requested. */
-  void initializeAtStartup() {
-    if (attemptedAtStartup.getAndSet(true)) {
-      return;
+  /** Creates the table if the settings say so for this database. Needs auto-commit. */
+  boolean create(Connection connection) throws SQLException {
+    boolean wanted =
+        mode == InitializeSchema.ALWAYS
+            || (mode == InitializeSchema.EMBEDDED
+                && String.valueOf(connection.getMetaData().getURL()).startsWith("jdbc:h2:mem:"));
+    if (wanted) {
+      guard.createTable(connection);
     }
-    try {
-      initialize();
-    } catch (RuntimeException failure) {
-      if (mode == InitializeSchema.ALWAYS) {
-        throw failure;
+    return wanted;
+  }
+
+  @Override
+  public void beforeRouting(Fence fence, DataSource source) throws SQLException {
+    Replicas.recordOn(this, fence, source);
+  }
+
+  @Override
+  public Access admit(Fence fence, Use use) throws SQLException {
+    return admit(fence, use, true);
+  }
+
+  /** Records the tokens if the connection leads to a writable database with the table. */
+  void recordIfWritable(Fence fence, Connection connection, DataSource source) throws SQLException {
+    admit(fence, new Use(connection, source, false, false, false), false);
+  }
+
+  private Access admit(Fence innermost, Use use, boolean willRead) throws SQLException {
+    Connection connection = use.connection();
+    SqlDialect dialect = SqlDialect.of(connection);
+    if (dialect == null) {
+      if (use.writing()) {
+        throw unsupported(innermost, connection);
       }
-      LOGGER.log(Level.DEBUG, "The first fenced call will initialize the guard table", failure);
+      return Access.UNGUARDED;
     }
-  }
-
-  void initialize() {
-    if (initialized) {
-      return;
-    }
-    try (Connection connection = source.getConnection()) {
-      if (mode == InitializeSchema.ALWAYS || url(connection).startsWith("jdbc:h2:mem:")) {
-        boolean autoCommit = connection.getAutoCommit();
-        connection.setAutoCommit(true);
-        try {
-          guard.createTable(connection);
-        } finally {
-          connection.setAutoCommit(autoCommit);
+    // With auto-commit, reading the row takes no lock and leaves no snapshot, at any isolation.
+    try (var unused = autoCommit(connection, true)) {
+      Access access = Access.WRITABLE;
+      for (Fence fence : innermost.chain) {
+        Row row = readOrCreate(fence, dialect, use);
+        if (row == null) {
+          return Access.UNGUARDED;
+        }
+        boolean readOnly = use.routed() || row.serverIsReadOnly();
+        if (!readOnly && fence.exclusive && row.token() == fence.lease.fencingToken()) {
+          fence.recorded = row;
+        } else if (readOnly || !record(fence, dialect, use, row)) {
+          access = Access.READ_ONLY;
+          if (willRead) {
+            Replicas.await(this, fence, use, row, () -> read(fence, dialect, connection));
+          }
         }
       }
-      initialized = true;
-    } catch (SQLException failure) {
-      throw new DataAccessResourceFailureException(
-          "Could not initialize the guard table (holdfast.jdbc.initialize-schema)", failure);
+      return access;
+    } catch (SQLException error) {
+      throw explained(innermost, dialect, connection, error);
     }
   }
 
-  /** Checks the token and locks its row until the transaction ends. */
-  void check(Fence fence) {
+  /** Null if the table is missing, and the statement only reads. */
+  private @Nullable Row readOrCreate(Fence fence, SqlDialect dialect, Use use) throws SQLException {
+    Connection connection = use.connection();
     try {
-      execute(
-          connection -> {
-            try {
-              if (fence.exclusive) {
-                guard.check(connection, fence.lease);
-              } else {
-                guard.checkReader(connection, fence.lease.name(), fence.lease.fencingToken());
-              }
-              return true;
-            } catch (SQLFeatureNotSupportedException unsupported) {
-              throw fence.refusal(String.valueOf(unsupported.getMessage()));
-            }
-          });
-    } catch (StaleTokenException stale) {
-      throw fence.reject(stale);
-    } catch (BadSqlGrammarException missing) {
-      LockedDeclarationException refusal =
-          fence.refusal(
-              "the guard table is missing or not accessible. Create it with a migration, or set"
-                  + " holdfast.jdbc.initialize-schema=always");
-      refusal.initCause(missing);
-      throw refusal;
+      return read(fence, dialect, connection);
+    } catch (SQLException error) {
+      if (!dialect.isMissingTable(error)) {
+        throw error;
+      }
+      if (use.routed() && fence.recorded != null) {
+        // The primary has the table, so this replica lags.
+        return new Row(0, 0, true);
+      }
+      if (tryToCreate(dialect, use, error)) {
+        return read(fence, dialect, connection);
+      }
+      if (use.writing()) {
+        throw error;
+      }
+      return null;
+    }
+  }
+
+  private boolean tryToCreate(SqlDialect dialect, Use use, SQLException missing) {
+    try {
+      if (use.routed() || isReadOnlyPool(use) || dialect.isReadOnlyServer(use.connection())) {
+        return false;
+      }
+      try (var unused = writable(use)) {
+        return create(use.connection());
+      }
+    } catch (SQLException refused) {
+      missing.addSuppressed(refused);
+      return false;
+    }
+  }
+
+  /** The pool has set the read-only flag, as is usual for replicas. */
+  private static boolean isReadOnlyPool(Use use) throws SQLException {
+    return !use.readOnly() && use.connection().isReadOnly();
+  }
+
+  private Row read(Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
+    String sql =
+        "SELECT g.token, g.checks, %s FROM (SELECT 1 AS one) d LEFT JOIN %s g ON g.resource = ?";
+    return query(
+        fence, dialect, connection, sql.formatted(dialect.serverIsReadOnly, guard.table()));
+  }
+
+  /** Waits for a commit in progress, and locks the row without changing it. */
+  private Row lock(Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
+    String sql = "SELECT token, checks, 0 FROM " + guard.table() + " WHERE resource = ?";
+    return query(fence, dialect, connection, sql + dialect.forUpdate());
+  }
+
+  private Row query(Fence fence, SqlDialect dialect, Connection connection, String sql)
+      throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      dialect.bindName(statement, fence.lease.name());
+      try (ResultSet rows = statement.executeQuery()) {
+        Row row =
+            rows.next()
+                ? new Row(rows.getLong(1), rows.getLong(2), rows.getBoolean(3))
+                : new Row(0, 0, false);
+        long token = fence.lease.fencingToken();
+        if (row.token() > token) {
+          throw fence.reject(
+              new StaleTokenException(
+                  fence.lease.name(), "table " + guard.table(), token, row.token()));
+        }
+        return row;
+      }
+    }
+  }
+
+  /** Commits the token in a transaction of its own. False if this connection may not write. */
+  private boolean record(Fence fence, SqlDialect dialect, Use use, Row seen) throws SQLException {
+    Connection connection = use.connection();
+    if (isReadOnlyPool(use)) {
+      return false;
+    }
+    try (var unusedFlag = writable(use);
+        var unusedMode = autoCommit(connection, false)) {
+      for (int attempt = 1; ; attempt++) {
+        try (var unusedIdle = fence.setup.limitIdleTime(connection);
+            SqlDialect.Reset unusedRollback = connection::rollback) {
+          Row row = check(fence, dialect, connection, fence.exclusive || seen.checks() == 0, true);
+          connection.commit();
+          fence.recorded = row;
+          return true;
+        } catch (SQLException error) {
+          if (SqlDialect.isAccessError(error) && !use.writing()) {
+            return false;
+          }
+          if (attempt == ATTEMPTS || !SqlDialect.isConflict(error)) {
+            throw error;
+          }
+        }
+      }
     }
   }
 
   /**
-   * Compares the tokens without locking their rows. That is enough only if the transaction cannot
-   * write, and to a driver JDBC's read-only flag is just a hint.
+   * Compares the token and locks its row until the transaction ends.
+   *
+   * @param update whether to write the row, as {@link JdbcGuard} does
    */
-  void beginReadOnly(Fence innermost) {
-    if (!isH2()) {
-      jdbc.execute("SET TRANSACTION READ ONLY");
+  private Row check(
+      Fence fence, SqlDialect dialect, Connection connection, boolean update, boolean last)
+      throws SQLException {
+    String name = fence.lease.name();
+    long token = fence.lease.fencingToken();
+    try (var unused = dialect.limitLockWait(connection, fence.maxWait, last)) {
+      if (!update) {
+        Row row = lock(fence, dialect, connection);
+        if (row.checks() > 0 && (!fence.exclusive || row.token() == token)) {
+          return row;
+        }
+      }
+      if (fence.exclusive) {
+        guard.check(connection, name, token);
+        return new Row(token, 0, false);
+      }
+      guard.checkReader(connection, name, token);
+      return lock(fence, dialect, connection);
+    } catch (StaleTokenException stale) {
+      throw fence.reject(stale);
+    } catch (SQLException error) {
+      if (dialect.isLockTimeout(error)) {
+        throw fence.timeOut(
+            "another transaction has locked its row in "
+                + guard.table()
+                + ". If that is a paused holder's, holdfast.fencing.idle-timeout ends it");
+      }
+      throw error;
+    }
+  }
+
+  @Override
+  public void admitInTransaction(Fence innermost, Connection connection) throws SQLException {
+    checkAll(innermost, connection, fence -> true, false);
+  }
+
+  /**
+   * Updates the row where it can. Above READ COMMITTED, only a changed row shows a waiting {@link
+   * JdbcGuard} that its snapshot is older than this commit, and replicas show their progress by it.
+   */
+  @Override
+  public void beforeCommit(Fence innermost, Connection connection, Predicate<Fence> hasSnapshot)
+      throws SQLException {
+    checkAll(innermost, connection, fence -> fence.exclusive && !hasSnapshot.test(fence), true);
+  }
+
+  private void checkAll(
+      Fence innermost, Connection connection, Predicate<Fence> update, boolean last)
+      throws SQLException {
+    SqlDialect dialect = SqlDialect.of(connection);
+    if (dialect == null) {
+      throw unsupported(innermost, connection);
     }
     for (Fence fence : innermost.chain) {
-      String name = fence.lease.name();
-      long token = fence.lease.fencingToken();
-      long accepted = execute(connection -> guard.acceptedToken(connection, name).orElse(0));
-      if (accepted > token) {
-        throw fence.reject(new StaleTokenException(name, "the guard table", token, accepted));
+      try {
+        check(fence, dialect, connection, update.test(fence), last);
+      } catch (SQLException error) {
+        if (SqlDialect.isConflict(error) || SqlDialect.isAccessError(error)) {
+          connection.rollback();
+        }
+        if (SqlDialect.isConflict(error)) {
+          // Above READ COMMITTED, this is how a successor's token shows.
+          try (SqlDialect.Reset unused = connection::rollback) {
+            read(fence, dialect, connection);
+          }
+        }
+        throw explained(fence, dialect, connection, error);
       }
     }
   }
 
-  /** H2 has no read-only transactions, but reports whether one has written. */
-  void endReadOnly(Fence fence) {
-    String written =
-        "SELECT CONTAINS_UNCOMMITTED FROM INFORMATION_SCHEMA.SESSIONS WHERE SESSION_ID = SESSION_ID()";
-    if (isH2() && Boolean.TRUE.equals(jdbc.queryForObject(written, Boolean.class))) {
-      throw fence.refusal("it writes in a read-only transaction");
+  private static RuntimeException unsupported(Fence fence, Connection connection)
+      throws SQLException {
+    String product = connection.getMetaData().getDatabaseProductName();
+    return fence.refuse(
+        "it writes to " + product + ", not to PostgreSQL, MariaDB, MySQL, H2 or SQLite", null);
+  }
+
+  private SQLException explained(
+      Fence fence, SqlDialect dialect, Connection connection, SQLException error)
+      throws SQLException {
+    boolean missing = dialect.isMissingTable(error);
+    if (!missing && !SqlDialect.isAccessError(error)) {
+      return error;
     }
+    String advice =
+        !missing
+            ? "is not accessible in %s. Create it with a migration, and grant SELECT, INSERT and"
+                + " UPDATE on it"
+            : mode == InitializeSchema.ALWAYS
+                ? "is missing in %s and could not be created. Create it with a migration"
+                : "is missing in %s. Create it with a migration, or set"
+                    + " holdfast.jdbc.initialize-schema=always";
+    // Not the URL, which may contain a password.
+    String database = "database '" + connection.getCatalog() + "'";
+    throw fence.refuse(
+        "the guard table " + guard.table() + " " + advice.formatted(database), error);
   }
 
-  /** Whether a connection from another data source leads to this same table. */
-  boolean isSharedWith(Connection other) {
-    return execute(
-        connection ->
-            url(connection).equals(url(other))
-                && Objects.equals(connection.getCatalog(), other.getCatalog())
-                && Objects.equals(connection.getSchema(), other.getSchema()));
+  static SqlDialect.Reset autoCommit(Connection connection, boolean on) throws SQLException {
+    if (connection.getAutoCommit() == on) {
+      return SqlDialect.NOTHING;
+    }
+    connection.setAutoCommit(on);
+    return () -> connection.setAutoCommit(!on);
   }
 
-  private boolean isH2() {
-    return execute(connection -> "H2".equals(connection.getMetaData().getDatabaseProductName()));
-  }
-
-  private static String url(Connection connection) throws SQLException {
-    return String.valueOf(connection.getMetaData().getURL()).split("[?;]", 2)[0];
-  }
-
-  /** The template applies the transaction's timeout and translates errors. */
-  private <T> T execute(ConnectionCallback<T> action) {
-    return Objects.requireNonNull(jdbc.execute(action));
+  private static SqlDialect.Reset writable(Use use) throws SQLException {
+    if (!use.readOnly()) {
+      return SqlDialect.NOTHING;
+    }
+    use.connection().setReadOnly(false);
+    return () -> use.connection().setReadOnly(true);
   }
 }

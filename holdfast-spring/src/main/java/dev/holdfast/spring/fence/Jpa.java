@@ -1,27 +1,99 @@
 package dev.holdfast.spring.fence;
 
 import jakarta.persistence.FlushModeType;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.JpaDialect;
 import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Everything that needs spring-orm, which is optional. */
 final class Jpa {
 
+  /** The connection of a transaction, as {@code JdbcTemplate} gets it. */
+  private record FencedHandle(Connection getConnection, ConnectionHandle original)
+      implements ConnectionHandle {}
+
   private Jpa() {}
+
+  /**
+   * Covers a data source that is not a bean. A lazy one is proxied even if no fenced method is
+   * known yet, because it cannot be fenced afterwards.
+   */
+  static void proxyDataSourceOfFactory(Object bean, Supplier<Boolean> hasFencedMethod) {
+    if (bean instanceof LocalContainerEntityManagerFactoryBean factory) {
+      DataSource source = factory.getDataSource();
+      if (source != null
+          && DataSourceProxy.needsProxy(source)
+          && (DataSourceProxy.isLazy(source) || hasFencedMethod.get())) {
+        factory.setDataSource(DataSourceProxy.of(source));
+      }
+    }
+  }
 
   static @Nullable DataSource dataSource(TransactionManager manager) {
     return manager instanceof JpaTransactionManager jpa ? jpa.getDataSource() : null;
   }
 
+  /** Exposes the connections of a manager's transactions through a proxy. */
+  static void proxyExposedConnections(TransactionManager manager, DataSource source) {
+    JpaTransactionManager jpa = (JpaTransactionManager) manager;
+    ProxyFactory factory = new ProxyFactory(jpa.getJpaDialect());
+    factory.addAdvice(
+        (MethodInterceptor)
+            invocation -> {
+              @Nullable Object[] arguments = invocation.getArguments();
+              if (arguments.length > 0 && arguments[0] instanceof FencedHandle handle) {
+                FencedConnection.require(handle.getConnection()).released();
+                arguments[0] = handle.original();
+              }
+              Object result = invocation.proceed();
+              return result instanceof ConnectionHandle handle
+                  ? new FencedHandle(
+                      FencedConnection.create(handle.getConnection(), source), handle)
+                  : result;
+            });
+    jpa.setJpaDialect((JpaDialect) factory.getProxy(JpaDialect.class.getClassLoader()));
+  }
+
+  /** The connection of the persistence context that is bound to the thread, if there is one. */
+  static @Nullable Connection boundConnection(TransactionManager manager) throws SQLException {
+    EntityManagerHolder holder = holder(manager);
+    ConnectionHandle handle =
+        holder == null
+            ? null
+            : ((JpaTransactionManager) manager)
+                .getJpaDialect()
+                .getJdbcConnection(holder.getEntityManager(), false);
+    return handle == null ? null : handle.getConnection();
+  }
+
+  /** Whether a transaction's persistence context is bound to the thread. */
+  static boolean isInTransaction(TransactionManager manager) {
+    EntityManagerHolder holder = holder(manager);
+    return holder != null && holder.isSynchronizedWithTransaction();
+  }
+
   /** False for COMMIT too, which is how JPA reports Hibernate's MANUAL mode. */
   static boolean flushesAutomatically(TransactionManager manager) {
+    EntityManagerHolder holder = holder(manager);
+    return holder != null && holder.getEntityManager().getFlushMode() == FlushModeType.AUTO;
+  }
+
+  private static @Nullable EntityManagerHolder holder(TransactionManager manager) {
     Object factory = ((JpaTransactionManager) manager).getResourceFactory();
     return TransactionSynchronizationManager.getResource(factory)
             instanceof EntityManagerHolder holder
-        && holder.getEntityManager().getFlushMode() == FlushModeType.AUTO;
+        ? holder
+        : null;
   }
 }

@@ -58,7 +58,8 @@ record Call(
 
   /** Goes on under a lease that an outer call has taken. */
   @Nullable Object proceed(Lease lease) throws Throwable {
-    return run(lease, false);
+    // An earlier holder can still commit until a fenced call has recorded the token.
+    return run(lease, method.fenced() != null && !FencedMethod.isFenced(lease, method.exclusive()));
   }
 
   private @Nullable Object run(Lease lease, boolean refresh) throws Throwable {
@@ -68,7 +69,7 @@ record Call(
     FencedMethod fenced = method.fenced();
     return fenced == null
         ? body(refresh)
-        : fenced.run(lease, client.store(), method.exclusive(), () -> body(refresh));
+        : fenced.run(lease, client.store(), method.exclusive(), waitFor, () -> body(refresh));
   }
 
   /** The refresh is a read like the method's own, so it must follow the claim of a token. */

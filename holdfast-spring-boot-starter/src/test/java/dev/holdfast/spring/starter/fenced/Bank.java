@@ -1,16 +1,43 @@
 package dev.holdfast.spring.starter.fenced;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import com.zaxxer.hikari.HikariDataSource;
+import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.EnableLocked;
-import dev.holdfast.spring.FencingSettings;
-import dev.holdfast.spring.FencingSettings.InitializeSchema;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.guard.jdbc.JdbcGuard;
+import dev.holdfast.spring.Locks;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
-import org.jspecify.annotations.Nullable;
-import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
+import org.apache.ibatis.annotations.Param;
+import org.apache.ibatis.annotations.Select;
+import org.apache.ibatis.annotations.Update;
+import org.apache.ibatis.mapping.Environment;
+import org.apache.ibatis.session.Configuration;
+import org.apache.ibatis.session.SqlSessionFactoryBuilder;
+import org.mybatis.spring.SqlSessionTemplate;
+import org.mybatis.spring.transaction.SpringManagedTransactionFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.Banner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -18,64 +45,230 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** An application that keeps account balances through JDBC or Hibernate. */
+/** A Boot application that keeps account balances through JDBC, MyBatis or Hibernate. */
 final class Bank implements AutoCloseable {
 
-  @EnableLocked
+  enum Access {
+    JDBC,
+    MYBATIS,
+    JPA
+  }
+
+  /** What differs from Boot's defaults. */
+  static final class Setup {
+    private final String url;
+    private final Access access;
+    private final List<String> arguments = new ArrayList<>();
+    private final List<Object> beans = new ArrayList<>();
+    private String store = "memory:";
+    private boolean handWired;
+    private UnaryOperator<DataSource> wrapper;
+
+    Setup(String url, Access access) {
+      this.url = url;
+      this.access = access;
+    }
+
+    Setup store(String address) {
+      store = address;
+      return this;
+    }
+
+    Setup with(String... properties) {
+      List.of(properties).forEach(it -> arguments.add("--" + it));
+      return this;
+    }
+
+    Setup beans(Object... more) {
+      beans.addAll(List.of(more));
+      return this;
+    }
+
+    /** Neither the data source nor the JPA factory is a bean, so Holdfast cannot proxy them. */
+    Setup handWired(boolean byHand) {
+      handWired = byHand;
+      return this;
+    }
+
+    /** The application's data source is built around the pool. */
+    Setup wrapped(UnaryOperator<DataSource> around) {
+      wrapper = around;
+      return this;
+    }
+
+    Bank start() {
+      return new Bank(this);
+    }
+  }
+
+  interface Mapper {
+    @Select("SELECT balance FROM account WHERE id = #{id}")
+    int balance(String id);
+
+    @Update("UPDATE account SET balance = #{balance} WHERE id = #{id}")
+    void store(@Param("id") String id, @Param("balance") int balance);
+  }
+
+  @EnableAutoConfiguration
   @EnableAsync
-  @EnableTransactionManagement
+  @Import({Calls.class, Service.Plain.class, Service.Fenced.class})
   static class Application {}
 
-  final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
-  final HikariDataSource pool = new HikariDataSource();
-  final JdbcTemplate jdbc = new JdbcTemplate(pool);
+  static final String TABLE =
+      "CREATE TABLE IF NOT EXISTS account (id VARCHAR(80) PRIMARY KEY, balance INT)";
+
+  final SpyDataSource spy;
+
+  /** Opens connections that the application knows nothing of. */
+  final JdbcTemplate outside;
+
+  final ConfigurableApplicationContext context;
+  final JdbcTemplate jdbc;
   final AbstractPlatformTransactionManager manager;
   final Calls calls;
-  private final @Nullable EntityManager entities;
+  HikariDataSource pool;
+  private final HikariDataSource outsidePool = new HikariDataSource();
+  private final Access access;
+  private final Mapper mapper;
+  private EntityManagerFactory factory;
+  private EntityManager entities;
+  private DataSource source;
 
-  /** {@code more} are further beans. */
-  Bank(String store, String url, boolean jpa, Object... more) {
-    pool.setJdbcUrl(url);
-    pool.setMinimumIdle(0);
-    jdbc.execute("CREATE TABLE IF NOT EXISTS account (id VARCHAR(80) PRIMARY KEY, balance INT)");
-    if (jpa) {
-      var factory = new LocalContainerEntityManagerFactoryBean();
-      factory.setDataSource(pool);
-      factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-      factory.setManagedTypes(PersistenceManagedTypes.of(Account.class.getName()));
-      factory.afterPropertiesSet();
-      context.registerBean(EntityManagerFactory.class, () -> factory.getObject());
-      manager = new JpaTransactionManager(factory.getObject());
-      entities = SharedEntityManagerCreator.createSharedEntityManager(factory.getObject());
-    } else {
-      manager = new JdbcTransactionManager(pool);
-      entities = null;
+  private Bank(Setup setup) {
+    access = setup.access;
+    spy = new SpyDataSource(setup.url);
+    outsidePool.setJdbcUrl(setup.url);
+    outsidePool.setMinimumIdle(0);
+    outside = new JdbcTemplate(outsidePool);
+    outside.execute(TABLE);
+    List<String> arguments = new ArrayList<>(setup.arguments);
+    if (access == Access.JPA && !setup.handWired) {
+      arguments.add("--spring.autoconfigure.exclude=");
     }
-    context.registerBean(
-        PlatformTransactionManager.class, () -> manager, bean -> bean.setPrimary(true));
-    context.registerBean(LockClient.class, () -> LockClient.connect(store));
-    context.registerBean(FencingSettings.class, () -> new FencingSettings(InitializeSchema.ALWAYS));
-    for (int i = 0; i < more.length; i++) {
-      context.getBeanFactory().registerSingleton("more" + i, more[i]);
+    context =
+        new SpringApplicationBuilder(Application.class)
+            .web(WebApplicationType.NONE)
+            .bannerMode(Banner.Mode.OFF)
+            .registerShutdownHook(false)
+            .properties(
+                "holdfast.url=" + setup.store,
+                "holdfast.jdbc.initialize-schema=always",
+                "logging.level.root=warn",
+                "spring.datasource.url=" + setup.url,
+                "spring.datasource.hikari.minimum-idle=0")
+            .initializers(app -> register((GenericApplicationContext) app, setup))
+            .run(arguments.toArray(String[]::new));
+    if (!setup.handWired) {
+      source = context.getBean("dataSource", DataSource.class);
+      factory = access == Access.JPA ? context.getBean(EntityManagerFactory.class) : null;
     }
-    context.register(Application.class, Calls.class);
-    context.refresh();
+    jdbc = new JdbcTemplate(source);
+    manager = context.getBean("transactionManager", AbstractPlatformTransactionManager.class);
     calls = context.getBean(Calls.class);
+    entities =
+        factory == null ? null : SharedEntityManagerCreator.createSharedEntityManager(factory);
+    var mybatis =
+        new Configuration(new Environment("bank", new SpringManagedTransactionFactory(), source));
+    mybatis.addMapper(Mapper.class);
+    mapper =
+        new SqlSessionTemplate(new SqlSessionFactoryBuilder().build(mybatis))
+            .getMapper(Mapper.class);
   }
 
-  void open(String id) {
-    jdbc.update("INSERT INTO account VALUES (?, 0)", id);
+  private void register(GenericApplicationContext app, Setup setup) {
+    PersistenceManagedTypes types = PersistenceManagedTypes.of(Account.class.getName());
+    app.registerBean(PersistenceManagedTypes.class, () -> types);
+    if (setup.handWired || setup.wrapper != null) {
+      pool = new HikariDataSource();
+      pool.setDataSource(spy);
+      pool.setMinimumIdle(0);
+      pool.setMaximumPoolSize(
+          app.getEnvironment()
+              .getProperty("spring.datasource.hikari.maximum-pool-size", Integer.class, 10));
+      source = setup.wrapper == null ? pool : setup.wrapper.apply(pool);
+    }
+    if (setup.handWired) {
+      if (access == Access.JPA) {
+        var builder = new LocalContainerEntityManagerFactoryBean();
+        builder.setDataSource(source);
+        builder.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        builder.setManagedTypes(types);
+        builder.afterPropertiesSet();
+        factory = builder.getObject();
+      }
+      PlatformTransactionManager own =
+          factory == null ? new JdbcTransactionManager(source) : new JpaTransactionManager(factory);
+      app.registerBean("transactionManager", PlatformTransactionManager.class, () -> own);
+    } else if (setup.wrapper != null) {
+      DataSource own = source;
+      app.registerBean("dataSource", DataSource.class, () -> own);
+    } else {
+      app.getBeanFactory()
+          .addBeanPostProcessor(
+              new BeanPostProcessor() {
+                @Override
+                public Object postProcessBeforeInitialization(Object bean, String name) {
+                  if (bean instanceof HikariDataSource boots) {
+                    pool = boots;
+                    pool.setDataSource(spy);
+                  }
+                  return bean;
+                }
+              });
+    }
+    // Registered late, so that Boot still configures its own data source and manager.
+    app.getBeanFactory()
+        .addBeanPostProcessor(
+            new BeanPostProcessor() {
+              @Override
+              public Object postProcessBeforeInitialization(Object bean, String name) {
+                if (bean instanceof Calls) {
+                  for (int i = 0; i < setup.beans.size(); i++) {
+                    app.getBeanFactory().registerSingleton("more" + i, setup.beans.get(i));
+                  }
+                }
+                return bean;
+              }
+            });
+    app.addBeanFactoryPostProcessor(
+        beans -> {
+          beans.getBeanDefinition("transactionManager").setPrimary(true);
+          beans.getBeanDefinition("dataSource").setPrimary(true);
+        });
   }
 
+  String open() {
+    return open(UUID.randomUUID().toString());
+  }
+
+  String open(String id) {
+    outside.update("INSERT INTO account VALUES (?, 0)", id);
+    return id;
+  }
+
+  /** The balance that another connection sees. */
+  int committed(String id) {
+    return outside.queryForObject("SELECT balance FROM account WHERE id = ?", Integer.class, id);
+  }
+
+  /** The balance that the application sees. */
   int balance(String id) {
-    return jdbc.queryForObject("SELECT balance FROM account WHERE id = ?", Integer.class, id);
+    return switch (access) {
+      case JDBC ->
+          jdbc.queryForObject("SELECT balance FROM account WHERE id = ?", Integer.class, id);
+      case MYBATIS -> mapper.balance(id);
+      case JPA -> find(id).balance;
+    };
+  }
+
+  private Account find(String id) {
+    return entities.find(Account.class, id);
   }
 
   void deposit(String id, int amount) {
@@ -84,14 +277,45 @@ final class Bank implements AutoCloseable {
 
   /** Reads, then writes. With JPA the write, and the callback before it, happen at the flush. */
   void deposit(String id, int amount, Runnable beforeWrite) {
-    if (entities == null) {
-      int balance = balance(id);
-      beforeWrite.run();
-      jdbc.update("UPDATE account SET balance = ? WHERE id = ?", balance + amount, id);
-    } else {
-      Account account = entities.find(Account.class, id);
-      account.balance += amount;
+    store(id, balance(id) + amount, beforeWrite);
+  }
+
+  void store(String id, int balance, Runnable beforeWrite) {
+    if (access == Access.JPA) {
+      Account account = find(id);
+      account.balance = balance;
       account.onFlush = beforeWrite;
+      return;
+    }
+    beforeWrite.run();
+    if (access == Access.MYBATIS) {
+      mapper.store(id, balance);
+    } else {
+      jdbc.update("UPDATE account SET balance = ? WHERE id = ?", balance, id);
+    }
+  }
+
+  /** Adds to a balance in one statement of {@code JdbcTemplate}, as listeners often do. */
+  void add(String id, int amount) {
+    jdbc.update("UPDATE account SET balance = balance + ? WHERE id = ?", amount, id);
+  }
+
+  void flush() {
+    if (entities != null) {
+      entities.flush();
+    }
+  }
+
+  /** Does what open-in-view does around a request, and a controller that looks the account up. */
+  void inView(String id, Runnable request) {
+    EntityManager shared = factory.createEntityManager();
+    TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(shared));
+    try {
+      find(id);
+      request.run();
+    } finally {
+      TransactionSynchronizationManager.unbindResource(factory);
+      shared.close();
     }
   }
 
@@ -100,10 +324,63 @@ final class Bank implements AutoCloseable {
   }
 
   void transaction(Propagation propagation, boolean readOnly, Runnable work) {
+    transaction(
+        template -> {
+          template.setPropagationBehavior(propagation.value());
+          template.setReadOnly(readOnly);
+        },
+        work);
+  }
+
+  void transaction(Consumer<TransactionTemplate> settings, Runnable work) {
     TransactionTemplate template = new TransactionTemplate(manager);
-    template.setPropagationBehavior(propagation.value());
-    template.setReadOnly(readOnly);
+    settings.accept(template);
     template.executeWithoutResult(status -> work.run());
+  }
+
+  static Lease lease() {
+    return Locks.currentLease().orElseThrow();
+  }
+
+  /** Takes the current lease away, and waits until its holder knows. */
+  void lose() {
+    Lease lease = lease();
+    try {
+      context
+          .getBean(LockClient.class)
+          .revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+    await().pollInterval(Duration.ofMillis(1)).until(() -> !lease.isHeld());
+  }
+
+  /** A later holder has written, and the current one cannot know, as after a failover. */
+  void overtake(String id) {
+    outside.execute(
+        (Connection connection) -> {
+          connection.setAutoCommit(false);
+          JdbcGuard.create().check(connection, id, Long.MAX_VALUE);
+          connection.commit();
+          return true;
+        });
+  }
+
+  static long accepted(JdbcTemplate database, String id) {
+    return database.execute(
+        (Connection connection) -> JdbcGuard.create().acceptedToken(connection, id).orElse(0));
+  }
+
+  int activeConnections() {
+    return pool.getHikariPoolMXBean() == null
+        ? 0
+        : pool.getHikariPoolMXBean().getActiveConnections();
+  }
+
+  void assertNothingLeaks() {
+    assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+    assertThat(TransactionSynchronizationManager.isSynchronizationActive()).isFalse();
+    assertThat(activeConnections()).isZero();
   }
 
   static void beforeCommit(Runnable work) {
@@ -126,9 +403,26 @@ final class Bank implements AutoCloseable {
         });
   }
 
+  /** Where a {@code @TransactionalEventListener} runs; Spring only logs its exceptions. */
+  static void afterCompletion(Runnable work) {
+    TransactionSynchronizationManager.registerSynchronization(
+        new TransactionSynchronization() {
+          @Override
+          public void afterCompletion(int status) {
+            if (status == STATUS_COMMITTED) {
+              work.run();
+            }
+          }
+        });
+  }
+
   @Override
   public void close() {
     context.close();
     pool.close();
+    outsidePool.close();
+    if (factory != null && factory.isOpen()) {
+      factory.close();
+    }
   }
 }

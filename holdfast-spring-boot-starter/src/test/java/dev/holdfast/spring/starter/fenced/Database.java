@@ -1,12 +1,21 @@
 package dev.holdfast.spring.starter.fenced;
 
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.h2.tools.Server;
+import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -14,15 +23,23 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 enum Database {
   H2,
   POSTGRESQL,
-  MARIADB;
+  MARIADB,
+  MYSQL;
 
   // Guarded by the class.
   private static final Map<Database, String> URLS = new EnumMap<>(Database.class);
 
+  /** Skips the calling test if this is an optional server that was not provided. */
+  Database require() {
+    assumeTrue(
+        this == H2 || DatabaseProgram.valueOf(name()).isAvailable(), "Run by dev/test-servers");
+    return this;
+  }
+
   /** The URL of a new, empty database or schema. */
   String create() {
     String name = "t" + UUID.randomUUID().toString().replace("-", "");
-    String server = server(this);
+    String server = server(require());
     if (this == H2) {
       return server + name + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=120000";
     }
@@ -30,6 +47,28 @@ enum Database {
     return this == POSTGRESQL
         ? server + "&currentSchema=" + name
         : server.replace("/holdfast?", "/" + name + "?");
+  }
+
+  /** Ends a connection's session from outside, and waits until it has ended. */
+  void kill(Connection victim, String url) throws SQLException {
+    List<String> sql =
+        switch (this) {
+          case H2 -> List.of("SELECT SESSION_ID()", "CALL ABORT_SESSION(%d)");
+          case POSTGRESQL -> List.of("", "SELECT pg_terminate_backend(%d, 60000)");
+          case MARIADB, MYSQL -> List.of("SELECT CONNECTION_ID()", "KILL %d");
+        };
+    long id;
+    if (this == POSTGRESQL) {
+      id = victim.unwrap(PGConnection.class).getBackendPID();
+    } else {
+      try (Statement statement = victim.createStatement();
+          ResultSet row = statement.executeQuery(sql.get(0))) {
+        row.next();
+        id = row.getLong(1);
+      }
+    }
+    jdbc(url).execute(sql.get(1).formatted(id));
+    await().pollInterval(Duration.ofMillis(1)).until(() -> !victim.isValid(10));
   }
 
   static JdbcTemplate jdbc(String url) {

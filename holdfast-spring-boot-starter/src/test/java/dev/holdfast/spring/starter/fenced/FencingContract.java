@@ -3,25 +3,29 @@ package dev.holdfast.spring.starter.fenced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.springframework.transaction.annotation.Isolation.READ_COMMITTED;
+import static org.springframework.transaction.annotation.Isolation.REPEATABLE_READ;
+import static org.springframework.transaction.annotation.Isolation.SERIALIZABLE;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
-import dev.holdfast.RevokeMode;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
+import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.PartialCommitException;
+import dev.holdfast.spring.starter.fenced.Bank.Access;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -32,9 +36,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -44,11 +50,11 @@ import org.springframework.transaction.support.TransactionTemplate;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FencingContract {
 
-  private static final JdbcGuard GUARD = JdbcGuard.create();
   private static final Duration LONG = Duration.ofMinutes(1);
 
   private final Database database;
-  private final boolean jpa;
+  private final Access access;
+  private final boolean handWired;
   private String url;
   private Bank bank;
   private Calls calls;
@@ -58,38 +64,45 @@ abstract class FencingContract {
   private PlatformTransactionManager sameDatabase;
   private String id;
 
-  FencingContract(Database database, boolean jpa) {
+  FencingContract(Database database, Access access, boolean handWired) {
     this.database = database;
-    this.jpa = jpa;
+    this.access = access;
+    this.handWired = handWired;
   }
 
   @BeforeAll
   void start() {
     url = database.create();
     second = Database.jdbc(Database.H2.create());
-    unmanaged = Database.jdbc(url);
+    second.execute(Bank.TABLE);
+    unmanaged =
+        new JdbcTemplate(new LazyConnectionDataSourceProxy(new DriverManagerDataSource(url)));
     secondManager = new DataSourceTransactionManager(second.getDataSource());
     sameDatabase = new DataSourceTransactionManager(new DriverManagerDataSource(url));
-    bank = new Bank("memory:", url, jpa, secondManager, sameDatabase, unmanaged.getDataSource());
+    bank =
+        new Bank.Setup(url, access)
+            .handWired(handWired)
+            .with("holdfast.fencing.max-wait=1s", "logging.level.root=off")
+            .beans(secondManager, sameDatabase, unmanaged.getDataSource())
+            .start();
     calls = bank.calls;
   }
 
   @AfterAll
   void stop() {
-    bank.close();
+    if (bank != null) {
+      bank.close();
+    }
   }
 
   @BeforeEach
   void openAccount() {
-    id = UUID.randomUUID().toString();
-    bank.open(id);
+    id = bank.open();
   }
 
   @AfterEach
   void nothingLeaks() {
-    assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
-    assertThat(TransactionSynchronizationManager.isSynchronizationActive()).isFalse();
-    assertThat(bank.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+    bank.assertNothingLeaks();
   }
 
   private void deposit() {
@@ -100,40 +113,25 @@ abstract class FencingContract {
     bank.transaction(this::deposit);
   }
 
-  private static Lease lease() {
-    return Locks.currentLease().orElseThrow();
-  }
-
   private void lose() {
-    Lease lease = lease();
-    try {
-      bank.context
-          .getBean(LockClient.class)
-          .revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
-    } catch (InterruptedException e) {
-      throw new AssertionError(e);
-    }
-    await().pollInterval(Duration.ofMillis(1)).atMost(LONG).until(() -> !lease.isHeld());
+    bank.lose();
   }
 
-  /** A later holder has written, and the current one cannot know, as after a failover. */
   private void overtake() {
-    Database.jdbc(url)
-        .execute(
-            (Connection connection) -> {
-              connection.setAutoCommit(false);
-              GUARD.check(connection, id, Long.MAX_VALUE);
-              connection.commit();
-              return true;
-            });
+    bank.overtake(id);
   }
 
-  private long accepted(JdbcTemplate jdbc) {
-    return jdbc.execute((Connection connection) -> GUARD.acceptedToken(connection, id).orElse(0));
+  private long accepted() {
+    return Bank.accepted(bank.outside, id);
   }
 
-  private static void mustNotRun() {
-    throw new AssertionError("the body ran");
+  private void read() {
+    bank.balance(id);
+  }
+
+  private void readAndFail() {
+    read();
+    throw new AssertionError("the query ran");
   }
 
   private static void in(PlatformTransactionManager manager, Runnable work) {
@@ -142,31 +140,33 @@ abstract class FencingContract {
 
   private void assertRolledBack(Runnable call) {
     assertThatThrownBy(call::run).isInstanceOf(FencedRollbackException.class);
-    assertThat(bank.balance(id)).isZero();
+    assertThat(bank.committed(id)).isZero();
   }
 
   private void assertRefused(String reason, Runnable call) {
     assertThatThrownBy(call::run)
         .isInstanceOf(LockedDeclarationException.class)
         .hasMessageContaining(reason);
-    assertThat(bank.balance(id)).isZero();
+    assertThat(bank.committed(id)).isZero();
   }
 
   @Test
-  void token_isCheckedBeforeTheFirstStatement() {
+  void token_isCommittedBeforeTheFirstRead_andItsRowIsNotLockedDuringTheWork() {
     calls.transactional(
         id,
         () -> {
-          assertThat(accepted(bank.jdbc)).isEqualTo(lease().fencingToken());
           deposit();
+          bank.flush();
+          assertThat(accepted()).isEqualTo(Bank.lease().fencingToken());
+          bank.outside.queryForList("SELECT token FROM holdfast_guard FOR UPDATE NOWAIT");
         });
-    assertThat(bank.balance(id)).isOne();
+    assertThat(bank.committed(id)).isOne();
   }
 
   @Test
-  void staleToken_neverReachesTheBody() {
+  void staleToken_readsNothing() {
     overtake();
-    Runnable body = FencingContract::mustNotRun;
+    Runnable body = this::readAndFail;
     assertRolledBack(() -> calls.transactional(id, body));
     assertRolledBack(() -> calls.logging(id, body));
     assertRolledBack(() -> calls.shared(id, body));
@@ -181,7 +181,7 @@ abstract class FencingContract {
     assertRolledBack(() -> calls.logging(id, () -> bank.deposit(id, 1, this::lose)));
     assertRolledBack(() -> calls.readOnly(id, this::lose));
     calls.transactional(id, this::deposit);
-    assertThat(bank.balance(id)).isOne();
+    assertThat(bank.committed(id)).isOne();
   }
 
   @Test
@@ -192,7 +192,7 @@ abstract class FencingContract {
           deposit();
           Bank.afterCommit(this::lose);
         });
-    assertThat(bank.balance(id)).isOne();
+    assertThat(bank.committed(id)).isOne();
   }
 
   @Test
@@ -208,20 +208,73 @@ abstract class FencingContract {
                     }))
         .isInstanceOf(PartialCommitException.class)
         .hasCauseInstanceOf(StaleTokenException.class);
-    assertThat(bank.balance(id)).isOne();
+    assertThat(bank.committed(id)).isOne();
   }
 
   @Test
-  void rowLockReleasedMidway_isCaughtBeforeTheCommit() {
-    assertRolledBack(
-        () ->
-            calls.transactional(
-                id,
-                () -> {
-                  bank.jdbc.execute("ROLLBACK");
-                  overtake();
-                  deposit();
-                }));
+  void holderOvertakenDuringItsWork_isRolledBack_atEveryIsolationLevel() {
+    for (Isolation level : List.of(READ_COMMITTED, REPEATABLE_READ, SERIALIZABLE)) {
+      id = bank.open();
+      Runnable work =
+          () -> {
+            deposit();
+            overtake();
+          };
+      Runnable transaction =
+          () -> bank.transaction(it -> it.setIsolationLevel(level.value()), work);
+      // The method itself can catch the exception, to compensate for other effects.
+      assertRolledBack(() -> calls.programmatic(id, () -> assertRolledBack(transaction)));
+    }
+  }
+
+  /** Release 7b93e17b also checks first, and keeps the row locked. */
+  @Test
+  void openTransactionOfAGuardUser_endsTheWaitInARetryableException() throws SQLException {
+    try (Connection paused = bank.outside.getDataSource().getConnection()) {
+      paused.setAutoCommit(false);
+      JdbcGuard.create().check(paused, id, 1);
+      for (Runnable call :
+          List.<Runnable>of(
+              () -> calls.transactional(id, this::deposit), () -> calls.shared(id, this::read))) {
+        assertThatThrownBy(call::run)
+            .isInstanceOf(LockNotAcquiredException.class)
+            .hasMessageContainingAll("within 1s", "idle-timeout");
+        bank.assertNothingLeaks();
+      }
+      paused.commit();
+    }
+    calls.transactional(id, this::deposit);
+    assertThat(bank.committed(id)).isOne();
+  }
+
+  @Test
+  void earlierGuardUser_isRejectedOnceTheMethodHasRead() {
+    calls.readOnly(
+        id,
+        () -> {
+          read();
+          long earlier = Bank.lease().fencingToken() - 1;
+          assertThatThrownBy(
+                  () ->
+                      bank.outside.execute(
+                          (Connection connection) -> {
+                            connection.setAutoCommit(false);
+                            JdbcGuard.create().check(connection, id, earlier);
+                            return true;
+                          }))
+              .isInstanceOf(StaleTokenException.class);
+        });
+  }
+
+  @Test
+  void guardInsideAFencedMethod_stillWorks() {
+    calls.transactional(
+        id,
+        () -> {
+          new JdbcTemplateGuard(bank.jdbc).check(Bank.lease());
+          deposit();
+        });
+    assertThat(bank.committed(id)).isOne();
   }
 
   @Test
@@ -245,20 +298,14 @@ abstract class FencingContract {
                 id,
                 () -> {
                   deposit();
-                  List<String> sql =
-                      switch (database) {
-                        case H2 -> List.of("SELECT SESSION_ID()", "CALL ABORT_SESSION(%d)");
-                        case POSTGRESQL ->
-                            List.of(
-                                "SELECT pg_backend_pid()",
-                                "SELECT pg_terminate_backend(%d, 60000)");
-                        case MARIADB -> List.of("SELECT CONNECTION_ID()", "KILL %d");
+                  bank.spy.listener =
+                      (step, connection) -> {
+                        bank.spy.listener = SpyDataSource.NONE;
+                        database.kill(connection, url);
+                        bank.pool.getHikariPoolMXBean().softEvictConnections();
+                        lose();
                       };
-                  Database.jdbc(url)
-                      .execute(
-                          sql.get(1).formatted(bank.jdbc.queryForObject(sql.get(0), Long.class)));
-                  bank.pool.getHikariPoolMXBean().softEvictConnections();
-                  lose();
+                  bank.add(id, 1);
                 }));
   }
 
@@ -269,31 +316,33 @@ abstract class FencingContract {
             calls.programmatic(
                 id,
                 () -> {
-                  bank.transaction(
-                      Propagation.REQUIRED,
-                      true,
-                      () ->
-                          assertThat(accepted(Database.jdbc(url)))
-                              .isEqualTo(lease().fencingToken()));
+                  bank.transaction(Propagation.REQUIRED, true, this::read);
+                  assertThat(accepted()).isEqualTo(Bank.lease().fencingToken());
                   overtake();
-                  bank.transaction(Propagation.REQUIRED, true, FencingContract::mustNotRun);
+                  bank.transaction(Propagation.REQUIRED, true, this::readAndFail);
                 }));
   }
 
+  /** To MariaDB's driver and H2, the read-only flag is only a hint. */
   @Test
-  void readOnlyTransaction_cannotWrite() {
+  void writeInAReadOnlyTransaction_isFencedToo() {
     assertThatThrownBy(
             () ->
                 calls.readOnly(
-                    id, () -> bank.jdbc.update("UPDATE account SET balance = 5 WHERE id = ?", id)))
-        .hasMessageFindingMatch("(?i)read.only");
-    calls.transactional(id, this::deposit);
-    assertThat(bank.balance(id)).isOne();
+                    id,
+                    () -> {
+                      bank.add(id, 5);
+                      overtake();
+                    }))
+        .hasMessageFindingMatch("(?i)read.only|rolled back");
+    assertThat(bank.committed(id)).isZero();
   }
 
   @Test
   void reader_doesNotRaiseTheToken() {
-    calls.shared(id, () -> assertThat(accepted(bank.jdbc)).isZero());
+    calls.shared(id, this::deposit);
+    assertThat(bank.committed(id)).isOne();
+    assertThat(accepted()).isZero();
   }
 
   @Test
@@ -308,19 +357,43 @@ abstract class FencingContract {
               .isInstanceOf(FencedRollbackException.class);
           bank.deposit(id, 10);
         });
-    assertThat(bank.balance(id)).isEqualTo(11);
+    assertThat(bank.committed(id)).isEqualTo(11);
   }
 
   @Test
-  void transactionThatWouldWaitForItsOwnCall_isRefused() {
-    assertRefused(
-        "wait for itself",
-        () -> calls.transactional(id, () -> calls.requiresNew(id, this::deposit)));
-    assertRefused(
-        "wait for itself",
-        () -> calls.transactional(id, () -> calls.requiresNew("other", this::deposit)));
-    assertRefused(
-        "wait for itself", () -> calls.transactional(id, () -> in(sameDatabase, this::deposit)));
+  void secondTransactionOnTheSameDatabase_commits_andIsFenced() {
+    String other = bank.open();
+    calls.transactional(
+        id,
+        () -> {
+          deposit();
+          calls.requiresNew(id, () -> bank.add(other, 1));
+          calls.requiresNew(other, () -> bank.add(other, 1));
+          in(
+              sameDatabase,
+              () ->
+                  sql(sameDatabase)
+                      .update("UPDATE account SET balance = balance + 1 WHERE id = ?", other));
+        });
+    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committed(other)).isEqualTo(3);
+    assertRolledBack(
+        () ->
+            calls.transactional(
+                other,
+                () ->
+                    bank.transaction(
+                        Propagation.REQUIRES_NEW,
+                        false,
+                        () -> {
+                          id = bank.open();
+                          deposit();
+                          bank.overtake(other);
+                        })));
+  }
+
+  private static JdbcTemplate sql(PlatformTransactionManager manager) {
+    return new JdbcTemplate(((DataSourceTransactionManager) manager).getDataSource());
   }
 
   @Test
@@ -340,12 +413,13 @@ abstract class FencingContract {
                 }
               });
         });
-    assertThat(bank.balance(id)).isEqualTo(3);
+    assertThat(bank.committed(id)).isEqualTo(3);
   }
 
   @Test
   void rollbackToASavepoint_keepsTheCheck() {
-    TransactionTemplate nested = new TransactionTemplate(jpa ? sameDatabase : bank.manager);
+    TransactionTemplate nested =
+        new TransactionTemplate(access == Access.JPA ? sameDatabase : bank.manager);
     nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
     calls.programmatic(
         id,
@@ -355,7 +429,7 @@ abstract class FencingContract {
                   nested.executeWithoutResult(TransactionStatus::setRollbackOnly);
                   nested.executeWithoutResult(inner -> assertThat(inner.hasSavepoint()).isTrue());
                 }));
-    assertThat(accepted(bank.jdbc)).isPositive();
+    assertThat(accepted()).isPositive();
   }
 
   @Test
@@ -382,67 +456,125 @@ abstract class FencingContract {
                       calls.transactional(id, this::deposit);
                     }))
         .isInstanceOf(PartialCommitException.class);
-    assertThat(bank.balance(id)).isEqualTo(2);
+    assertThat(bank.committed(id)).isEqualTo(2);
   }
 
   @Test
-  void statementOutsideATransaction_isRefusedBeforeItRuns() {
-    String write = "UPDATE account SET balance = 5";
-    String reason = "outside a transaction";
-    assertRefused(reason, () -> calls.programmatic(id, () -> bank.jdbc.update(write)));
-    assertRefused(
-        reason,
-        () ->
-            calls.programmatic(
-                id,
-                () -> {
-                  bank.transaction(() -> {});
-                  bank.jdbc.update(write);
-                }));
-    assertRefused(reason, () -> calls.transactional(id, () -> unmanaged.update(write)));
-    assertRefused(
-        reason,
-        () ->
-            calls.programmatic(
-                id,
-                () ->
-                    in(
-                        new DataSourceTransactionManager(bank.pool),
-                        () -> bank.jdbc.update(write))));
-    assertRefused("without beginning a transaction", () -> calls.programmatic(id, () -> {}));
-  }
-
-  @Test
-  void statementAfterTheCommit_isRefused() {
-    assertRefused(
-        "outside a transaction",
-        () ->
-            calls.transactional(
-                id,
-                () -> Bank.afterCommit(() -> bank.jdbc.update("UPDATE account SET balance = 5"))));
-  }
-
-  @Test
-  void notSupportedInsideTheTransaction_isRefused() {
-    assertRefused(
-        "NOT_SUPPORTED",
-        () ->
-            calls.transactional(
-                id,
-                () -> {
-                  deposit();
-                  bank.transaction(Propagation.NOT_SUPPORTED, false, () -> {});
-                }));
-  }
-
-  @Test
-  void notSupported_isNotHiddenByALaterTransaction() {
-    Runnable read = () -> bank.transaction(Propagation.REQUIRED, true, () -> {});
-    for (Runnable later : List.of(read, () -> calls.readOnly("other", () -> {}))) {
-      assertRefused(
-          "NOT_SUPPORTED",
+  void statementOutsideATransaction_isFenced() {
+    String write = "UPDATE account SET balance = 5 WHERE id = ?";
+    List<Runnable> writes =
+        List.of(
+            () -> bank.jdbc.update(write, id),
+            () -> bank.jdbc.batchUpdate(write, List.<Object[]>of(new Object[] {id})),
+            () -> unmanaged.update(write, id),
+            () -> bank.transaction(Propagation.SUPPORTS, false, () -> bank.jdbc.update(write, id)));
+    for (Runnable statement : writes) {
+      id = bank.open();
+      assertRolledBack(
           () ->
-              calls.readOnly(id, () -> bank.transaction(Propagation.NOT_SUPPORTED, false, later)));
+              calls.programmatic(
+                  id,
+                  () -> {
+                    bank.transaction(Propagation.REQUIRED, true, this::read);
+                    overtake();
+                    statement.run();
+                  }));
+      id = bank.open();
+      calls.programmatic(id, statement);
+      assertThat(bank.committed(id)).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void queryOutsideATransaction_shutsOutEarlierHolders() {
+    calls.programmatic(id, this::read);
+    assertThat(accepted()).isPositive();
+  }
+
+  @Test
+  void writeOutsideATransaction_countsAsACommit() {
+    assertThatThrownBy(
+            () ->
+                calls.programmatic(
+                    id,
+                    () -> {
+                      bank.add(id, 1);
+                      lose();
+                      commitDeposit();
+                    }))
+        .isInstanceOf(PartialCommitException.class);
+    assertThat(bank.committed(id)).isOne();
+  }
+
+  @Test
+  void methodWithoutStatements_reportsALostLock() {
+    assertRolledBack(() -> calls.programmatic(id, this::lose));
+  }
+
+  @Test
+  void commitInSql_isChecked() {
+    for (String commit : List.of("COMMIT", "CREATE TABLE never_created (id INT)")) {
+      id = bank.open();
+      assertRolledBack(
+          () ->
+              calls.transactional(
+                  id,
+                  () -> {
+                    bank.add(id, 1);
+                    overtake();
+                    bank.jdbc.execute(commit);
+                  }));
+    }
+    assertRefused("in SQL", () -> calls.programmatic(id + "x", () -> bank.jdbc.execute("BEGIN")));
+  }
+
+  @Test
+  void listenersRejectedWrite_isReported() {
+    assertThatThrownBy(
+            () ->
+                calls.transactional(
+                    id,
+                    () -> {
+                      deposit();
+                      Bank.afterCompletion(this::overtake);
+                      Bank.afterCompletion(() -> bank.add(id, 10));
+                    }))
+        .isInstanceOf(PartialCommitException.class);
+    assertThat(bank.committed(id)).isOne();
+  }
+
+  @Test
+  void methodCalledByAListener_commitsBeforeItReturns() {
+    List<Integer> seen = new ArrayList<>();
+    bank.transaction(
+        () ->
+            Bank.afterCompletion(
+                () -> {
+                  calls.requiresNew(id, this::deposit);
+                  seen.add(bank.committed(id));
+                  calls.programmatic(id, () -> bank.add(id, 10));
+                  seen.add(bank.committed(id));
+                }));
+    assertThat(seen).containsExactly(1, 11);
+  }
+
+  @Test
+  void notSupportedInsideTheTransaction_isFenced_orRefusedWithoutAProxy() {
+    Runnable suspended =
+        () -> {
+          if (!handWired) {
+            overtake();
+            bank.add(id, 1);
+          }
+        };
+    Runnable call =
+        () ->
+            calls.transactional(
+                id, () -> bank.transaction(Propagation.NOT_SUPPORTED, false, suspended));
+    if (handWired) {
+      assertRefused("NOT_SUPPORTED", call);
+    } else {
+      assertRolledBack(call);
     }
   }
 
@@ -463,7 +595,7 @@ abstract class FencingContract {
           .isInstanceOf(PartialCommitException.class)
           .hasCauseInstanceOf(LockNotAcquiredException.class);
     }
-    assertThat(bank.balance(id)).isOne();
+    assertThat(bank.committed(id)).isOne();
   }
 
   @Test
@@ -480,17 +612,15 @@ abstract class FencingContract {
   }
 
   @Test
-  void secondDatabase_isCheckedInItsOwnTransactions() {
+  void secondDatabase_hasItsOwnGuardRow() {
     calls.transactional(
         id,
         () -> {
-          in(secondManager, () -> assertThat(accepted(second)).isEqualTo(lease().fencingToken()));
-          assertThatThrownBy(() -> accepted(second))
-              .hasStackTraceContaining("outside a transaction");
+          in(secondManager, () -> second.update("INSERT INTO account VALUES (?, 1)", id));
           deposit();
         });
-    assertThat(accepted(second)).isEqualTo(accepted(bank.jdbc));
-    assertThat(bank.balance(id)).isOne();
+    assertThat(Bank.accepted(second, id)).isPositive().isEqualTo(accepted());
+    assertThat(bank.committed(id)).isOne();
   }
 
   @Test
@@ -500,9 +630,9 @@ abstract class FencingContract {
         .atMost(LONG)
         .until(
             () ->
-                bank.balance(id) == 1
+                bank.committed(id) == 1
                     && !bank.context.getBean(LockClient.class).lock(id).isLocked());
-    assertThat(accepted(bank.jdbc)).isPositive();
+    assertThat(accepted()).isPositive();
   }
 
   @Test
@@ -520,12 +650,12 @@ abstract class FencingContract {
             .results()
             .map(step -> step.group())
             .toList();
-    calls.transactional("idle", () -> {});
-    calls.transactional(id, () -> {});
+    calls.transactional("idle", this::read);
+    calls.transactional(id, this::read);
     bank.jdbc.execute(steps.get(0));
-    calls.transactional(id, () -> {});
+    calls.transactional(id, this::read);
     steps.subList(1, 3).forEach(bank.jdbc::execute);
     assertThat(bank.jdbc.queryForList("SELECT token FROM holdfast_guard", Long.class))
-        .containsExactly(accepted(bank.jdbc));
+        .containsExactly(accepted());
   }
 }

@@ -11,6 +11,7 @@ import dev.holdfast.spring.boot.HoldfastDisabledAutoConfiguration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -163,7 +164,12 @@ class FencingStartupTest {
             context -> {
               assertThat(tables(database)).hasSize(created ? 1 : 0);
               if (!created) {
-                assertThatThrownBy(() -> context.getBean(Calls.class).transactional("k", () -> {}))
+                assertThatThrownBy(
+                        () ->
+                            context
+                                .getBean(Calls.class)
+                                .transactional(
+                                    "k", () -> database.execute("CREATE TABLE t (id INT)")))
                     .isInstanceOf(LockedDeclarationException.class)
                     .hasMessageContaining("initialize-schema=always");
               }
@@ -174,15 +180,17 @@ class FencingStartupTest {
   void guardBean_namesTheTable() {
     runner(jdbc, Transactions.class, Calls.class)
         .withBean(JdbcGuard.class, () -> JdbcGuard.inTable("fences"))
-        .run(context -> context.getBean(Calls.class).transactional("k", () -> {}));
+        .run(context -> context.getBean(Calls.class).transactional("k", () -> tables(jdbc)));
     assertThat(tables(jdbc)).containsExactly("FENCES");
   }
 
   @Test
   void applicationWithoutFencedMethods_isUntouched() {
     runner(jdbc, Transactions.class, Unfenced.class)
+        .withBean(DataSource.class, jdbc::getDataSource)
         .run(
             context -> {
+              assertThat(context.getBean(DataSource.class)).isSameAs(jdbc.getDataSource());
               context.getBean(Unfenced.class).run();
               assertThat(context).doesNotHaveBean(JdbcGuard.class);
               assertThat(

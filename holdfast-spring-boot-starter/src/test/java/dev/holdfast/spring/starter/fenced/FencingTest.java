@@ -1,5 +1,6 @@
 package dev.holdfast.spring.starter.fenced;
 
+import dev.holdfast.spring.starter.fenced.Bank.Access;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
@@ -8,15 +9,23 @@ class FencingTest {
   @Nested
   class H2Jdbc extends FencingContract {
     H2Jdbc() {
-      super(Database.H2, false);
+      super(Database.H2, Access.JDBC, false);
     }
   }
 
   @Nested
   @Tag("slow")
-  class H2Jpa extends FencingContract {
-    H2Jpa() {
-      super(Database.H2, true);
+  class H2JpaWithoutBeans extends FencingContract {
+    H2JpaWithoutBeans() {
+      super(Database.H2, Access.JPA, true);
+    }
+  }
+
+  @Nested
+  @Tag("slow")
+  class PostgresqlJdbcWithoutBeans extends FencingContract {
+    PostgresqlJdbcWithoutBeans() {
+      super(Database.POSTGRESQL, Access.JDBC, true);
     }
   }
 
@@ -24,7 +33,7 @@ class FencingTest {
   @Tag("slow")
   class PostgresqlJdbc extends FencingContract {
     PostgresqlJdbc() {
-      super(Database.POSTGRESQL, false);
+      super(Database.POSTGRESQL, Access.JDBC, false);
     }
   }
 
@@ -32,15 +41,15 @@ class FencingTest {
   @Tag("slow")
   class PostgresqlJpa extends FencingContract {
     PostgresqlJpa() {
-      super(Database.POSTGRESQL, true);
+      super(Database.POSTGRESQL, Access.JPA, false);
     }
   }
 
   @Nested
   @Tag("slow")
-  class MariadbJdbc extends FencingContract {
-    MariadbJdbc() {
-      super(Database.MARIADB, false);
+  class MariadbMybatis extends FencingContract {
+    MariadbMybatis() {
+      super(Database.MARIADB, Access.MYBATIS, false);
     }
   }
 
@@ -48,7 +57,31 @@ class FencingTest {
   @Tag("slow")
   class MariadbJpa extends FencingContract {
     MariadbJpa() {
-      super(Database.MARIADB, true);
+      super(Database.MARIADB, Access.JPA, false);
+    }
+  }
+
+  @Nested
+  @Tag("slow")
+  class MariadbJpaWithoutBeans extends FencingContract {
+    MariadbJpaWithoutBeans() {
+      super(Database.MARIADB, Access.JPA, true);
+    }
+  }
+
+  @Nested
+  @Tag("slow")
+  class MysqlJdbc extends FencingContract {
+    MysqlJdbc() {
+      super(Database.MYSQL, Access.JDBC, false);
+    }
+  }
+
+  @Nested
+  @Tag("slow")
+  class MysqlJpa extends FencingContract {
+    MysqlJpa() {
+      super(Database.MYSQL, Access.JPA, false);
     }
   }
 }

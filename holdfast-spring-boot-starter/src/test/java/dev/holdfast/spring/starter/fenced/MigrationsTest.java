@@ -62,11 +62,12 @@ class MigrationsTest {
             .run(arguments)) {
       JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
       Calls calls = context.getBean(Calls.class);
+      Runnable query = () -> jdbc.execute("SELECT 1");
       assertThat(context.getBean(PlatformTransactionManager.class)).isInstanceOf(manager);
-      calls.transactional("k", () -> {});
-      calls.transactional("K", () -> {});
+      calls.transactional("k", query);
+      calls.transactional("K", query);
       assertThat(jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE)).isEqualTo(2);
-      assertThatThrownBy(() -> calls.transactional("k", () -> {}))
+      assertThatThrownBy(() -> calls.transactional("k", query))
           .isInstanceOf(FencedRollbackException.class);
     }
   }

@@ -5,35 +5,38 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.springframework.transaction.TransactionExecution;
-import org.springframework.transaction.TransactionExecutionListener;
 
 /** A process whose fenced calls each wait at one point until its standard input ends. */
 public final class PausedHolder {
 
   enum Point {
     BEFORE_TRANSACTION,
-    INSIDE_TRANSACTION,
+    BEFORE_WRITE,
     BEFORE_COMMIT,
     AFTER_LEASE_CHECK
   }
 
   private static final CompletableFuture<Boolean> RESUMED = new CompletableFuture<>();
 
+  private static final ThreadLocal<Boolean> WORK_DONE = ThreadLocal.withInitial(() -> false);
+
   private PausedHolder() {}
 
-  /** Takes a store, a JDBC URL and whether to use JPA, for each application. */
+  /** Takes a store, a JDBC URL and the kind of data access, for each application. */
   public static void main(String[] arguments) throws IOException {
     List<Bank> banks = new ArrayList<>();
     for (int i = 0; i < arguments.length; i += 3) {
-      Bank bank = new Bank(arguments[i], arguments[i + 1], Boolean.parseBoolean(arguments[i + 2]));
-      bank.manager.addListener(
-          new TransactionExecutionListener() {
-            @Override
-            public void beforeCommit(TransactionExecution transaction) {
+      Bank bank =
+          new Bank.Setup(arguments[i + 1], Bank.Access.valueOf(arguments[i + 2]))
+              .store(arguments[i])
+              .with("logging.level.root=off")
+              .start();
+      bank.spy.listener =
+          (step, connection) -> {
+            if (step.equals("commit") && WORK_DONE.get()) {
               reach(Point.AFTER_LEASE_CHECK);
             }
-          });
+          };
       // Loads classes now, so that it does not starve the renewals later.
       bank.open("warm-up");
       bank.transaction(() -> bank.deposit("warm-up", 1));
@@ -58,8 +61,9 @@ public final class PausedHolder {
             bank.calls.transactional(
                 id,
                 () -> {
-                  bank.deposit(id, 1);
-                  reach(Point.INSIDE_TRANSACTION);
+                  bank.deposit(id, 1, () -> reach(Point.BEFORE_WRITE));
+                  WORK_DONE.set(true);
+                  Bank.beforeCommit(bank::flush);
                   Bank.beforeCommit(() -> reach(Point.BEFORE_COMMIT));
                 });
           });

@@ -69,7 +69,11 @@ class PausedHolderTest {
     for (int i = 0; i < stores.size(); i++) {
       String store = stores.get(i);
       String url = List.of(Database.values()).get(i % 3).create();
-      Bank bank = new Bank(store, url, false);
+      Bank bank =
+          new Bank.Setup(url, Bank.Access.JDBC)
+              .store(store)
+              .with("holdfast.fencing.max-wait=2m")
+              .start();
       banks.add(bank);
       for (Point point : Point.values()) {
         bank.open(i + ":" + point);
@@ -78,7 +82,7 @@ class PausedHolderTest {
           List.of(
               store + (store.contains("?") ? "&" : "?") + "ttl=6s",
               url,
-              String.valueOf(i % 2 == 1)));
+              i % 2 == 1 ? "JPA" : "JDBC"));
     }
     return ChildJvm.of(PausedHolder.class, arguments.toArray(String[]::new)).start();
   }
@@ -104,7 +108,8 @@ class PausedHolderTest {
     await().atMost(LONG).until(() -> acquired.size() == successors.size());
     successors.forEach(
         (id, successor) -> {
-          if (id.endsWith(Point.BEFORE_TRANSACTION.name())) {
+          if (id.endsWith(Point.BEFORE_TRANSACTION.name())
+              || id.endsWith(Point.BEFORE_WRITE.name())) {
             assertThat(successor).as(id).succeedsWithin(LONG);
           } else {
             assertThat(successor).as(id).isNotDone();
@@ -120,7 +125,7 @@ class PausedHolderTest {
           assertThat(holder.lines())
               .contains("ended " + id + (committed ? " committed" : " rolled back"));
           assertThat(successors.get(id)).as(id).succeedsWithin(LONG);
-          assertThat(bank.balance(id)).as(id).isEqualTo(committed ? 11 : 10);
+          assertThat(bank.committed(id)).as(id).isEqualTo(committed ? 11 : 10);
         });
   }
 

@@ -1,0 +1,449 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.PartialCommitException;
+import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
+import org.springframework.transaction.annotation.Propagation;
+
+/**
+ * Runs the same service code with and without fencing, on a pool of two, and injects a fault at
+ * each of its steps. A second connection tells what was committed.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class EquivalenceContract {
+
+  interface Method {
+    void call(Service service, String id, Runnable work);
+  }
+
+  enum Fault {
+    LOCK_LOST,
+    EXCEPTION,
+    CONNECTION_DROPPED
+  }
+
+  /** What a caller and the database can observe. */
+  record Outcome(Class<?> thrown, List<Integer> reads, int balance, int audit, int connections) {}
+
+  private static final Map<String, Method> METHODS = new LinkedHashMap<>();
+
+  static {
+    METHODS.put("no transaction", Service::undeclared);
+    METHODS.put("REQUIRED", Service::required);
+    METHODS.put("REQUIRES_NEW", Service::requiresNew);
+    METHODS.put("NESTED", Service::nested);
+    METHODS.put("SUPPORTS", Service::supports);
+    METHODS.put("NOT_SUPPORTED", Service::notSupported);
+    METHODS.put("NEVER", Service::never);
+    METHODS.put("MANDATORY", Service::mandatory);
+    METHODS.put("read-only", Service::readOnly);
+    METHODS.put("REPEATABLE READ", Service::repeatableRead);
+  }
+
+  private final Database database;
+  private final Access access;
+  private final boolean handWired;
+  private String url;
+  private Bank bank;
+
+  EquivalenceContract(Database database, Access access, boolean handWired) {
+    this.database = database;
+    this.access = access;
+    this.handWired = handWired;
+  }
+
+  @BeforeAll
+  void start() {
+    url = database.create();
+    bank =
+        new Bank.Setup(url, access)
+            .handWired(handWired)
+            .with("spring.datasource.hikari.maximum-pool-size=2", "logging.level.root=off")
+            .start();
+  }
+
+  @AfterAll
+  void stop() {
+    if (bank != null) {
+      bank.close();
+    }
+  }
+
+  /** One call, with two accounts of its own. */
+  private final class Run {
+    final String id = bank.open();
+    final String audit = bank.open();
+    final List<Integer> reads = new ArrayList<>();
+    final Service service;
+    final boolean inView;
+    SpyDataSource.Listener listener = SpyDataSource.NONE;
+    Connection lastUsed;
+    int connections;
+
+    Run(boolean fenced, boolean inView) {
+      this.service =
+          fenced
+              ? bank.context.getBean(Service.Fenced.class)
+              : bank.context.getBean(Service.Plain.class);
+      this.inView = inView;
+    }
+
+    void read() {
+      reads.add(bank.balance(id));
+    }
+
+    void deposit() {
+      bank.deposit(id, 1);
+    }
+
+    /** A point in the service's code, at which a fault can strike as it can at a statement. */
+    void step(String name) {
+      try {
+        listener.before(name, lastUsed);
+      } catch (SQLException injected) {
+        throw new IllegalStateException(injected);
+      }
+    }
+
+    Outcome call(Method method, Consumer<Run> body) {
+      Thread caller = Thread.currentThread();
+      Runnable call =
+          () -> {
+            bank.spy.listener =
+                (step, connection) -> {
+                  if (Thread.currentThread() == caller) {
+                    lastUsed = connection;
+                    connections = Math.max(connections, bank.activeConnections());
+                    listener.before(step, connection);
+                  }
+                };
+            try {
+              method.call(service, id, () -> body.accept(this));
+            } finally {
+              bank.spy.listener = SpyDataSource.NONE;
+            }
+          };
+      Throwable thrown = catchThrowable(inView ? () -> bank.inView(id, call) : call::run);
+      bank.assertNothingLeaks();
+      // Fails at once if a row is still locked.
+      bank.outside.queryForList(
+          "SELECT balance FROM account WHERE id IN (?, ?) FOR UPDATE NOWAIT", id, audit);
+      bank.outside.queryForList("SELECT token FROM holdfast_guard FOR UPDATE NOWAIT");
+      return new Outcome(
+          thrown == null ? null : thrown.getClass(),
+          reads,
+          bank.committed(id),
+          bank.committed(audit),
+          connections);
+    }
+  }
+
+  private Stream<Boolean> openInView() {
+    return access == Access.JPA ? Stream.of(false, true) : Stream.of(false);
+  }
+
+  private Map<String, Consumer<Run>> bodies() {
+    Map<String, Consumer<Run>> bodies = new LinkedHashMap<>();
+    bodies.put("returns early", run -> {});
+    bodies.put("reads", Run::read);
+    bodies.put("deposits", Run::deposit);
+    bodies.put(
+        "deposits and throws",
+        run -> {
+          run.deposit();
+          throw new IllegalArgumentException();
+        });
+    bodies.put(
+        "reads outside and writes inside a transaction, twice",
+        run -> {
+          for (int i = 0; i < 2; i++) {
+            int balance = bank.balance(run.id);
+            run.reads.add(balance);
+            bank.transaction(() -> bank.store(run.id, balance + 5, () -> {}));
+          }
+        });
+    bodies.put(
+        "writes in listeners",
+        run ->
+            bank.transaction(
+                () -> {
+                  run.deposit();
+                  Bank.afterCommit(() -> bank.add(run.audit, 1));
+                  Bank.afterCompletion(() -> bank.add(run.audit, 10));
+                  Bank.afterCompletion(run::read);
+                }));
+    bodies.put(
+        "begins a transaction in a listener",
+        run ->
+            bank.transaction(
+                () ->
+                    Bank.afterCompletion(
+                        () -> bank.transaction(Propagation.REQUIRES_NEW, false, run::deposit))));
+    for (Propagation inner : Propagation.values()) {
+      // Without a proxy this is refused: see FencingContract.
+      if (handWired && inner == Propagation.NOT_SUPPORTED) {
+        continue;
+      }
+      Consumer<Run> audited =
+          run -> {
+            run.deposit();
+            bank.transaction(inner, false, () -> bank.add(run.audit, 1));
+            run.read();
+          };
+      bodies.put("audits in " + inner, audited);
+      bodies.put(
+          "audits in " + inner + " and throws",
+          audited.andThen(
+              run -> {
+                throw new IllegalArgumentException();
+              }));
+    }
+    return bodies;
+  }
+
+  private Outcome assertSame(boolean inView, Method method, Consumer<Run> body) {
+    Outcome plain = new Run(false, inView).call(method, body);
+    Outcome fenced = new Run(true, inView).call(method, body);
+    assertThat(fenced).usingRecursiveComparison().ignoringFields("connections").isEqualTo(plain);
+    // Without a proxy, fencing cannot wait to see whether a connection is needed at all.
+    assertThat(fenced.connections())
+        .isLessThanOrEqualTo(Math.max(plain.connections(), handWired || inView ? 1 : 0));
+    return fenced;
+  }
+
+  private static String title(boolean inView, Object... parts) {
+    return (inView ? "open in view: " : "") + List.of(parts);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> fencing_changesNothing() {
+    List<DynamicTest> tests = new ArrayList<>();
+    openInView()
+        .forEach(
+            inView ->
+                METHODS.forEach(
+                    (declared, method) ->
+                        tests.add(
+                            dynamicTest(
+                                title(inView, declared),
+                                () ->
+                                    bodies()
+                                        .forEach(
+                                            (name, body) ->
+                                                explain(
+                                                    name,
+                                                    () -> assertSame(inView, method, body)))))));
+    return tests.stream();
+  }
+
+  private static void explain(String context, Runnable check) {
+    try {
+      check.run();
+    } catch (AssertionError | RuntimeException failure) {
+      throw new AssertionError(context + ": " + failure, failure);
+    }
+  }
+
+  @TestFactory
+  Stream<DynamicTest> ownTransaction_commitsInsideTheCallers() {
+    Method method = (service, id, work) -> bank.transaction(() -> service.requiresNew(id, work));
+    return openInView()
+        .map(
+            inView ->
+                dynamicTest(
+                    title(inView),
+                    () -> assertThat(assertSame(inView, method, Run::deposit).balance()).isOne()));
+  }
+
+  @TestFactory
+  @Tag("slow")
+  Stream<DynamicTest> transactionTimeout_hasTheSameOutcome_andALostLockStillRollsBack() {
+    Consumer<Run> outlast =
+        run -> {
+          run.deposit();
+          bank.flush();
+          await().pollDelay(Duration.ofMillis(1100)).until(() -> true);
+        };
+    return Stream.of(
+        dynamicTest("no later statement", () -> assertSame(false, Service::timed, outlast)),
+        dynamicTest(
+            "a later statement",
+            () -> {
+              Consumer<Run> body = outlast.andThen(run -> bank.add(run.audit, 1));
+              Outcome outcome = assertSame(false, Service::timed, body);
+              assertThat(outcome.thrown()).isNotNull();
+              assertThat(outcome.balance()).isZero();
+            }),
+        dynamicTest(
+            "lock lost",
+            () -> {
+              Outcome outcome =
+                  new Run(true, false).call(Service::timed, outlast.andThen(run -> bank.lose()));
+              assertThat(outcome.thrown()).isEqualTo(FencedRollbackException.class);
+              assertThat(outcome.balance()).isZero();
+            }));
+  }
+
+  /** Both calls hold a connection before either goes on, so a third would never come. */
+  @TestFactory
+  Stream<DynamicTest> poolOfTwo_servesTwoCalls() {
+    return openInView()
+        .flatMap(
+            inView ->
+                Stream.of("REQUIRED", "read-only", "no transaction")
+                    .map(
+                        declared ->
+                            dynamicTest(
+                                title(inView, declared),
+                                () -> callTwice(inView, METHODS.get(declared)))));
+  }
+
+  private void callTwice(boolean inView, Method method) {
+    CyclicBarrier both = new CyclicBarrier(2);
+    Runnable meet =
+        () -> assertThat(catchThrowable(() -> both.await(20, TimeUnit.SECONDS))).isNull();
+    Service service = bank.context.getBean(Service.Fenced.class);
+    List<CompletableFuture<Void>> calls = new ArrayList<>();
+    for (String id : List.of(bank.open(), bank.open())) {
+      Runnable body =
+          () -> {
+            bank.balance(id);
+            meet.run();
+            bank.transaction(() -> bank.balance(id));
+          };
+      Runnable call =
+          () -> {
+            meet.run();
+            method.call(service, id, body);
+          };
+      calls.add(
+          CompletableFuture.runAsync(
+              inView ? () -> bank.inView(id, call) : call, task -> new Thread(task).start()));
+    }
+    calls.forEach(call -> assertThat(call).succeedsWithin(Duration.ofSeconds(25)));
+  }
+
+  /** The steps include fencing's own statements, and the commits of its token and of the work. */
+  @TestFactory
+  Stream<DynamicTest> faultAtAnyStep_hasATrueOutcome() {
+    Consumer<Run> deposit =
+        run -> {
+          run.step("begun");
+          bank.deposit(run.id, 1, () -> run.step("read"));
+          run.step("written");
+          Bank.beforeCommit(() -> run.step("before commit"));
+          Bank.afterCommit(() -> run.step("after commit"));
+        };
+    Map<String, Consumer<Run>> shapes =
+        Map.of(
+            "one transaction",
+            deposit,
+            "an audit row first",
+            run -> {
+              bank.transaction(Propagation.REQUIRES_NEW, false, () -> bank.add(run.audit, 1));
+              deposit.accept(run);
+            },
+            "a listener's write",
+            deposit.andThen(run -> Bank.afterCommit(() -> bank.add(run.audit, 1))));
+    List<DynamicTest> tests = new ArrayList<>();
+    for (boolean inView : openInView().toList()) {
+      for (Fault fault : Fault.values()) {
+        shapes.forEach(
+            (shape, body) ->
+                tests.add(
+                    dynamicTest(
+                        title(inView, fault, shape), () -> injectAtEachStep(inView, fault, body))));
+      }
+    }
+    return tests.stream();
+  }
+
+  private void injectAtEachStep(boolean inView, Fault fault, Consumer<Run> body) {
+    Outcome whole = new Run(true, inView).call(Service::required, body);
+    assertThat(whole.thrown()).isNull();
+    assertThat(whole.balance()).isOne();
+    int rejected = 0;
+    for (int index = 0; ; index++) {
+      Run run = new Run(true, inView);
+      List<String> steps = new ArrayList<>();
+      int at = index;
+      run.listener =
+          (step, connection) -> {
+            steps.add(step);
+            if (steps.size() == at + 1) {
+              inject(fault, connection);
+            }
+          };
+      Outcome outcome = run.call(Service::required, body);
+      if (fault != Fault.LOCK_LOST) {
+        // The pool does not validate a connection that was used a moment ago.
+        bank.pool.getHikariPoolMXBean().softEvictConnections();
+      }
+      if (steps.size() <= at) {
+        break;
+      }
+      explain(
+          "step " + at + " of " + steps + ": " + outcome,
+          () -> assertTrueOutcome(fault, outcome, whole, steps.subList(at, steps.size())));
+      rejected += outcome.thrown() == null ? 0 : 1;
+    }
+    assertThat(rejected).isGreaterThanOrEqualTo(5);
+  }
+
+  private void inject(Fault fault, Connection connection) throws SQLException {
+    switch (fault) {
+      case LOCK_LOST -> bank.lose();
+      case EXCEPTION -> throw new SQLException("injected", "XX000");
+      case CONNECTION_DROPPED -> {
+        if (connection != null && !connection.isClosed()) {
+          database.kill(connection, url);
+        }
+      }
+    }
+  }
+
+  private static void assertTrueOutcome(
+      Fault fault, Outcome outcome, Outcome whole, List<String> fromFault) {
+    int written = outcome.balance() + outcome.audit();
+    if (outcome.thrown() == null) {
+      assertThat(written).isEqualTo(whole.balance() + whole.audit());
+    } else if (outcome.thrown() == FencedRollbackException.class) {
+      assertThat(written).isZero();
+    } else if (outcome.thrown() == PartialCommitException.class) {
+      assertThat(written).isPositive();
+    }
+    assertThat(outcome.balance()).isBetween(0, 1);
+    assertThat(outcome.audit()).isBetween(0, 1);
+    if (fault == Fault.LOCK_LOST) {
+      assertThat(outcome.thrown())
+          .isIn(null, FencedRollbackException.class, PartialCommitException.class);
+      // Only a commit that had passed its check may follow the loss.
+      if (!fromFault.get(0).equals("commit") && fromFault.contains("after commit")) {
+        assertThat(fromFault.get(0)).isEqualTo("after commit");
+      }
+    }
+  }
+}

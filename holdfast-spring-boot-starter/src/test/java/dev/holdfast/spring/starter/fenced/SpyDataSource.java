@@ -1,0 +1,60 @@
+package dev.holdfast.spring.starter.fenced;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** Sits between the pool and the driver, and reports what is about to reach the database. */
+final class SpyDataSource extends DriverManagerDataSource {
+
+  interface Listener {
+    /** {@code step} is a statement's SQL or "commit". */
+    void before(String step, Connection connection) throws SQLException;
+  }
+
+  static final Listener NONE = (step, connection) -> {};
+
+  volatile Listener listener = NONE;
+
+  SpyDataSource(String url) {
+    super(url);
+  }
+
+  @Override
+  public Connection getConnection() throws SQLException {
+    Connection real = super.getConnection();
+    return (Connection) spy(real, Connection.class, real, "");
+  }
+
+  @Override
+  public Connection getConnection(String user, String password) throws SQLException {
+    return getConnection();
+  }
+
+  private Object spy(Object target, Class<?> type, Connection real, String prepared) {
+    return Proxy.newProxyInstance(
+        getClass().getClassLoader(),
+        new Class<?>[] {type},
+        (proxy, method, args) -> {
+          String sql = args != null && args[0] instanceof String text ? text : prepared;
+          if (method.getName().equals("equals")) {
+            return proxy == args[0];
+          } else if (method.getName().equals("commit")) {
+            listener.before("commit", real);
+          } else if (method.getName().startsWith("execute")) {
+            listener.before(sql, real);
+          }
+          try {
+            Object result = method.invoke(target, args);
+            return Statement.class.isAssignableFrom(method.getReturnType())
+                ? spy(result, method.getReturnType(), real, sql)
+                : result;
+          } catch (InvocationTargetException failure) {
+            throw failure.getCause();
+          }
+        });
+  }
+}

@@ -1,0 +1,45 @@
+package dev.holdfast.spring;
+
+import dev.holdfast.spi.DurationText;
+import java.time.Duration;
+
+/**
+ * Limits the effect of a paused holder on other {@linkplain Locked#fenced fenced} calls. Without
+ * Spring Boot, declare a bean of this type to change the defaults.
+ *
+ * @param maxWait the longest wait for a lock's guard row, or for a read replica to catch up; a
+ *     shorter {@link Locked#waitFor} lowers it, but not below one second
+ * @param idleTimeout how long a fenced transaction may be idle before the database ends its
+ *     session; zero for no limit. MariaDB and MySQL round it up to seconds; H2 and SQLite ignore it
+ */
+public record FencingTimeouts(Duration maxWait, Duration idleTimeout) {
+
+  /** PostgreSQL stores its timeouts as 32-bit milliseconds. */
+  private static final Duration MAX = Duration.ofDays(24);
+
+  /**
+   * Checks the timeouts.
+   *
+   * @param maxWait positive, and at most 24 days
+   * @param idleTimeout not negative, and at most 24 days
+   */
+  public FencingTimeouts {
+    if (maxWait.compareTo(Duration.ZERO) <= 0 || maxWait.compareTo(MAX) > 0) {
+      throw new IllegalArgumentException(
+          "The maximum wait must be positive and at most 24 days, not " + DurationText.of(maxWait));
+    }
+    if (idleTimeout.isNegative() || idleTimeout.compareTo(MAX) > 0) {
+      throw new IllegalArgumentException(
+          "The idle timeout must be from 0 to 24 days, not " + DurationText.of(idleTimeout));
+    }
+  }
+
+  /**
+   * The defaults: a five-second wait and no idle timeout.
+   *
+   * @return the defaults
+   */
+  public static FencingTimeouts defaults() {
+    return new FencingTimeouts(Duration.ofSeconds(5), Duration.ZERO);
+  }
+}

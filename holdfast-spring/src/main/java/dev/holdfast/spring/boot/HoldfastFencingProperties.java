@@ -1,0 +1,16 @@
+package dev.holdfast.spring.boot;
+
+import java.time.Duration;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties {@code holdfast.fencing.*}.
+ *
+ * @param maxWait The longest wait of a fenced method for its guard row, or for a read replica.
+ * @param idleTimeout How long a fenced transaction may be idle before the database ends it; 0 for
+ *     no limit.
+ */
+@ConfigurationProperties("holdfast.fencing")
+public record HoldfastFencingProperties(
+    @DefaultValue("5s") Duration maxWait, @DefaultValue("0") Duration idleTimeout) {}

@@ -1,0 +1,103 @@
+package dev.holdfast.spring.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
+import org.springframework.jdbc.datasource.ConnectionHandle;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Stands in for the proxy of a data source that the application uses directly. It is bound to the
+ * thread between the transactions of a fenced call, where {@code JdbcTemplate} and other users of
+ * {@link DataSourceUtils} get a fenced connection from it. Confined to that thread.
+ */
+final class BoundConnection extends ConnectionHolder {
+
+  private final DataSource source;
+  private final Handle handle;
+
+  private BoundConnection(DataSource source, Handle handle) {
+    super(handle);
+    this.source = source;
+    this.handle = handle;
+    // Makes a transaction manager open a connection of its own.
+    setSynchronizedWithTransaction(true);
+  }
+
+  /** Null if something else is bound. {@code source} is a proxy. */
+  static @Nullable BoundConnection bind(DataSource source) {
+    if (TransactionSynchronizationManager.hasResource(source)) {
+      return null;
+    }
+    BoundConnection bound = new BoundConnection(source, new Handle(source));
+    bound.resume();
+    return bound;
+  }
+
+  /** Makes room for a transaction; null if none was bound. */
+  static @Nullable BoundConnection suspend(DataSource source) {
+    if (TransactionSynchronizationManager.getResource(source) instanceof BoundConnection bound) {
+      TransactionSynchronizationManager.unbindResource(source);
+      return bound;
+    }
+    return null;
+  }
+
+  void resume() {
+    if (!TransactionSynchronizationManager.hasResource(source)) {
+      TransactionSynchronizationManager.bindResource(source, this);
+    }
+  }
+
+  void close() {
+    if (TransactionSynchronizationManager.getResource(source) == this) {
+      TransactionSynchronizationManager.unbindResource(source);
+    }
+    // One that the application still uses is closed when it releases it.
+    if (!isOpen()) {
+      handle.close();
+    }
+  }
+
+  private static final class Handle implements ConnectionHandle {
+
+    private final DataSource source;
+    private @Nullable Connection open;
+
+    Handle(DataSource source) {
+      this.source = source;
+    }
+
+    @Override
+    public Connection getConnection() {
+      try {
+        open = source.getConnection();
+        return open;
+      } catch (SQLException failure) {
+        throw new CannotGetJdbcConnectionException("Failed to obtain JDBC Connection", failure);
+      }
+    }
+
+    @Override
+    public void releaseConnection(Connection connection) {
+      close();
+    }
+
+    void close() {
+      Connection connection = open;
+      open = null;
+      if (connection != null) {
+        try {
+          DataSourceUtils.doCloseConnection(connection, source);
+        } catch (SQLException broken) {
+          System.getLogger(BoundConnection.class.getName())
+              .log(System.Logger.Level.DEBUG, "Cannot close the connection", broken);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package dev.holdfast.spring.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+
+/**
+ * How a database verifies a call's tokens. {@link ConnectionFence} decides when: it calls these
+ * methods on the application's thread and connection, and checks the leases itself. A rejection is
+ * thrown as the result of {@link Fence#reject}.
+ */
+interface CommitCheck {
+
+  /** What a fenced call may do on a connection. */
+  enum Access {
+    /** Read and write. */
+    WRITABLE,
+    /** Read: this is a replica that has caught up, or the connection is read-only. */
+    READ_ONLY,
+    /** Read: no fenced call can write to this database, so nothing needs to be shut out. */
+    UNGUARDED
+  }
+
+  /**
+   * The first use of a connection in a call.
+   *
+   * @param readOnly the application has set the connection's read-only flag
+   * @param routed it may lead to a replica, which must not be written to even if it would allow it
+   * @param writing the statement that waits to run may write
+   */
+  record Use(
+      Connection connection,
+      DataSource source,
+      boolean readOnly,
+      boolean routed,
+      boolean writing) {}
+
+  /** A lazy data source is about to choose the database of a read-only transaction. */
+  void beforeRouting(Fence fence, DataSource source) throws SQLException;
+
+  /** Shuts out earlier holders. The connection has no transaction, before or afterwards. */
+  Access admit(Fence fence, Use use) throws SQLException;
+
+  /** Shuts out earlier holders within a transaction that has switched to another schema. */
+  void admitInTransaction(Fence fence, Connection connection) throws SQLException;
+
+  /**
+   * Verifies the tokens, and keeps successors waiting until the transaction ends.
+   *
+   * @param hasSnapshot whether another transaction of a call is open above READ COMMITTED, and
+   *     would fail if this one changed a row that it verifies later
+   */
+  void beforeCommit(Fence fence, Connection connection, Predicate<Fence> hasSnapshot)
+      throws SQLException;
+}

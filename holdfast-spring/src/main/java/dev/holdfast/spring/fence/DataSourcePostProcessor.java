@@ -1,0 +1,50 @@
+package dev.holdfast.spring.fence;
+
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Proxies the data sources of an application that has a fenced method, and leaves those of other
+ * applications alone. Thread-safe.
+ */
+public final class DataSourcePostProcessor implements BeanPostProcessor {
+
+  private static final boolean JDBC =
+      ClassUtils.isPresent(
+          "org.springframework.jdbc.core.JdbcTemplate",
+          DataSourcePostProcessor.class.getClassLoader());
+
+  static final boolean JPA =
+      JDBC
+          && ClassUtils.isPresent(
+              "org.springframework.orm.jpa.JpaTransactionManager",
+              DataSourcePostProcessor.class.getClassLoader())
+          && ClassUtils.isPresent(
+              "jakarta.persistence.EntityManager", DataSourcePostProcessor.class.getClassLoader());
+
+  private final Supplier<Boolean> hasFencedMethod;
+
+  /** Asks {@code hasFencedMethod} once, when the first data source is created. */
+  public DataSourcePostProcessor(BooleanSupplier hasFencedMethod) {
+    this.hasFencedMethod = SingletonSupplier.of(hasFencedMethod::getAsBoolean);
+  }
+
+  @Override
+  public Object postProcessBeforeInitialization(Object bean, String name) {
+    if (JPA) {
+      Jpa.proxyDataSourceOfFactory(bean, hasFencedMethod);
+    }
+    return bean;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    return JDBC && bean instanceof DataSource source && hasFencedMethod.get()
+        ? DataSourceProxy.forBean(source)
+        : bean;
+  }
+}

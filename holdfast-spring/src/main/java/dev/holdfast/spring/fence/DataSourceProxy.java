@@ -1,0 +1,120 @@
+package dev.holdfast.spring.fence;
+
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.util.Arrays;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedObject;
+import org.springframework.core.InfrastructureProxy;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.util.ClassUtils;
+
+/** Makes a data source hand out {@linkplain FencedConnection fenced connections}. Immutable. */
+final class DataSourceProxy implements MethodInterceptor {
+
+  private final DataSource target;
+  private final boolean replacesBean;
+
+  private DataSourceProxy(DataSource target, boolean replacesBean) {
+    this.target = target;
+    this.replacesBean = replacesBean;
+  }
+
+  /** A proxy of the same class; the bean itself if that is impossible or unnecessary. */
+  static DataSource forBean(DataSource bean) {
+    return needsProxy(bean) && (canSubclass(bean) || hasOnlyInterfaceTypes(bean))
+        ? create(bean, true)
+        : bean;
+  }
+
+  /** A proxy for one user of the data source. */
+  static DataSource of(DataSource source) {
+    return source instanceof FencedDataSource ? source : create(source, false);
+  }
+
+  /** False for a data source that passes on the connections of another one. */
+  static boolean needsProxy(DataSource source) {
+    return !(source instanceof FencedDataSource
+        || source instanceof ScopedObject
+        || source instanceof TransactionAwareDataSourceProxy);
+  }
+
+  /** Whether a connection chooses its database only at its first statement. */
+  static boolean isLazy(@Nullable DataSource source) {
+    return source instanceof LazyConnectionDataSourceProxy
+        || (source instanceof DelegatingDataSource wrapper
+            && isLazy(wrapper.getTargetDataSource()));
+  }
+
+  /** A final method would run on the proxy's empty fields. */
+  private static boolean canSubclass(DataSource source) {
+    Class<?> type = ClassUtils.getUserClass(source);
+    return !Modifier.isFinal(type.getModifiers())
+        && !Modifier.isPrivate(type.getModifiers())
+        && Arrays.stream(type.getDeclaredConstructors())
+            .anyMatch(it -> !Modifier.isPrivate(it.getModifiers()))
+        && Arrays.stream(type.getMethods())
+            .noneMatch(
+                it ->
+                    Modifier.isFinal(it.getModifiers()) && it.getDeclaringClass() != Object.class);
+  }
+
+  private static boolean hasOnlyInterfaceTypes(DataSource source) {
+    Class<?> type = source.getClass();
+    return Proxy.isProxyClass(type)
+        || (Modifier.isPrivate(type.getModifiers()) && type.getSuperclass() == Object.class);
+  }
+
+  private static DataSource create(DataSource target, boolean replacesBean) {
+    ProxyFactory factory = new ProxyFactory(target);
+    factory.setProxyTargetClass(canSubclass(target));
+    factory.addInterface(FencedDataSource.class);
+    factory.addAdvice(new DataSourceProxy(target, replacesBean));
+    // With Devtools, the application's classes are in a child of our loader.
+    ClassLoader loader = target.getClass().getClassLoader();
+    return (DataSource)
+        factory.getProxy(
+            loader != null && ClassUtils.isVisible(FencedDataSource.class, loader)
+                ? loader
+                : FencedDataSource.class.getClassLoader());
+  }
+
+  @Override
+  public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+    @Nullable Object[] arguments = invocation.getArguments();
+    switch (invocation.getMethod().getName()) {
+      case "unfenced" -> {
+        return target;
+      }
+      case "replacesBean" -> {
+        return replacesBean;
+      }
+      case "getWrappedObject" -> {
+        return target instanceof InfrastructureProxy proxy ? proxy.getWrappedObject() : target;
+      }
+      default -> {}
+    }
+    // Methods such as Hikari's evictConnection recognize only their own connections.
+    FencedConnection passed = arguments.length == 1 ? FencedConnection.of(arguments[0]) : null;
+    if (passed != null) {
+      arguments[0] = passed.target;
+    }
+    Object result = invocation.proceed();
+    if (passed != null
+        && invocation.getMethod().getName().equals("shouldClose")
+        && Boolean.FALSE.equals(result)) {
+      passed.released();
+    }
+    return result instanceof Connection connection
+            && invocation.getMethod().getReturnType() == Connection.class
+        ? FencedConnection.create(connection, target)
+        : result;
+  }
+}

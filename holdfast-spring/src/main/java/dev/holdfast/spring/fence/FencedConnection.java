@@ -1,0 +1,295 @@
+package dev.holdfast.spring.fence;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.lang.reflect.UndeclaredThrowableException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionProxy;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Reports a connection's statements and commits to its {@link ConnectionFence}. Where data sources
+ * wrap each other, the innermost proxy does so and the others pass everything on. Like the
+ * connection, it is used by one thread at a time.
+ */
+final class FencedConnection implements InvocationHandler {
+
+  /** Lets an outer proxy find an inner one through {@link Connection#unwrap}. */
+  interface Fenced extends Connection {}
+
+  final Connection target;
+  private final DataSource source;
+
+  /** Ours at first; an inner proxy's once the first statement has revealed it. */
+  private ConnectionFence fence;
+
+  private boolean resolved;
+  private boolean passive;
+  private @Nullable Runnable onRelease;
+
+  private FencedConnection(Connection target, DataSource source) {
+    this.target = target;
+    this.source = source;
+    this.fence = new ConnectionFence(target, source);
+  }
+
+  static Connection create(Connection target, DataSource source) {
+    List<Class<?>> types = new ArrayList<>(List.of(Fenced.class));
+    if (target instanceof ConnectionProxy) {
+      types.add(ConnectionProxy.class);
+    }
+    return (Connection)
+        Proxy.newProxyInstance(
+            Fenced.class.getClassLoader(),
+            types.toArray(Class<?>[]::new),
+            new FencedConnection(target, source));
+  }
+
+  /** The handler behind one of our proxies; null for any other object. */
+  static @Nullable FencedConnection of(@Nullable Object connection) {
+    return connection instanceof Fenced
+            && Proxy.getInvocationHandler(connection) instanceof FencedConnection handler
+        ? handler
+        : null;
+  }
+
+  static FencedConnection require(Connection proxy) {
+    return Objects.requireNonNull(of(proxy));
+  }
+
+  /** The read-only flag was set before the proxy existed. */
+  void markReadOnly() {
+    fence.readOnly = true;
+  }
+
+  void onRelease(Runnable action) {
+    onRelease = action;
+  }
+
+  /** The application has finished with the connection. */
+  void released() {
+    if (!passive) {
+      fence.closing();
+    }
+    Runnable action = onRelease;
+    onRelease = null;
+    if (action != null) {
+      action.run();
+    }
+  }
+
+  /** Makes a lazy connection choose its database, so call it only when a statement needs that. */
+  ConnectionFence resolve() throws SQLException {
+    if (!resolved) {
+      Fence call = Fence.current();
+      boolean routed =
+          call != null
+              && DataSourceProxy.isLazy(source)
+              && (fence.readOnly
+                  || TransactionSynchronizationManager.isCurrentTransactionReadOnly());
+      if (call != null && routed) {
+        // This may become a replica's connection. Record the tokens while it is none at all.
+        call.requireLeases();
+        Fence.runUnfenced(() -> call.setup.check().beforeRouting(call, source));
+      }
+      if (target.isWrapperFor(Fenced.class)) {
+        fence = require(target.unwrap(Fenced.class)).resolve();
+        passive = true;
+      }
+      fence.routed |= routed;
+      resolved = true;
+    }
+    return fence;
+  }
+
+  @Override
+  public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
+      throws SQLException {
+    String name = method.getName();
+    Object first = args == null ? null : args[0];
+    if (isAboutProxy(proxy, name, first)) {
+      return answerAboutProxy(proxy, name, first);
+    }
+    switch (name) {
+      case "close", "abort" -> {
+        if (name.equals("abort")) {
+          call(target, method, args);
+        }
+        try {
+          released();
+        } finally {
+          target.close();
+        }
+        return null;
+      }
+      case "createStatement", "prepareStatement", "prepareCall", "setSavepoint", "unwrap" ->
+          resolve();
+      default -> {}
+    }
+    return passive
+        ? call(target, method, args)
+        : intercept((Connection) proxy, method, args, first);
+  }
+
+  private @Nullable Object intercept(
+      Connection proxy, Method method, @Nullable Object @Nullable [] args, @Nullable Object first)
+      throws SQLException {
+    switch (method.getName()) {
+      case "createStatement", "prepareStatement", "prepareCall" -> {
+        SqlKind kind = first instanceof String sql ? kindOf(sql) : SqlKind.SETTING;
+        if (first instanceof String) {
+          // Not only at the execution: binding a large object already writes.
+          fence.prepare(kind);
+        }
+        int concurrency = first instanceof String ? 2 : 1;
+        boolean updatable =
+            args != null
+                && args.length > concurrency
+                && Objects.equals(args[concurrency], ResultSet.CONCUR_UPDATABLE);
+        Statement statement = (Statement) Objects.requireNonNull(call(target, method, args));
+        return Proxy.newProxyInstance(
+            Fenced.class.getClassLoader(),
+            new Class<?>[] {method.getReturnType()},
+            new StatementProxy(proxy, statement, updatable ? kind.and(SqlKind.WRITE) : kind));
+      }
+      case "commit" -> {
+        fence.commit();
+        return null;
+      }
+      case "rollback" -> {
+        if (args == null) {
+          fence.rollback();
+          return null;
+        }
+      }
+      case "setAutoCommit" -> {
+        if (Boolean.TRUE.equals(first)) {
+          fence.enableAutoCommit();
+          return null;
+        }
+      }
+      case "setReadOnly" -> {
+        call(target, method, args);
+        fence.setReadOnly(Boolean.TRUE.equals(first));
+        return null;
+      }
+      case "setSavepoint" -> fence.join(SqlKind.READ);
+      // The driver's own interfaces, such as PostgreSQL's COPY, can write unobserved.
+      case "unwrap" -> fence.join(SqlKind.FUNCTION_CALL);
+      case "setCatalog" -> fence.prepare(SqlKind.SCHEMA_SWITCH);
+      case "setSchema" -> {
+        if (resolved || !DataSourceProxy.isLazy(source)) {
+          fence.join(SqlKind.SCHEMA_SWITCH);
+        }
+      }
+      default -> {}
+    }
+    return call(target, method, args);
+  }
+
+  /** Outside fenced calls, the kind matters only in a transaction that Spring does not manage. */
+  private SqlKind kindOf(String sql) throws SQLException {
+    boolean irrelevant =
+        Fence.current() == null && (FencedMethod.isTransactionOpen() || target.getAutoCommit());
+    return irrelevant ? SqlKind.WRITE : SqlKind.of(sql);
+  }
+
+  private static boolean isAboutProxy(Object proxy, String name, @Nullable Object first) {
+    return switch (name) {
+      case "equals", "hashCode" -> true;
+      case "unwrap", "isWrapperFor" -> first instanceof Class<?> type && type.isInstance(proxy);
+      default -> false;
+    };
+  }
+
+  private static Object answerAboutProxy(Object proxy, String name, @Nullable Object first) {
+    return switch (name) {
+      case "equals" -> proxy == first;
+      case "hashCode" -> System.identityHashCode(proxy);
+      case "isWrapperFor" -> true;
+      default -> proxy;
+    };
+  }
+
+  private static @Nullable Object call(
+      Object target, Method method, @Nullable Object @Nullable [] args) throws SQLException {
+    try {
+      return method.invoke(target, args);
+    } catch (InvocationTargetException wrapped) {
+      Throwable failure = wrapped.getTargetException();
+      if (failure instanceof SQLException sql) {
+        throw sql;
+      }
+      if (failure instanceof Error error) {
+        throw error;
+      }
+      throw failure instanceof RuntimeException unchecked
+          ? unchecked
+          : new UndeclaredThrowableException(failure);
+    } catch (IllegalAccessException impossible) {
+      throw new LinkageError(method + " is not public", impossible);
+    }
+  }
+
+  private final class StatementProxy implements InvocationHandler {
+
+    private final Connection connection;
+    private final Statement statement;
+
+    /** The kind of the prepared SQL, and of everything that was added to the batch. */
+    private SqlKind prepared;
+
+    StatementProxy(Connection connection, Statement statement, SqlKind prepared) {
+      this.connection = connection;
+      this.statement = statement;
+      this.prepared = prepared;
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
+        throws SQLException {
+      String name = method.getName();
+      Object first = args == null ? null : args[0];
+      if (name.startsWith("execute")) {
+        return execute(
+            first instanceof String sql ? prepared.and(kindOf(sql)) : prepared, method, args);
+      }
+      if (isAboutProxy(proxy, name, first)) {
+        return answerAboutProxy(proxy, name, first);
+      }
+      if (name.equals("getConnection")) {
+        return connection;
+      }
+      if (name.equals("addBatch") && first instanceof String sql) {
+        prepared = prepared.and(kindOf(sql));
+      }
+      return call(statement, method, args);
+    }
+
+    private @Nullable Object execute(
+        SqlKind kind, Method method, @Nullable Object @Nullable [] args) throws SQLException {
+      // The commit that follows would close a cursor, so such a result is fetched whole.
+      int fetchSize =
+          Fence.current() != null && kind.mayWrite() && target.getAutoCommit()
+              ? statement.getFetchSize()
+              : 0;
+      if (fetchSize == 0) {
+        return fence.execute(kind, () -> call(statement, method, args));
+      }
+      statement.setFetchSize(0);
+      try (SqlDialect.Reset unused = () -> statement.setFetchSize(fetchSize)) {
+        return fence.execute(kind, () -> call(statement, method, args));
+      }
+    }
+  }
+}

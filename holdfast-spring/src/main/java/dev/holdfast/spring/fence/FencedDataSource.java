@@ -1,0 +1,22 @@
+package dev.holdfast.spring.fence;
+
+import javax.sql.DataSource;
+import org.springframework.aop.RawTargetAccess;
+import org.springframework.core.InfrastructureProxy;
+
+/**
+ * Implemented by the proxy of a data source whose connections are fenced. As an infrastructure
+ * proxy, it shares transactions with code that uses the original.
+ */
+public interface FencedDataSource extends InfrastructureProxy, RawTargetAccess {
+
+  /** Declared again, or Spring AOP would replace the returned original with its proxy. */
+  @Override
+  Object getWrappedObject();
+
+  /** The original. */
+  DataSource unfenced();
+
+  /** Whether the proxy has replaced a bean, so that the application does not use the original. */
+  boolean replacesBean();
+}

@@ -1,0 +1,282 @@
+package dev.holdfast.spring.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Listens to one JDBC or JPA transaction manager. Connection proxies do the fencing; this class
+ * tracks a fenced call's open transactions, and covers what the proxies cannot see if the data
+ * source is not a proxied bean. Immutable; runs on the transaction's thread.
+ */
+final class FencedManager implements TransactionExecutionListener {
+
+  final PlatformTransactionManager manager;
+
+  /** A proxy of the manager's data source. */
+  final DataSource source;
+
+  final boolean jpa;
+
+  /** The application can use the data source without its proxy. */
+  final boolean bypassable;
+
+  /** The JPA provider does so: its statements and commits pass no proxy. */
+  private final boolean unobserved;
+
+  private final DataSource original;
+
+  FencedManager(PlatformTransactionManager manager, DataSource original) {
+    this.manager = manager;
+    this.original = original;
+    this.source = DataSourceProxy.of(original);
+    this.jpa = !(manager instanceof DataSourceTransactionManager);
+    this.bypassable = !((FencedDataSource) source).replacesBean();
+    this.unobserved = jpa && !(original instanceof FencedDataSource);
+  }
+
+  void proxyConnections() {
+    if (manager instanceof DataSourceTransactionManager jdbc) {
+      jdbc.setDataSource(source);
+    } else if (bypassable) {
+      Jpa.proxyExposedConnections(manager, ((FencedDataSource) source).unfenced());
+    }
+  }
+
+  /**
+   * Shuts out earlier holders now if the JPA provider could read before a transaction does that.
+   *
+   * @param expectsQueries whether the method may query this database outside a transaction
+   */
+  void beforeCall(boolean expectsQueries) throws SQLException {
+    if (!unobserved || Jpa.isInTransaction(manager) || routesLazily()) {
+      return;
+    }
+    Connection bound = Jpa.boundConnection(manager);
+    if (bound != null) {
+      FencedConnection proxy = FencedConnection.require(bound);
+      try (SqlDialect.Reset unused = proxy::released) {
+        proxy.resolve().prepare(SqlKind.READ);
+      }
+    } else if (expectsQueries) {
+      try (Connection own = source.getConnection()) {
+        FencedConnection.require(own).resolve().prepare(SqlKind.READ);
+      }
+    }
+  }
+
+  private boolean routesLazily() {
+    DataSource inner = original;
+    while (inner instanceof DelegatingDataSource wrapper) {
+      inner = wrapper.getTargetDataSource();
+    }
+    return inner instanceof AbstractRoutingDataSource && DataSourceProxy.isLazy(original);
+  }
+
+  @Override
+  public void beforeBegin(TransactionExecution transaction) {
+    Fence fence = Fence.current();
+    if (fence == null || !transaction.isNewTransaction()) {
+      return;
+    }
+    Open suspended = fence.open.peek();
+    if (suspended != null) {
+      suspended.uncovered = false;
+    }
+    fence.requireLeases();
+    if (unobserved && routesLazily()) {
+      throw fence.refuse(
+          "its JPA provider chooses the database at a statement that Holdfast cannot see. Declare"
+              + " the data source or the LocalContainerEntityManagerFactoryBean as a bean",
+          null);
+    }
+    fence.open.push(
+        new Open(fence, (DefaultTransactionStatus) transaction, BoundConnection.suspend(source)));
+  }
+
+  @Override
+  public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+    Open open = find(transaction);
+    if (open == null) {
+      return;
+    }
+    if (failure != null) {
+      open.fence.open.remove(open);
+      open.resumeBound();
+    } else if (bypassable) {
+      try {
+        cover(open);
+      } catch (RuntimeException | Error rejected) {
+        abort(open.status, rejected);
+        throw rejected;
+      }
+    }
+  }
+
+  private void cover(Open open) {
+    FencedConnection connection = connection(open.fence);
+    if (connection == null) {
+      return;
+    }
+    // Spring has no callback after it has unbound the transaction's connection.
+    connection.onRelease(open::resumeBound);
+    if (TransactionSynchronizationManager.isSynchronizationActive()) {
+      TransactionSynchronizationManager.registerSynchronization(open);
+    }
+    if (unobserved) {
+      try {
+        if (open.status.isReadOnly()) {
+          connection.markReadOnly();
+        }
+        connection.resolve().join(open.status.isReadOnly() ? SqlKind.FUNCTION_CALL : SqlKind.WRITE);
+      } catch (SQLException error) {
+        throw Fencing.translate("Record the fencing token", error);
+      }
+    }
+  }
+
+  private @Nullable FencedConnection connection(Fence fence) {
+    FencedConnection connection =
+        TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder
+            ? FencedConnection.of(holder.getConnection())
+            : null;
+    if (connection == null && unobserved) {
+      throw fence.refuse("its JpaDialect does not expose the JDBC connection", null);
+    }
+    return connection;
+  }
+
+  /**
+   * When a listener throws, Spring resumes the suspended scope but leaves the new transaction open.
+   * The copy rolls it back without resuming that scope a second time.
+   */
+  private void abort(DefaultTransactionStatus status, Throwable failure) {
+    forget(status);
+    try {
+      manager.rollback(
+          new DefaultTransactionStatus(
+              status.getTransactionName(),
+              status.getTransaction(),
+              true,
+              status.isNewSynchronization(),
+              status.isNested(),
+              status.isReadOnly(),
+              status.isDebug(),
+              null));
+    } catch (RuntimeException rollbackFailure) {
+      failure.addSuppressed(rollbackFailure);
+    }
+  }
+
+  /** Must throw no {@code TransactionException}, after which Spring would not roll back. */
+  @Override
+  public void beforeCommit(TransactionExecution transaction) {
+    Open open = find(transaction);
+    if (open == null || open.status.isRollbackOnly()) {
+      return;
+    }
+    open.fence.requireLeasesAtCommit();
+    FencedConnection connection = unobserved ? connection(open.fence) : null;
+    if (connection != null) {
+      if (!open.status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
+        // JPA would flush inside the commit, after the check, and a flush can block for long.
+        open.status.flush();
+      }
+      try {
+        connection.resolve().beforeCommit();
+      } catch (SQLException error) {
+        throw Fencing.translate("Check the fencing token", error);
+      }
+    }
+  }
+
+  @Override
+  public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+    Open open = forget(transaction);
+    if (open != null && failure != null) {
+      // JPA has wrapped our exception, which the method may want to catch.
+      open.fence.throwIfChainRejected();
+    }
+  }
+
+  @Override
+  public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+    forget(transaction);
+  }
+
+  private static @Nullable Open forget(TransactionExecution transaction) {
+    Open open = find(transaction);
+    if (open != null) {
+      open.fence.open.remove(open);
+    }
+    return open;
+  }
+
+  private static @Nullable Open find(TransactionExecution transaction) {
+    Fence fence = Fence.current();
+    return fence == null
+        ? null
+        : fence.open.stream().filter(it -> it.status == transaction).findAny().orElse(null);
+  }
+
+  /** A transaction that a fenced call has begun. Confined to its thread. */
+  final class Open implements TransactionSynchronization {
+
+    final Fence fence;
+    private final DefaultTransactionStatus status;
+    private final @Nullable BoundConnection bound;
+
+    /** It is suspended, and no other transaction has begun since. */
+    private boolean uncovered;
+
+    private Open(Fence fence, DefaultTransactionStatus status, @Nullable BoundConnection bound) {
+      this.fence = fence;
+      this.status = status;
+      this.bound = bound;
+    }
+
+    void rollback() {
+      if (!status.isCompleted()) {
+        manager.rollback(status);
+      }
+    }
+
+    private void resumeBound() {
+      if (bound != null) {
+        bound.resume();
+      }
+    }
+
+    @Override
+    public void suspend() {
+      uncovered = true;
+    }
+
+    /**
+     * Spring offers no hook to bind a connection for NOT_SUPPORTED, so it is refused afterwards.
+     */
+    @Override
+    public void resume() {
+      if (uncovered) {
+        fence.committing();
+        RuntimeException unused =
+            fence.refuse(
+                "it suspended its transaction (NOT_SUPPORTED) on a data source that has no proxy,"
+                    + " so what ran meanwhile was not checked. "
+                    + Fencing.PROXY_ADVICE,
+                null);
+      }
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package dev.holdfast.spring.fence;
+
+import dev.holdfast.spring.fence.CommitCheck.Use;
+import dev.holdfast.spring.fence.GuardTable.Row;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Keeps a fenced call from reading a replica that is older than its lock. The token is recorded on
+ * the primary after every earlier holder's commit, so a replica that shows it has those commits
+ * too. Runs on the calling thread.
+ */
+final class Replicas {
+
+  private static final long POLL_MILLIS_MAX = 50;
+
+  private Replicas() {}
+
+  /** Records the tokens through a writable connection, which is closed again. */
+  static void recordOn(GuardTable table, Fence fence, DataSource source) throws SQLException {
+    if (fence.recorded != null
+        && fence.connections.stream()
+            .anyMatch(
+                open ->
+                    open.isWritable()
+                        && (fence.setup.sources().size() == 1
+                            || defaultTarget(open.source) == defaultTarget(source)))) {
+      // The call holds a connection to the primary, and a second one could deadlock the pool.
+      return;
+    }
+    // Routers commonly choose the replica by this flag.
+    boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
+    try (Connection connection = source.getConnection()) {
+      table.recordIfWritable(fence, connection, source);
+    } finally {
+      TransactionSynchronizationManager.setCurrentTransactionReadOnly(readOnly);
+    }
+  }
+
+  /** Returns once the replica shows what the call has recorded on the primary. */
+  static void await(GuardTable table, Fence fence, Use use, Row first, Fence.Sql<Row> read)
+      throws SQLException {
+    if (hasCaughtUp(fence, first)) {
+      return;
+    }
+    if (!use.routed() || fence.recorded == null) {
+      for (DataSource source : fence.setup.sources()) {
+        DataSource primary = defaultTarget(source);
+        if (primary != null && primary != use.source()) {
+          recordOn(table, fence, primary);
+        }
+      }
+    }
+    if (fence.recorded == null) {
+      throw fence.refuse(
+          "it reads from a database where it cannot write the guard table, and no transaction"
+              + " manager leads to one where it can. Grant INSERT and UPDATE on the table, or make"
+              + " the primary the default target of the router",
+          null);
+    }
+    long start = System.nanoTime();
+    for (long pause = 1; !hasCaughtUp(fence, poll(use, read)); ) {
+      if (System.nanoTime() - start >= fence.maxWait.toNanos()) {
+        throw fence.timeOut(
+            "the read replica has not caught up with the primary, so it could return data that is"
+                + " older than the lock");
+      }
+      try {
+        Thread.sleep(pause);
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        throw fence.timeOut("it was interrupted while it waited for the read replica");
+      }
+      pause = Math.min(2 * pause, POLL_MILLIS_MAX);
+      fence.requireLeases();
+    }
+  }
+
+  private static Row poll(Use use, Fence.Sql<Row> read) throws SQLException {
+    try {
+      return read.run();
+    } catch (SQLException error) {
+      if (Objects.requireNonNull(SqlDialect.of(use.connection())).isMissingTable(error)) {
+        return new Row(0, 0, true);
+      }
+      throw error;
+    }
+  }
+
+  /** A reader records no token, so it waits for the last writer's commit, which counts a check. */
+  private static boolean hasCaughtUp(Fence fence, Row replica) {
+    Row primary = fence.recorded;
+    return fence.exclusive
+        ? replica.token() == fence.lease.fencingToken()
+        : primary != null
+            && replica.token() >= primary.token()
+            && replica.checks() >= primary.checks();
+  }
+
+  private static @Nullable DataSource defaultTarget(@Nullable DataSource source) {
+    if (source instanceof DelegatingDataSource wrapper) {
+      return defaultTarget(wrapper.getTargetDataSource());
+    }
+    if (source instanceof AbstractRoutingDataSource router) {
+      return defaultTarget(router.getResolvedDefaultDataSource());
+    }
+    return source instanceof FencedDataSource fenced ? fenced.unfenced() : source;
+  }
+}

@@ -1,0 +1,244 @@
+package dev.holdfast.spring.fence;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** The session settings and error codes that fencing needs from each database. */
+enum SqlDialect {
+  POSTGRESQL("pg_is_in_recovery() OR current_setting('default_transaction_read_only') = 'on'") {
+    @Override
+    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+        throws SQLException {
+      String before = lastStatement ? null : query(connection, "SHOW lock_timeout");
+      execute(connection, "SET LOCAL lock_timeout = " + millis(wait));
+      return before == null
+          ? NOTHING
+          : () -> execute(connection, "SET LOCAL lock_timeout = '" + before + "'");
+    }
+
+    @Override
+    Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
+      execute(
+          connection,
+          ("SELECT set_config('%1$s', '%2$s', true)"
+                  + " WHERE current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'")
+              .formatted("idle_in_transaction_session_timeout", millis(idle)));
+      return NOTHING;
+    }
+
+    /** By default, the driver applies the read-only flag only to explicit transactions. */
+    @Override
+    Reset keepAutoCommitAccessMode(Connection connection) throws SQLException {
+      if (!connection.isReadOnly()
+          || "on".equals(query(connection, "SHOW transaction_read_only"))) {
+        return NOTHING;
+      }
+      connection.setReadOnly(false);
+      return () -> connection.setReadOnly(true);
+    }
+
+    @Override
+    boolean mayHaveWritten(Connection connection) throws SQLException {
+      return query(connection, "SELECT txid_current_if_assigned()") != null;
+    }
+
+    @Override
+    boolean isLockTimeout(SQLException error) {
+      return "55P03".equals(error.getSQLState());
+    }
+
+    @Override
+    boolean isMissingTable(SQLException error) {
+      return "42P01".equals(error.getSQLState());
+    }
+  },
+
+  /** MariaDB and MySQL, whose settings outlast the transaction. */
+  MYSQL("@@GLOBAL.read_only NOT IN ('0', 'OFF')") {
+    @Override
+    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+        throws SQLException {
+      return set(connection, "innodb_lock_wait_timeout", seconds(wait));
+    }
+
+    @Override
+    Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
+      return set(connection, "wait_timeout", "LEAST(@@wait_timeout, " + seconds(idle) + ")");
+    }
+
+    private Reset set(Connection connection, String name, String value) throws SQLException {
+      execute(
+          connection, "SET @holdfast_%1$s = @@%1$s, SESSION %1$s = %2$s".formatted(name, value));
+      return () -> execute(connection, "SET SESSION %1$s = @holdfast_%1$s".formatted(name));
+    }
+
+    @Override
+    boolean isLockTimeout(SQLException error) {
+      return error.getErrorCode() == 1205;
+    }
+
+    @Override
+    boolean isMissingTable(SQLException error) {
+      return "42S02".equals(error.getSQLState());
+    }
+  },
+
+  H2("READONLY()") {
+    @Override
+    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+        throws SQLException {
+      String before = query(connection, "CALL LOCK_TIMEOUT()");
+      execute(connection, "SET LOCK_TIMEOUT " + millis(wait));
+      return () -> execute(connection, "SET LOCK_TIMEOUT " + before);
+    }
+
+    @Override
+    boolean isLockTimeout(SQLException error) {
+      return "HYT00".equals(error.getSQLState());
+    }
+
+    @Override
+    boolean isMissingTable(SQLException error) {
+      return String.valueOf(error.getSQLState()).startsWith("42S0");
+    }
+  },
+
+  /** Its own busy timeout bounds the wait. */
+  SQLITE("0") {
+    @Override
+    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement) {
+      return NOTHING;
+    }
+
+    @Override
+    boolean isLockTimeout(SQLException error) {
+      return error.getErrorCode() == 5;
+    }
+
+    @Override
+    boolean isMissingTable(SQLException error) {
+      return String.valueOf(error.getMessage()).contains("no such table");
+    }
+  };
+
+  /** Restores a setting. */
+  @FunctionalInterface
+  interface Reset extends AutoCloseable {
+    @Override
+    void close() throws SQLException;
+  }
+
+  static final Reset NOTHING = () -> {};
+
+  /** An expression that is true if the server accepts no writes from applications. */
+  final String serverIsReadOnly;
+
+  SqlDialect(String serverIsReadOnly) {
+    this.serverIsReadOnly = serverIsReadOnly;
+  }
+
+  /** Null for an unsupported database. The drivers answer without asking their server. */
+  static @Nullable SqlDialect of(Connection connection) throws SQLException {
+    return switch (String.valueOf(connection.getMetaData().getDatabaseProductName())) {
+      case "PostgreSQL" -> POSTGRESQL;
+      case "MariaDB", "MySQL" -> MYSQL;
+      case "H2" -> H2;
+      case "SQLite" -> SQLITE;
+      default -> null;
+    };
+  }
+
+  /**
+   * Bounds waits for row locks.
+   *
+   * @param lastStatement whether the transaction ends before the application uses it again
+   */
+  abstract Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+      throws SQLException;
+
+  /** Lets the server end the session if this transaction is idle. Never raises a lower limit. */
+  Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
+    return NOTHING;
+  }
+
+  /** Lets the next transaction write if a statement in auto-commit mode could. */
+  Reset keepAutoCommitAccessMode(Connection connection) throws SQLException {
+    return NOTHING;
+  }
+
+  /** False if the server confirms that the open transaction has written nothing. */
+  boolean mayHaveWritten(Connection connection) throws SQLException {
+    return true;
+  }
+
+  boolean isReadOnlyServer(Connection connection) throws SQLException {
+    return query(connection, "SELECT 1 FROM (SELECT 1 AS one) d WHERE " + serverIsReadOnly) != null;
+  }
+
+  abstract boolean isLockTimeout(SQLException error);
+
+  abstract boolean isMissingTable(SQLException error);
+
+  boolean commitsBeforeDdl() {
+    return this == MYSQL || this == H2;
+  }
+
+  String forUpdate() {
+    return this == SQLITE ? "" : " FOR UPDATE";
+  }
+
+  void bindName(PreparedStatement statement, String name) throws SQLException {
+    if (this == MYSQL || this == H2) {
+      statement.setBytes(1, name.getBytes(StandardCharsets.UTF_8));
+    } else {
+      statement.setString(1, name);
+    }
+  }
+
+  /** A deadlock or serialization failure. */
+  static boolean isConflict(SQLException error) {
+    return String.valueOf(error.getSQLState()).startsWith("40")
+        || (error.getErrorCode() == 1020 && "HY000".equals(error.getSQLState()));
+  }
+
+  static boolean isReadOnlyTransaction(SQLException error) {
+    return "25006".equals(error.getSQLState());
+  }
+
+  /** A missing table or privilege. */
+  static boolean isAccessError(SQLException error) {
+    return String.valueOf(error.getSQLState()).startsWith("42");
+  }
+
+  /** PostgreSQL runs VACUUM and similar commands only outside a transaction. */
+  static boolean needsAutoCommit(SQLException error) {
+    return "25001".equals(error.getSQLState());
+  }
+
+  private static String millis(Duration duration) {
+    return Long.toString(Math.max(1, duration.toMillis()));
+  }
+
+  private static String seconds(Duration duration) {
+    return Long.toString(Math.max(1, duration.plusMillis(999).toSeconds()));
+  }
+
+  private static void execute(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  private static @Nullable String query(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(sql)) {
+      return rows.next() ? rows.getString(1) : null;
+    }
+  }
+}

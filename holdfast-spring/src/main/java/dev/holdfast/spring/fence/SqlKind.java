@@ -1,0 +1,107 @@
+package dev.holdfast.spring.fence;
+
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a statement may do, judged by its words. Literals and comments inside it are not parsed,
+ * because their rules differ by database: their words can only make the verdict more cautious.
+ */
+@SuppressWarnings("EnumOrdinal") // The constants are in the order of increasing caution.
+enum SqlKind {
+  /** Changes a setting. */
+  SETTING,
+  /** Selects another schema, which may have another guard table. */
+  SCHEMA_SWITCH,
+  /** Writes nothing. */
+  READ,
+  /** A query that calls a function, and so may write. */
+  FUNCTION_CALL,
+  /** Anything that has no other kind. */
+  WRITE,
+  /** Commits implicitly on MariaDB, MySQL and H2. */
+  DDL,
+  /** Commits without {@code Connection.commit}. */
+  COMMIT,
+  /** Begins a transaction without {@code Connection.setAutoCommit}. */
+  BEGIN;
+
+  // MariaDB and MySQL execute comments that start with ! or M!.
+  private static final Pattern FIRST_WORD =
+      Pattern.compile("(?:[\\s(]++|--[^\\n]*+|/\\*(?!M?!)(?>.*?\\*/))*+(\\w++)", Pattern.DOTALL);
+  private static final Pattern WORD_OR_CALL =
+      Pattern.compile("([\\w$\\P{ASCII}]++)[\"`]?+\\s*+(\\(|/\\*|--)?|;\\s*+(?=\\S)");
+  private static final Pattern SCHEMA =
+      Pattern.compile("(?i)^\\s*+set\\s++(?:(?:local|session)\\s++)?(?:schema|search_path)\\b");
+  private static final Pattern TEMPORARY = Pattern.compile("(?i)\\s++temporary\\b");
+  private static final Pattern BLOCK = Pattern.compile("(?i)\\bnot\\s++atomic\\b");
+  private static final Set<String> WRITES = Set.of("insert", "update", "delete", "merge", "into");
+
+  /** Keywords that precede a parenthesis, and common functions without side effects. */
+  private static final Set<String> PURE =
+      Set.of(
+          ("abs all and any as avg between by case cast coalesce concat count date distinct else"
+                  + " exists extract filter from greatest having ifnull in join lateral least"
+                  + " length like lower max min not now nullif on or over round row row_number"
+                  + " select substring sum then trim union upper using values when where")
+              .split(" ", -1));
+
+  static SqlKind of(String sql) {
+    Matcher first = FIRST_WORD.matcher(sql);
+    if (!first.lookingAt()) {
+      return WRITE;
+    }
+    return switch (first.group(1).toLowerCase(Locale.ROOT)) {
+      case "select", "with", "values", "table", "show" -> ofQuery(sql, first.start(1));
+      case "set" -> ofSetting(sql, first.start(1));
+      case "use" -> SCHEMA_SWITCH;
+      case "create", "alter", "drop", "truncate", "rename", "grant", "revoke" ->
+          TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt() ? WRITE : DDL;
+      case "commit", "end" -> COMMIT;
+      case "begin", "start" -> BLOCK.matcher(sql).find() ? WRITE : BEGIN;
+      default -> WRITE;
+    };
+  }
+
+  private static SqlKind ofSetting(String sql, int start) {
+    SqlKind body = ofQuery(sql, start);
+    if (body != READ) {
+      return body;
+    }
+    return SCHEMA.matcher(sql).region(start, sql.length()).lookingAt() ? SCHEMA_SWITCH : SETTING;
+  }
+
+  private static SqlKind ofQuery(String sql, int start) {
+    SqlKind kind = READ;
+    Matcher words = WORD_OR_CALL.matcher(sql).region(start, sql.length());
+    String previous = "";
+    while (words.find()) {
+      if (words.group(1) == null) {
+        return WRITE;
+      }
+      String word = words.group(1).toLowerCase(Locale.ROOT);
+      if (WRITES.contains(word)) {
+        // FOR UPDATE writes nothing, but its locks end with the transaction.
+        if (!previous.equals("for") && !previous.equals("key")) {
+          return WRITE;
+        }
+        kind = FUNCTION_CALL;
+      } else if (words.group(2) != null && !PURE.contains(word)) {
+        kind = FUNCTION_CALL;
+      }
+      previous = word;
+    }
+    return kind;
+  }
+
+  boolean mayWrite() {
+    return this != SETTING && this != SCHEMA_SWITCH && this != READ;
+  }
+
+  /** The kind of a batch or a transaction that contains both. */
+  SqlKind and(SqlKind other) {
+    return compareTo(other) >= 0 ? this : other;
+  }
+}
