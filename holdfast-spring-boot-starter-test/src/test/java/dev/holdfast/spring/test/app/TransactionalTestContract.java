@@ -42,6 +42,21 @@ public abstract class TransactionalTestContract {
   }
 
   @Test
+  void fencedMethod_joinsTheTestsTransaction_whoseRollbackUndoesItsWrites() {
+    notes.add();
+
+    service.addFenced(
+        () -> {
+          assertThat(isHeld()).isTrue();
+          assertThat(notes.count()).as("it sees the test's uncommitted note").isEqualTo(2);
+        });
+    assertThat(isHeld()).isFalse();
+    service.addFenced(() -> {});
+
+    assertRollbackUndoes(3);
+  }
+
+  @Test
   void testTransaction_isRecognizedOnlyOnItsThread_andUntilItEnds() throws Exception {
     assertThat(testTransactions.isActive()).isTrue();
     assertThat(onNewThread(testTransactions::isActive)).isFalse();
