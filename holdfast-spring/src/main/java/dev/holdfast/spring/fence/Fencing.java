@@ -23,6 +23,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -99,9 +100,13 @@ public final class Fencing {
     if (primary == null || mode == InitializeSchema.NEVER || prepared.getAndSet(true)) {
       return;
     }
-    try (Connection connection = primary.source.getConnection();
-        var unused = GuardTable.autoCommit(connection, true)) {
-      table().create(connection);
+    try {
+      Connection connection = primary.source.getConnection();
+      try (SqlDialect.Reset unusedClose =
+              () -> DataSourceUtils.doCloseConnection(connection, primary.source);
+          var unusedMode = GuardTable.autoCommit(connection, true)) {
+        table().create(connection);
+      }
     } catch (SQLException | RuntimeException failure) {
       // A router throws an unchecked exception if no request has chosen its database.
       if (mode == InitializeSchema.ALWAYS && failure instanceof SQLException) {

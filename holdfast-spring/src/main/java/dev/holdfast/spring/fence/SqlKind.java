@@ -6,8 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a statement may do, judged by its words. Literals and comments inside it are not parsed,
- * because their rules differ by database: their words can only make the verdict more cautious.
+ * What a statement may do, judged by its words. The rules for literals and comments differ by
+ * database, so their words are never ignored: at worst they make the verdict more cautious.
  */
 @SuppressWarnings("EnumOrdinal") // The constants are in the order of increasing caution.
 enum SqlKind {
@@ -31,13 +31,14 @@ enum SqlKind {
   // MariaDB and MySQL execute comments that start with ! or M!.
   private static final Pattern FIRST_WORD =
       Pattern.compile("(?:[\\s(]++|--[^\\n]*+|/\\*(?!M?!)(?>.*?\\*/))*+(\\w++)", Pattern.DOTALL);
-  private static final Pattern WORD_OR_CALL =
-      Pattern.compile("([\\w$\\P{ASCII}]++)[\"`]?+\\s*+(\\(|/\\*|--)?|;\\s*+(?=\\S)");
+  private static final Pattern TOKEN =
+      Pattern.compile("([\\w$.\\P{ASCII}]++)[\"`]?+\\s*+(\\(|/\\*|--)?|;\\s*+(?=\\S)|'");
   private static final Pattern SCHEMA =
       Pattern.compile("(?i)^\\s*+set\\s++(?:(?:local|session)\\s++)?(?:schema|search_path)\\b");
   private static final Pattern TEMPORARY = Pattern.compile("(?i)\\s++temporary\\b");
   private static final Pattern BLOCK = Pattern.compile("(?i)\\bnot\\s++atomic\\b");
-  private static final Set<String> WRITES = Set.of("insert", "update", "delete", "merge", "into");
+  private static final Set<String> WRITES =
+      Set.of("insert", "update", "delete", "merge", "into", ";");
 
   /** Keywords that precede a parenthesis, and common functions without side effects. */
   private static final Set<String> PURE =
@@ -75,25 +76,34 @@ enum SqlKind {
 
   private static SqlKind ofQuery(String sql, int start) {
     SqlKind kind = READ;
-    Matcher words = WORD_OR_CALL.matcher(sql).region(start, sql.length());
+    // In what looks like a literal, a word only raises a doubt: the query must still run on a
+    // replica.
+    boolean quoted = false;
+    Matcher tokens = TOKEN.matcher(sql).region(start, sql.length());
     String previous = "";
-    while (words.find()) {
-      if (words.group(1) == null) {
-        return WRITE;
+    while (tokens.find()) {
+      if (tokens.group().equals("'")) {
+        quoted = !quoted;
+        continue;
       }
-      String word = words.group(1).toLowerCase(Locale.ROOT);
+      String word = tokens.group(1) == null ? ";" : tokens.group(1).toLowerCase(Locale.ROOT);
       if (WRITES.contains(word)) {
         // FOR UPDATE writes nothing, but its locks end with the transaction.
-        if (!previous.equals("for") && !previous.equals("key")) {
+        boolean locks = (previous.equals("for") || previous.equals("key")) && !isSet(sql, start);
+        if (!quoted && !locks) {
           return WRITE;
         }
         kind = FUNCTION_CALL;
-      } else if (words.group(2) != null && !PURE.contains(word)) {
+      } else if (tokens.group(2) != null && !PURE.contains(word)) {
         kind = FUNCTION_CALL;
       }
       previous = word;
     }
     return kind;
+  }
+
+  private static boolean isSet(String sql, int start) {
+    return sql.regionMatches(true, start, "set", 0, 3);
   }
 
   boolean mayWrite() {

@@ -49,6 +49,17 @@ class Calls {
     work.run();
   }
 
+  @Locked(name = "#{#id}", fenced = true, mode = Locked.Mode.READ)
+  public void reading(String id, Runnable work) {
+    work.run();
+  }
+
+  @Locked(name = "#{#id}", fenced = true, waitFor = "1s")
+  @Transactional
+  public void impatient(String id, Runnable work) {
+    work.run();
+  }
+
   @Locked(name = "#{#id}", waitFor = "0")
   public void withoutWaiting(String id) {}
 

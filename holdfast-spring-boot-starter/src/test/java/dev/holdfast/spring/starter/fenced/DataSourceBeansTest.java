@@ -1,0 +1,136 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import java.lang.reflect.Modifier;
+import java.sql.Connection;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
+
+/** Every kind of data source bean keeps its type, and is fenced also through an older reference. */
+class DataSourceBeansTest {
+
+  private static String url() {
+    return "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+  }
+
+  private static HikariDataSource pool() {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setJdbcUrl(url());
+    return pool;
+  }
+
+  static Stream<DataSource> sources() {
+    JdbcDataSource ofAFinalClass = new JdbcDataSource();
+    ofAFinalClass.setUrl(url());
+    return Stream.of(
+        pool(),
+        ofAFinalClass,
+        new SingleConnectionDataSource(url(), false),
+        new LazyConnectionDataSourceProxy(new DriverManagerDataSource(url())),
+        new TransactionAwareDataSourceProxy(new DriverManagerDataSource(url())),
+        new EmbeddedDatabaseBuilder()
+            .setType(EmbeddedDatabaseType.H2)
+            .generateUniqueName(true)
+            .build());
+  }
+
+  private static ApplicationContextRunner runner(DataSource source) {
+    return new ApplicationContextRunner()
+        .withConfiguration(AutoConfigurations.of(HoldfastAutoConfiguration.class))
+        .withUserConfiguration(FencingStartupTest.Transactions.class, Calls.class)
+        .withPropertyValues("holdfast.url=memory:")
+        .withBean(DataSource.class, () -> source)
+        .withBean(
+            DataSourceTransactionManager.class, () -> new DataSourceTransactionManager(source));
+  }
+
+  @ParameterizedTest
+  @MethodSource("sources")
+  void bean_keepsItsType_andSharesTransactionsWithTheOriginal(DataSource original) {
+    runner(original)
+        .run(
+            context -> {
+              DataSource bean = context.getBean(DataSource.class);
+              if (!Modifier.isPrivate(original.getClass().getModifiers())) {
+                assertThat(bean).isInstanceOf(original.getClass());
+              }
+              Calls calls = context.getBean(Calls.class);
+              JdbcTemplate jdbc = new JdbcTemplate(bean);
+              jdbc.execute("CREATE TABLE note (id INT)");
+              Runnable write =
+                  () -> {
+                    jdbc.update("INSERT INTO note VALUES (1)");
+                    new JdbcTemplate(original).update("INSERT INTO note VALUES (2)");
+                  };
+              calls.transactional("k", write);
+              calls.programmatic(
+                  "k",
+                  () -> {
+                    calls.transactional("k", write);
+                    write.run();
+                  });
+              Runnable overtaken =
+                  () -> {
+                    write.run();
+                    jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
+                  };
+              assertThatThrownBy(() -> calls.transactional("k", overtaken))
+                  .isInstanceOf(FencedRollbackException.class);
+              jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
+              for (DataSource source : new DataSource[] {bean, original}) {
+                Runnable alone = () -> new JdbcTemplate(source).update("DELETE FROM note");
+                assertThatThrownBy(() -> calls.programmatic("k", alone))
+                    .isInstanceOf(FencedRollbackException.class);
+              }
+              assertThat(jdbc.queryForList("SELECT id FROM note")).hasSize(6);
+            });
+  }
+
+  @Test
+  void pool_recognizesTheConnectionsOfItsProxy() {
+    runner(pool())
+        .run(
+            context -> {
+              HikariDataSource bean = (HikariDataSource) context.getBean(DataSource.class);
+              Connection connection = bean.getConnection();
+              Connection physical = connection.unwrap(JdbcConnection.class);
+              bean.evictConnection(connection);
+              await().until(physical::isClosed);
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"max-wait=0", "max-wait=-1s", "idle-timeout=-1s", "idle-timeout=99d"})
+  void invalidTimeout_failsStartup(String setting) {
+    runner(new DriverManagerDataSource(url()))
+        .withPropertyValues("holdfast.fencing." + setting)
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasMessageContaining("holdfast.fencing." + setting.split("=", -1)[0]));
+  }
+}

@@ -1,0 +1,110 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What a holder that hangs past its lease does to its successor. */
+@Tag("slow")
+class HungHolderTest {
+
+  private static final Duration LONG = Duration.ofMinutes(1);
+
+  private final CompletableFuture<Boolean> hanging = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+
+  private CompletableFuture<Void> startHolder(Bank bank, String id, Runnable work) {
+    CompletableFuture<Void> holder =
+        CompletableFuture.runAsync(
+            () -> bank.calls.transactional(id, work), task -> new Thread(task).start());
+    assertThat(hanging).succeedsWithin(LONG);
+    return holder;
+  }
+
+  private void hang(Bank bank) {
+    bank.lose();
+    hanging.complete(true);
+    resumed.join();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"POSTGRESQL, JDBC", "POSTGRESQL, JPA", "MARIADB, JDBC", "MARIADB, JPA", "MYSQL, JPA"})
+  void idleTimeout_freesTheApplicationsRows_andLeavesOtherTransactionsAlone(
+      Database database, Access access) {
+    Bank.Setup setup =
+        new Bank.Setup(database.create(), access)
+            .with("holdfast.fencing.idle-timeout=3s", "logging.level.root=off");
+    try (Bank bank = setup.start()) {
+      String id = bank.open();
+      String setting =
+          database == Database.POSTGRESQL
+              ? "SHOW idle_in_transaction_session_timeout"
+              : "SELECT CONCAT(@@wait_timeout, ' ', @@innodb_lock_wait_timeout)";
+      String before = bank.jdbc.queryForObject(setting, String.class);
+      CompletableFuture<Void> holder =
+          startHolder(
+              bank,
+              id,
+              () -> {
+                bank.deposit(id, 1);
+                bank.flush();
+                hang(bank);
+              });
+      try {
+        bank.calls.transactional(id, () -> bank.deposit(id, 10));
+        assertThat(bank.jdbc.queryForObject(setting, String.class)).isEqualTo(before);
+      } finally {
+        resumed.complete(true);
+      }
+      assertThat(holder)
+          .failsWithin(LONG)
+          .withThrowableOfType(ExecutionException.class)
+          .withCauseInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committed(id)).isEqualTo(10);
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void holderThatHangsInItsCommit_boundsTheSuccessorsWait_andIsReadAfterwards(Database database) {
+    try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).start()) {
+      String id = bank.open();
+      CompletableFuture<Void> holder =
+          startHolder(
+              bank,
+              id,
+              () -> {
+                bank.deposit(id, 1);
+                bank.spy.listener =
+                    (step, connection) -> {
+                      if (step.equals("commit")) {
+                        bank.spy.listener = SpyDataSource.NONE;
+                        hang(bank);
+                      }
+                    };
+              });
+      try {
+        assertThatThrownBy(() -> bank.calls.impatient(id, () -> bank.deposit(id, 10)))
+            .isInstanceOf(LockNotAcquiredException.class)
+            .hasMessageContaining("within 1s");
+        assertThat(bank.activeConnections()).isOne();
+      } finally {
+        resumed.complete(true);
+      }
+      bank.calls.transactional(id, () -> bank.deposit(id, 10));
+      assertThat(holder).succeedsWithin(LONG);
+      assertThat(bank.committed(id)).isEqualTo(11);
+    }
+  }
+}

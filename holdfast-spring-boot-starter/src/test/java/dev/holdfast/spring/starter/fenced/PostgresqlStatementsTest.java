@@ -1,0 +1,163 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.TransactionDefinition;
+
+/** Statements and connections that need more than a check before {@code commit()}. */
+@Tag("slow")
+class PostgresqlStatementsTest {
+
+  private static Bank bank;
+
+  private final String id = bank.open();
+
+  @BeforeAll
+  static void start() {
+    bank =
+        new Bank.Setup(Database.POSTGRESQL.create(), Access.JDBC)
+            .with("holdfast.fencing.idle-timeout=1m")
+            .start();
+    bank.outside.execute(
+        "CREATE FUNCTION deposit(text) RETURNS int LANGUAGE sql"
+            + " AS 'UPDATE account SET balance = balance + 1 WHERE id = $1 RETURNING balance'");
+  }
+
+  @AfterAll
+  static void stop() {
+    bank.close();
+  }
+
+  @AfterEach
+  void nothingLeaks() {
+    bank.assertNothingLeaks();
+  }
+
+  @Test
+  void queryThatWrites_isFenced_andOneThatDoesNotIsNoCommit() {
+    bank.calls.programmatic(id, () -> bank.jdbc.queryForList("SELECT deposit(?)", id));
+    assertThatThrownBy(
+            () ->
+                bank.calls.programmatic(
+                    id,
+                    () -> {
+                      bank.jdbc.queryForList("SELECT md5(?)", id);
+                      bank.transaction(
+                          () -> {
+                            bank.jdbc.queryForList("SELECT deposit(?)", id);
+                            bank.overtake(id);
+                          });
+                    }))
+        .isInstanceOf(FencedRollbackException.class);
+    assertThat(bank.committed(id)).isOne();
+  }
+
+  @Test
+  void queryWithAFetchSize_returnsAllRows() {
+    JdbcTemplate jdbc = new JdbcTemplate(bank.jdbc.getDataSource());
+    jdbc.setFetchSize(2);
+    bank.calls.programmatic(
+        id, () -> assertThat(jdbc.queryForList("SELECT generate_series(1, 9)")).hasSize(9));
+  }
+
+  @Test
+  void maintenance_runsOutsideATransaction() {
+    bank.calls.programmatic(
+        id,
+        () -> {
+          bank.jdbc.execute("VACUUM account");
+          bank.jdbc.execute("CREATE INDEX CONCURRENTLY by_balance ON account (balance)");
+        });
+    assertThat(bank.outside.queryForObject("SELECT to_regclass('by_balance')::text", String.class))
+        .isNotNull();
+  }
+
+  @Test
+  void transactionSettingsInSql_apply() {
+    bank.calls.transactional(
+        id,
+        () -> {
+          bank.jdbc.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+          bank.jdbc.execute("SET LOCAL idle_in_transaction_session_timeout = '30s'");
+          bank.deposit(id, 1);
+          assertThat(
+                  bank.jdbc.queryForObject(
+                      "SHOW idle_in_transaction_session_timeout", String.class))
+              .isEqualTo("30s");
+        });
+    assertThat(bank.committed(id)).isOne();
+  }
+
+  @Test
+  void serializableCallsUnderDifferentNames_doNotConflict() {
+    String other = bank.open();
+    bank.outside.execute("ANALYZE holdfast_guard");
+    Runnable overlapping =
+        () ->
+            CompletableFuture.runAsync(
+                    () -> serializable(other, () -> {}), task -> new Thread(task).start())
+                .join();
+    serializable(id, overlapping);
+    assertThat(bank.committed(id + "'")).isZero();
+    assertThat(bank.committed(other + "'")).isZero();
+  }
+
+  private static void serializable(String name, Runnable meanwhile) {
+    bank.calls.programmatic(
+        name,
+        () ->
+            bank.transaction(
+                it -> it.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE),
+                () -> {
+                  bank.jdbc.update("INSERT INTO account VALUES (?, 0)", name + "'");
+                  meanwhile.run();
+                }));
+  }
+
+  @Test
+  void connectionWithWritesFromBeforeTheLock_isRefused_andKeepsThem() throws SQLException {
+    try (Connection connection = bank.jdbc.getDataSource().getConnection()) {
+      connection.setAutoCommit(false);
+      write(connection);
+      assertThatThrownBy(() -> bank.calls.programmatic(id, () -> write(connection)))
+          .isInstanceOf(LockedDeclarationException.class)
+          .hasMessageContaining("began before the lock");
+      connection.commit();
+    }
+    assertThat(bank.committed(id)).isOne();
+  }
+
+  @Test
+  void writeLeftUncommittedOnTheCallersConnection_isRolledBackAndReported() throws SQLException {
+    try (Connection connection = bank.jdbc.getDataSource().getConnection()) {
+      connection.setAutoCommit(false);
+      assertThatThrownBy(() -> bank.calls.programmatic(id, () -> write(connection)))
+          .hasMessageContaining("still open");
+      connection.commit();
+    }
+    assertThat(bank.committed(id)).isZero();
+  }
+
+  private void write(Connection connection) {
+    try (var update =
+        connection.prepareStatement("UPDATE account SET balance = balance + 1 WHERE id = ?")) {
+      update.setString(1, id);
+      update.executeUpdate();
+    } catch (SQLException failure) {
+      throw new AssertionError(failure);
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Read-only transactions go to a real standby, whose replay the tests pause. */
+@Tag("slow")
+class ReplicaTest {
+
+  enum Routing {
+    READ_ONLY_DATA_SOURCE,
+    ROUTER_BY_READ_ONLY_FLAG,
+    SEPARATE_BEAN
+  }
+
+  private static DatabaseServer primary;
+  private static DatabaseServer standby;
+
+  private final SpyDataSource replica = new SpyDataSource(standby.jdbcUrl());
+
+  @BeforeAll
+  static void start() {
+    primary = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+    standby = primary.startStandby();
+  }
+
+  @AfterAll
+  static void stop() {
+    standby.close();
+    primary.close();
+  }
+
+  private static DataSource route(Routing routing, DataSource pool, DataSource replica) {
+    if (routing == Routing.READ_ONLY_DATA_SOURCE) {
+      LazyConnectionDataSourceProxy lazy = new LazyConnectionDataSourceProxy(pool);
+      lazy.setReadOnlyDataSource(replica);
+      return lazy;
+    }
+    AbstractRoutingDataSource router =
+        new AbstractRoutingDataSource() {
+          @Override
+          protected Object determineCurrentLookupKey() {
+            return TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+          }
+        };
+    router.setTargetDataSources(Map.of(true, replica, false, pool));
+    router.initialize();
+    return new LazyConnectionDataSourceProxy(router);
+  }
+
+  private static void replay(String action) {
+    JdbcTemplate server = Database.jdbc(standby.jdbcUrl());
+    server.execute("SELECT pg_wal_replay_" + action + "()");
+    await()
+        .until(
+            () -> server.queryForObject("SELECT pg_get_wal_replay_pause_state()", String.class),
+            state -> state.equals(action.equals("pause") ? "paused" : "not paused"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "READ_ONLY_DATA_SOURCE, JDBC",
+    "READ_ONLY_DATA_SOURCE, JPA",
+    "ROUTER_BY_READ_ONLY_FLAG, MYBATIS",
+    "ROUTER_BY_READ_ONLY_FLAG, JPA",
+    "SEPARATE_BEAN, JDBC"
+  })
+  void laggingReplica_isAwaited_orEndsInARetryableException(Routing routing, Access access) {
+    Bank.Setup setup =
+        new Bank.Setup(primary.jdbcUrl(), access)
+            .with("holdfast.fencing.max-wait=3s", "spring.datasource.hikari.maximum-pool-size=1");
+    if (routing == Routing.SEPARATE_BEAN) {
+      setup.beans(replica);
+    } else {
+      setup.wrapped(pool -> route(routing, pool, replica));
+    }
+    try (Bank bank = setup.start()) {
+      String id = bank.open();
+      List<Integer> reads = new ArrayList<>();
+      Runnable read =
+          routing == Routing.SEPARATE_BEAN
+              ? () ->
+                  reads.add(
+                      new JdbcTemplate(replica)
+                          .queryForObject(
+                              "SELECT balance FROM account WHERE id = ?", Integer.class, id))
+              : () ->
+                  bank.transaction(Propagation.REQUIRED, true, () -> reads.add(bank.balance(id)));
+      Runnable deposit =
+          () -> {
+            read.run();
+            bank.transaction(() -> bank.store(id, reads.get(reads.size() - 1) + 5, () -> {}));
+          };
+      // The replica stops after it has the token, but before it has the deposit.
+      bank.calls.programmatic(
+          id,
+          () -> {
+            read.run();
+            replay("pause");
+            deposit.run();
+          });
+      try {
+        for (Runnable call :
+            List.<Runnable>of(
+                () -> bank.calls.programmatic(id, deposit), () -> bank.calls.reading(id, read))) {
+          assertThatThrownBy(call::run)
+              .isInstanceOf(LockNotAcquiredException.class)
+              .hasMessageContaining("replica has not caught up");
+        }
+        AtomicInteger polls = new AtomicInteger();
+        replica.listener =
+            (step, connection) -> {
+              if (polls.incrementAndGet() == 3) {
+                replay("resume");
+              }
+            };
+        bank.calls.programmatic(id, deposit);
+        bank.calls.reading(id, read);
+      } finally {
+        replay("resume");
+      }
+      assertThat(reads).containsExactly(0, 0, 5, 10);
+      assertThat(bank.committed(id)).isEqualTo(10);
+      bank.assertNothingLeaks();
+    }
+  }
+
+  /** A write there would break the replication of a server that does not enforce read-only. */
+  @Test
+  void writableReplica_isNeverWritten() {
+    JdbcTemplate copy = Database.jdbc(Database.MARIADB.create());
+    Bank.Setup setup =
+        new Bank.Setup(Database.MARIADB.create(), Access.JDBC)
+            .with("holdfast.fencing.max-wait=100ms")
+            .wrapped(pool -> route(Routing.READ_ONLY_DATA_SOURCE, pool, copy.getDataSource()));
+    try (Bank bank = setup.start()) {
+      assertThatThrownBy(() -> bank.calls.readOnly("a", () -> bank.balance("a")))
+          .isInstanceOf(LockNotAcquiredException.class);
+      assertThat(copy.queryForList("SHOW TABLES")).isEmpty();
+    }
+  }
+
+  @Test
+  void lazyDataSourceWithoutAReplica_needsOneConnection() {
+    Bank.Setup setup =
+        new Bank.Setup(primary.jdbcUrl(), Access.JPA)
+            .with("spring.datasource.hikari.maximum-pool-size=1")
+            .wrapped(LazyConnectionDataSourceProxy::new);
+    try (Bank bank = setup.start()) {
+      String id = bank.open();
+      Runnable request =
+          () -> {
+            bank.calls.readOnly(id, () -> bank.balance(id));
+            bank.calls.transactional(id, () -> bank.deposit(id, 1));
+          };
+      request.run();
+      bank.inView(id, request);
+      assertThat(bank.committed(id)).isEqualTo(2);
+    }
+  }
+}

@@ -1,0 +1,206 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+
+/** One data source that leads to several databases, or wraps another one. */
+@Tag("slow")
+class RoutingTest {
+
+  private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+  private final String firstUrl = Database.POSTGRESQL.create();
+  private final JdbcTemplate second = Database.jdbc(Database.POSTGRESQL.create());
+
+  static class Router extends AbstractRoutingDataSource {
+    Router(DataSource first, DataSource second) {
+      setTargetDataSources(Map.of("second", second));
+      setDefaultTargetDataSource(first);
+      initialize();
+    }
+
+    @Override
+    protected Object determineCurrentLookupKey() {
+      return TENANT.get();
+    }
+  }
+
+  @AfterEach
+  void forgetTenant() {
+    TENANT.remove();
+  }
+
+  private Bank.Setup lazyRouter(Access access) {
+    second.execute(Bank.TABLE);
+    second.update("INSERT INTO account VALUES ('a', 0)");
+    return new Bank.Setup(firstUrl, access)
+        .wrapped(
+            pool -> new LazyConnectionDataSourceProxy(new Router(pool, second.getDataSource())));
+  }
+
+  private int secondBalance() {
+    return second.queryForObject("SELECT balance FROM account", Integer.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"JDBC, false", "MYBATIS, false", "JPA, false", "JDBC, true"})
+  void keySetInsideTheTransaction_choosesTheDatabase_whichGetsTheTableAndTheToken(
+      Access access, boolean handWired) {
+    try (Bank bank = lazyRouter(access).handWired(handWired).start()) {
+      bank.open("a");
+      Runnable deposit =
+          () -> {
+            TENANT.set("second");
+            bank.deposit("a", 1);
+            TENANT.remove();
+          };
+      bank.calls.transactional("a", deposit);
+      assertThat(secondBalance()).isOne();
+      assertThat(Bank.accepted(second, "a")).isPositive();
+      assertThat(bank.committed("a")).isZero();
+      assertThat(Bank.accepted(bank.outside, "a")).isZero();
+
+      second.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
+      assertThatThrownBy(() -> bank.calls.transactional("a", deposit))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(secondBalance()).isOne();
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @Test
+  void jpaOnALazyRouterThatCannotBeProxied_isRefused() {
+    try (Bank bank = lazyRouter(Access.JPA).handWired(true).start()) {
+      assertThatThrownBy(() -> bank.calls.transactional("a", () -> bank.deposit("a", 1)))
+          .isInstanceOf(LockedDeclarationException.class)
+          .hasMessageContaining("as a bean");
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @Test
+  void databaseWithoutTheTable_canBeRead_andAWriteNamesIt() {
+    try (Bank bank =
+        lazyRouter(Access.JDBC).with("holdfast.jdbc.initialize-schema=never").start()) {
+      TENANT.set("second");
+      bank.calls.transactional("a", () -> assertThat(bank.balance("a")).isZero());
+      for (Runnable write : new Runnable[] {() -> bank.deposit("a", 1), () -> bank.add("a", 1)}) {
+        assertThatThrownBy(() -> bank.calls.transactional("a", write))
+            .isInstanceOf(LockedDeclarationException.class)
+            .hasMessageContainingAll("missing in database 'postgres'", "initialize-schema=always");
+      }
+      assertThat(secondBalance()).isZero();
+    }
+  }
+
+  @Test
+  void routerWithoutADefault_starts_andCreatesTheTableAtFirstUse() {
+    Bank.Setup setup =
+        lazyRouter(Access.JDBC)
+            .wrapped(
+                pool -> {
+                  Router router = new Router(pool, second.getDataSource());
+                  router.setLenientFallback(false);
+                  TENANT.set("unknown");
+                  return router;
+                });
+    try (Bank bank = setup.start()) {
+      TENANT.set("second");
+      bank.calls.transactional("a", () -> bank.deposit("a", 1));
+      assertThat(secondBalance()).isOne();
+    }
+  }
+
+  enum Switch {
+    ON_CHECKOUT,
+    IN_THE_TRANSACTION
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void schemaPerTenant_isFencedInTheTenantsSchema(Switch when) {
+    String schema = second.queryForObject("SELECT current_schema()", String.class);
+    Bank.Setup setup =
+        lazyRouter(Access.JDBC)
+            .wrapped(
+                pool ->
+                    new DelegatingDataSource(pool) {
+                      @Override
+                      public Connection getConnection() throws SQLException {
+                        Connection connection = super.getConnection();
+                        if (TENANT.get() != null) {
+                          connection.setSchema(schema);
+                        }
+                        return connection;
+                      }
+                    });
+    try (Bank bank = setup.start()) {
+      Runnable deposit = () -> bank.deposit("a", 1);
+      if (when == Switch.ON_CHECKOUT) {
+        TENANT.set("second");
+      } else {
+        second.execute(
+            "CREATE TABLE holdfast_guard (resource TEXT PRIMARY KEY, token BIGINT, checks BIGINT)");
+        deposit =
+            () -> {
+              bank.jdbc.execute("SET LOCAL search_path = " + schema);
+              bank.deposit("a", 1);
+            };
+      }
+      bank.calls.transactional("a", deposit);
+      assertThat(secondBalance()).isOne();
+      assertThat(Bank.accepted(second, "a")).isPositive();
+      assertThat(Bank.accepted(bank.outside, "a")).isZero();
+    }
+  }
+
+  @Test
+  void wrappersAroundTheBean_andItsOwnConnections_areFenced() {
+    try (Bank bank = new Bank.Setup(firstUrl, Access.JDBC).start()) {
+      DataSource bean = bank.jdbc.getDataSource();
+      DataSource direct = new DelegatingDataSource(bean);
+      for (DataSource wrapper :
+          new DataSource[] {
+            new LazyConnectionDataSourceProxy(bean),
+            new TransactionAwareDataSourceProxy(bean),
+            direct
+          }) {
+        String id = bank.open();
+        Runnable write =
+            () ->
+                new JdbcTemplate(wrapper).update("UPDATE account SET balance = 5 WHERE id = ?", id);
+        Runnable overtaken =
+            () -> {
+              bank.balance(id);
+              bank.overtake(id);
+              write.run();
+            };
+        assertThatThrownBy(() -> bank.calls.transactional(id, overtaken))
+            .isInstanceOf(FencedRollbackException.class);
+        assertThat(bank.committed(id)).isZero();
+        bank.calls.transactional(id + "-next", write);
+        assertThat(bank.committed(id)).isEqualTo(5);
+        bank.assertNothingLeaks();
+      }
+    }
+  }
+}
