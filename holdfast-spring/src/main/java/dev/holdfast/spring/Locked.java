@@ -162,14 +162,16 @@ public @interface Locked {
   OnLost onLost() default OnLost.REPORT;
 
   /**
-   * Whether the database rejects this method's transactions once the lock is lost. Every JDBC or
-   * JPA transaction that the method begins on its thread checks the fencing token before its first
-   * statement, and the lease before it commits.
+   * Whether the database rejects this method's writes once the lock is lost. The fencing token is
+   * recorded before the first JDBC statement on the method's thread, and checked with the lease
+   * before every commit.
    *
    * <p>A rejected call throws {@link FencedRollbackException} if it has committed nothing, and
    * {@link PartialCommitException} otherwise, whatever {@link #onLost} says. A call that loses the
-   * lock after its last commit returns normally, and the loss is logged. A combination that cannot
-   * be fenced throws {@link LockedDeclarationException}, at startup where possible.
+   * lock after its last commit returns normally, and the loss is logged. A wait for the guard row
+   * that exceeds {@link FencingTimeouts#maxWait} ends as a busy lock does, with {@link
+   * LockNotAcquiredException}. A combination that cannot be fenced throws {@link
+   * LockedDeclarationException}, at startup where possible.
    *
    * @return true to fence the method's transactions
    */

@@ -37,7 +37,7 @@ final class OpenTransactions {
           Level.WARNING,
           "{0} is called within a transaction, and its lock is released before that is"
               + " committed: the next holder may not see what was written. Acquire the lock"
-              + " outside the transaction, or give the method its own with REQUIRES_NEW",
+              + " outside the transaction. REQUIRES_NEW also works, but needs a second connection",
           call.method().where());
     }
   }
