@@ -44,6 +44,7 @@
     <module>examples/shop</module>
     <module>examples/plain-java</module>
     <module>verification</module>
+    <module>verification-spring</module>
     <module>benchmarks</module>
   </modules>
 

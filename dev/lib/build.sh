@@ -35,7 +35,7 @@ build_copy() (
   export TZ=UTC
   umask 022
   tar -c -f - --exclude=target --exclude=src/test .mvn pom.xml LICENSE CHANGELOG.md \
-    holdfast-*/ packaging examples verification/pom.xml benchmarks/pom.xml | tar -x -f - -C "$1"
+    holdfast-*/ packaging examples verification*/pom.xml benchmarks/pom.xml | tar -x -f - -C "$1"
   cd "$1" || exit 1
   shift
   chmod -R u=rwX,go=rX .

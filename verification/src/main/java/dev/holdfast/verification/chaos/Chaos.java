@@ -25,7 +25,11 @@ import picocli.CommandLine.Option;
     description = {
       "Runs processes that contend for locks, read-write locks, multi-locks and a semaphore while",
       "processes, networks and servers fail. Then checks exclusion, fencing tokens, guarded writes",
-      "and leftovers. See docs/internals/testing.md."
+      "and leftovers. See docs/internals/testing.md.",
+      "",
+      "dev/chaos spring runs another workload: instances of a Spring Boot JPA service move money",
+      "between accounts under @Locked(fenced = true). For its options, see dev/chaos spring --help.",
+      ""
     },
     footer = {
       "",
@@ -35,6 +39,7 @@ import picocli.CommandLine.Option;
       "  dev/chaos --duration 10m --store cluster --pace 500ms",
       "  dev/chaos --duration 10m --store redlock",
       "  dev/chaos --duration 20s --plant split      (must fail)",
+      "  dev/chaos spring --duration 10m",
       "",
       "Exit code: 0 if all is well, 1 if a fault was found, 64 for wrong arguments. After a fault",
       "the logs of all processes are kept; the last line says where."

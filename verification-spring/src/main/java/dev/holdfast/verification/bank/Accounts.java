@@ -1,0 +1,29 @@
+package dev.holdfast.verification.bank;
+
+/** The account ids, in three groups that never exchange money. */
+final class Accounts {
+
+  /** Ids below this are contended by all instances. */
+  static final int SHARED = 8;
+
+  private static final int FIRST_PRIVATE = SHARED + 3 * BankOptions.STALLED_MAX;
+
+  private Accounts() {}
+
+  /**
+   * The first of three accounts for a stalled transfer and its successor. No other traffic touches
+   * them, so the result of an aimed fault does not depend on chance.
+   */
+  static int stalled(int index) {
+    return SHARED + 3 * index;
+  }
+
+  /** The first of two accounts that only one instance uses, so no other's fault may block them. */
+  static int privateTo(int instance) {
+    return FIRST_PRIVATE + 2 * instance;
+  }
+
+  static int count(int instances) {
+    return privateTo(instances);
+  }
+}

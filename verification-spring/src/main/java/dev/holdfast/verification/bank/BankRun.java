@@ -1,0 +1,116 @@
+package dev.holdfast.verification.bank;
+
+import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.verification.bank.service.Breakpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/** One run: starts the servers and instances, injects faults under load, and audits the result. */
+final class BankRun {
+
+  private final BankOptions options;
+  private final Path logs;
+  private final Random random;
+  private final BankClient client = new BankClient();
+  private final List<Instance> instances = new ArrayList<>();
+  private final Map<Fault, Integer> injected = new EnumMap<>(Fault.class);
+  private final List<String> violations = new ArrayList<>();
+
+  BankRun(BankOptions options, Path logs) {
+    this.options = options;
+    this.logs = logs;
+    this.random = new Random(options.seed);
+  }
+
+  /** Prints the run's figures and returns the violations. */
+  List<String> run() throws IOException, SQLException {
+    try (RedisServer redis = RedisServer.start();
+        DatabaseServer server = DatabaseServer.start(options.database.program);
+        Database database = new Database(options, server.jdbcUrl())) {
+      database.createTables();
+      try {
+        for (int i = 0; i < options.processes; i++) {
+          instances.add(new Instance(i, options, redis, server.jdbcUrl(), logs));
+        }
+        instances.forEach(Instance::awaitReady);
+        try (Load load = new Load(options, client, instances, random)) {
+          injectFaults(load, database);
+          checkLeftovers(load, database);
+        }
+      } finally {
+        instances.forEach(Instance::close);
+      }
+      audit(database);
+    }
+    return violations;
+  }
+
+  /** Injects the faults in shuffled rounds until the time is over or a check fails. */
+  private void injectFaults(Load load, Database database) throws IOException {
+    var injector = new FaultInjector(options, client, load, instances, random, violations);
+    injector.requireAllServing("before the first fault");
+    List<Fault> round = new ArrayList<>(options.faults);
+    long start = System.nanoTime();
+    for (int count = 0; violations.isEmpty(); count++) {
+      if (count >= round.size() && System.nanoTime() - start >= options.duration.toNanos()) {
+        return;
+      }
+      if (count % round.size() == 0) {
+        Collections.shuffle(round, random);
+      }
+      Fault fault = round.get(count % round.size());
+      if (fault == Fault.KILL) {
+        // The kill would destroy the evidence of a leak.
+        checkLeftovers(load, database);
+        load.resume();
+        injector.requireAllServing("after a check for leftovers");
+      }
+      Instant began = Instant.now();
+      String line = injector.inject(fault);
+      injected.merge(fault, 1, Integer::sum);
+      System.err.println("[" + (System.nanoTime() - start) / 1_000_000_000 + "s] " + line);
+      Files.writeString(
+          logs.resolve("faults.txt"),
+          began + " to " + Instant.now() + " " + line + "\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
+    }
+  }
+
+  /** Suspends the load and checks that the running instances hold nothing in the database. */
+  private void checkLeftovers(Load load, Database database) {
+    if (!load.suspend()) {
+      violations.add("BLOCKED: requests did not end although no fault was active");
+    }
+    violations.addAll(database.leftovers());
+    for (Instance instance : instances) {
+      if (!Poll.eventually(() -> client.hasIdlePool(instance))) {
+        violations.add("LEFTOVER: " + instance + " has not returned all connections to its pool");
+      }
+    }
+  }
+
+  private void audit(Database database) {
+    Map<Long, Outcome> outcomes = client.outcomes();
+    System.out.println("faults: " + injected);
+    database.summarize(outcomes).forEach(System.out::println);
+    violations.addAll(database.auditBalances());
+    violations.addAll(database.auditOutcomes(outcomes));
+    boolean overtaken =
+        injected.keySet().stream().anyMatch(fault -> fault.breakpoint == Breakpoint.BEFORE_FLUSH);
+    if (overtaken && !options.unfenced && !outcomes.containsValue(Outcome.FENCED)) {
+      violations.add("VACUOUS: no transfer ended in " + Outcome.FENCED);
+    }
+  }
+}

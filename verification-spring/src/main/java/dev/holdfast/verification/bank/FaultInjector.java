@@ -1,0 +1,225 @@
+package dev.holdfast.verification.bank;
+
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.bank.BankClient.Call;
+import dev.holdfast.verification.bank.service.Breakpoint;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Injects one fault at a time, and checks what the healthy instances do while it lasts.
+ *
+ * <p>An aimed fault first stalls transfers of its victim at a breakpoint. Once the victim's session
+ * has had time to expire, a healthy instance gets a <i>successor</i> for each of them: a transfer
+ * from the same account.
+ */
+final class FaultInjector {
+
+  /** What must become of the successors before the fault ends. */
+  private enum Expectation {
+    COMMIT,
+    RESPONSE,
+    /** The victim may hold the account rows, and Holdfast does not bound the wait for those. */
+    NONE
+  }
+
+  /** How many transfers count as serving. */
+  private static final int SERVED_MIN = 3;
+
+  private final BankOptions options;
+  private final BankClient client;
+  private final Load load;
+  private final List<Instance> instances;
+  private final Random random;
+  private final List<String> violations;
+
+  FaultInjector(
+      BankOptions options,
+      BankClient client,
+      Load load,
+      List<Instance> instances,
+      Random random,
+      List<String> violations) {
+    this.options = options;
+    this.client = client;
+    this.load = load;
+    this.instances = instances;
+    this.random = random;
+    this.violations = violations;
+  }
+
+  /** Injects the fault, ends it, awaits recovery, and returns a line about what happened. */
+  String inject(Fault fault) {
+    Instance victim = instances.get(random.nextInt(instances.size()));
+    List<Instance> healthy = instances.stream().filter(other -> other != victim).toList();
+    Instance heir = healthy.get(random.nextInt(healthy.size()));
+    Duration expiry = options.ttl.multipliedBy(random.nextInt(110, 150)).dividedBy(100);
+    String what = fault + " of " + victim;
+
+    List<Call> stalled = stall(victim, fault.breakpoint, what);
+    begin(fault, victim);
+    long before = privateAcknowledged(healthy);
+    Poll.sleep(expiry);
+    List<Call> successors = succeed(heir, stalled.size(), expectation(fault), what);
+    // Counted from here, when the successors occupy whatever they are going to occupy.
+    for (Instance instance : healthy) {
+      requireServing(
+          () -> load.privateAcknowledged(instance),
+          instance + " did not serve other accounts during the " + what);
+    }
+    long served = privateAcknowledged(healthy) - before;
+    String successorsDuringFault = successors.toString();
+    end(fault, victim);
+
+    if (!Poll.eventually(
+        () -> Stream.concat(stalled.stream(), successors.stream()).allMatch(Call::isDone))) {
+      violations.add("BLOCKED: transfers still wait after the " + what);
+    }
+    requireAllServing("after the " + what);
+    return "%s: stalled %s, successors %s, %s served on other accounts"
+        .formatted(what, stalled, successorsDuringFault, served);
+  }
+
+  void requireAllServing(String when) {
+    for (Instance instance : instances) {
+      requireServing(() -> load.privateAcknowledged(instance), instance + " did not serve " + when);
+    }
+    requireServing(load::sharedAcknowledged, "the shared accounts were not served " + when);
+  }
+
+  private void requireServing(LongSupplier acknowledged, String otherwise) {
+    long wanted = acknowledged.getAsLong() + SERVED_MIN;
+    // One violation ends the run; waiting for more would only prolong the fault.
+    if (violations.isEmpty() && !Poll.eventually(() -> acknowledged.getAsLong() >= wanted)) {
+      violations.add("BLOCKED: " + otherwise);
+    }
+  }
+
+  private long privateAcknowledged(List<Instance> some) {
+    return some.stream().mapToLong(load::privateAcknowledged).sum();
+  }
+
+  private List<Call> stall(Instance victim, Breakpoint breakpoint, String what) {
+    List<Call> calls = new ArrayList<>();
+    int count = breakpoint == Breakpoint.NONE ? 0 : options.stalled;
+    for (int i = 0; i < count; i++) {
+      calls.add(stalledTransfer(victim, i, breakpoint));
+    }
+    boolean reached =
+        Poll.eventually(
+            () -> {
+              // A transfer can fail on its way, for example on a connection that was cut earlier.
+              for (int i = 0; i < count; i++) {
+                if (calls.get(i).isDone()) {
+                  calls.set(i, stalledTransfer(victim, i, breakpoint));
+                }
+              }
+              return calls.stream().allMatch(call -> victim.isAtBreakpoint(call.id()));
+            });
+    if (!reached) {
+      violations.add("VACUOUS: the " + what + " missed its transactions");
+    }
+    return calls;
+  }
+
+  private Call stalledTransfer(Instance victim, int index, Breakpoint breakpoint) {
+    int payer = Accounts.stalled(index);
+    return client.transfer(victim, payer, payer + 1, 10, breakpoint);
+  }
+
+  /** Has another payee, so that a lost update changes the total and later ones add to the error. */
+  private Call successor(Instance heir, int index) {
+    int payer = Accounts.stalled(index);
+    return client.transfer(heir, payer, payer + 2, 1, Breakpoint.NONE);
+  }
+
+  private Expectation expectation(Fault fault) {
+    boolean idleTimeout = options.idleTimeout != null;
+    return switch (fault) {
+      case PAUSE_BEFORE_FLUSH, REDIS_CUT, KILL, LOST_COMMIT_REPLY -> Expectation.COMMIT;
+      case PAUSE_AFTER_FLUSH -> idleTimeout ? Expectation.COMMIT : Expectation.NONE;
+      case PAUSE_BEFORE_COMMIT -> {
+        if (options.unfenced) {
+          yield Expectation.NONE;
+        }
+        yield idleTimeout ? Expectation.COMMIT : Expectation.RESPONSE;
+      }
+      case PAUSE, DATABASE_CUT -> Expectation.NONE;
+    };
+  }
+
+  private List<Call> succeed(Instance heir, int count, Expectation expectation, String what) {
+    List<Call> calls = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      calls.add(successor(heir, i));
+    }
+    boolean met =
+        Poll.within(
+            expectation == Expectation.NONE ? Instance.LOCK_WAIT : Poll.PATIENCE,
+            () -> {
+              if (expectation != Expectation.COMMIT) {
+                return calls.stream().allMatch(Call::isDone);
+              }
+              for (int i = 0; i < count; i++) {
+                if (calls.get(i).isDone() && !calls.get(i).isAcknowledged()) {
+                  calls.set(i, successor(heir, i));
+                }
+              }
+              return calls.stream().allMatch(Call::isAcknowledged);
+            });
+    if (!met && expectation != Expectation.NONE) {
+      String verb = expectation == Expectation.COMMIT ? "commit" : "end";
+      violations.add("BLOCKED: successors did not " + verb + " during the " + what + ": " + calls);
+    }
+    return calls;
+  }
+
+  private void begin(Fault fault, Instance victim) {
+    switch (fault) {
+      case PAUSE, PAUSE_BEFORE_FLUSH, PAUSE_AFTER_FLUSH, PAUSE_BEFORE_COMMIT -> victim.pause();
+      case KILL -> victim.kill();
+      case REDIS_CUT -> victim.redis.blackHole();
+      case DATABASE_CUT -> {
+        victim.database.blackHole();
+        victim.resumeTransfersUpTo(client.lastId());
+      }
+      case LOST_COMMIT_REPLY -> {
+        victim.database.blackHole(Direction.TO_CLIENT);
+        victim.redis.blackHole();
+        victim.resumeTransfersUpTo(client.lastId());
+      }
+    }
+  }
+
+  private void end(Fault fault, Instance victim) {
+    switch (fault) {
+      case PAUSE, PAUSE_BEFORE_FLUSH, PAUSE_AFTER_FLUSH, PAUSE_BEFORE_COMMIT -> {
+        victim.resumeTransfersUpTo(client.lastId());
+        victim.resume();
+      }
+      case KILL -> victim.restart();
+      case REDIS_CUT -> {
+        victim.resumeTransfersUpTo(client.lastId());
+        reconnect(victim.redis, random.nextBoolean());
+      }
+      case DATABASE_CUT -> reconnect(victim.database, random.nextBoolean());
+      case LOST_COMMIT_REPLY -> {
+        reconnect(victim.database, true);
+        reconnect(victim.redis, false);
+      }
+    }
+  }
+
+  /** Without a reset, the bytes that were held back arrive late. */
+  private static void reconnect(TcpProxy proxy, boolean reset) {
+    if (reset) {
+      proxy.reset();
+    }
+    proxy.restore();
+  }
+}

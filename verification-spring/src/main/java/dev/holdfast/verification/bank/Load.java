@@ -1,0 +1,90 @@
+package dev.holdfast.verification.bank;
+
+import dev.holdfast.verification.bank.service.Breakpoint;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/** The background traffic: client threads with one request in flight each. */
+final class Load implements AutoCloseable {
+
+  private final BankClient client;
+  private final Duration pace;
+  private final List<Thread> threads = new ArrayList<>();
+  private final AtomicLong sharedAcknowledged = new AtomicLong();
+  private final List<AtomicLong> privateAcknowledged;
+  private final AtomicInteger inFlight = new AtomicInteger();
+  private volatile boolean suspended;
+  private volatile boolean closed;
+
+  Load(BankOptions options, BankClient client, List<Instance> instances, Random seeds) {
+    this.client = client;
+    this.pace = options.pace;
+    this.privateAcknowledged = Stream.generate(AtomicLong::new).limit(instances.size()).toList();
+    for (Instance instance : instances) {
+      AtomicLong counter = privateAcknowledged.get(instance.index);
+      start(instance, Accounts.privateTo(instance.index), 2, counter, seeds.nextLong());
+      for (int i = 0; i < options.threads; i++) {
+        start(instance, 0, Accounts.SHARED, sharedAcknowledged, seeds.nextLong());
+      }
+    }
+  }
+
+  private void start(Instance instance, int first, int count, AtomicLong counter, long seed) {
+    Thread thread =
+        new Thread(
+            () -> run(instance, first, count, counter, new Random(seed)),
+            "client-" + threads.size());
+    thread.setDaemon(true);
+    threads.add(thread);
+    thread.start();
+  }
+
+  private void run(Instance instance, int first, int count, AtomicLong counter, Random random) {
+    while (!closed) {
+      Poll.sleep(Duration.ofMillis(random.nextLong(2 * pace.toMillis() + 1)));
+      int payer = random.nextInt(count);
+      int payee = (payer + random.nextInt(1, count)) % count;
+      int amount = random.nextInt(1, 1000);
+      // Counted before the flag is read, so that suspend() cannot miss this request.
+      inFlight.incrementAndGet();
+      if (!suspended && instance.uri("/").isPresent()) {
+        BankClient.Call call =
+            client.transfer(instance, first + payer, first + payee, amount, Breakpoint.NONE);
+        if (call.outcome().join().isAcknowledged()) {
+          counter.incrementAndGet();
+        }
+      }
+      inFlight.decrementAndGet();
+    }
+  }
+
+  long sharedAcknowledged() {
+    return sharedAcknowledged.get();
+  }
+
+  long privateAcknowledged(Instance instance) {
+    return privateAcknowledged.get(instance.index).get();
+  }
+
+  /** Stops sending, and returns whether all requests in flight have ended. */
+  boolean suspend() {
+    suspended = true;
+    return Poll.eventually(() -> inFlight.get() == 0);
+  }
+
+  void resume() {
+    suspended = false;
+  }
+
+  /** A thread that still waits for a response ends when its instance is closed. */
+  @Override
+  public void close() {
+    suspended = true;
+    closed = true;
+  }
+}

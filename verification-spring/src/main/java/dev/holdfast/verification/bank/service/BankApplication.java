@@ -1,0 +1,28 @@
+package dev.holdfast.verification.bank.service;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.ApplicationContext;
+
+/** One instance of the service. */
+@SpringBootApplication
+public class BankApplication {
+
+  /** Precedes the HTTP port on standard output. */
+  public static final String READY = "ready ";
+
+  /** Starts the service, then resumes the transfers up to each id read from standard input. */
+  public static void main(String[] arguments) throws IOException {
+    ApplicationContext context = SpringApplication.run(BankApplication.class, arguments);
+    System.out.println(READY + context.getEnvironment().getProperty("local.server.port"));
+    Breakpoints breakpoints = context.getBean(Breakpoints.class);
+    var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line = input.readLine(); line != null; line = input.readLine()) {
+      breakpoints.resumeUpTo(Long.parseLong(line));
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package dev.holdfast.verification.bank.service;
+
+import dev.holdfast.spring.Locked;
+import org.springframework.context.annotation.Profile;
+import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
+
+/**
+ * Locks both accounts and books a transfer. Each lock needs a bean of its own, because only calls
+ * through a proxy are locked; each bean exists twice, because {@code fenced} is a constant.
+ */
+interface TransferService {
+
+  String LOWER = "account:#{#request.lowerAccount()}";
+  String HIGHER = "account:#{#request.higherAccount()}";
+
+  void transfer(TransferRequest request);
+
+  @Service
+  @Profile("!unfenced")
+  class Fenced implements TransferService {
+    private final FencedInner inner;
+
+    Fenced(FencedInner inner) {
+      this.inner = inner;
+    }
+
+    @Override
+    @Locked(name = LOWER, fenced = true)
+    public void transfer(TransferRequest request) {
+      inner.transfer(request);
+    }
+  }
+
+  @Service
+  @Profile("!unfenced")
+  class FencedInner {
+    private final Ledger ledger;
+
+    FencedInner(Ledger ledger) {
+      this.ledger = ledger;
+    }
+
+    @Locked(name = HIGHER, fenced = true)
+    @Transactional
+    public void transfer(TransferRequest request) {
+      ledger.book(request);
+    }
+  }
+
+  @Service
+  @Profile("unfenced")
+  class Unfenced implements TransferService {
+    private final UnfencedInner inner;
+
+    Unfenced(UnfencedInner inner) {
+      this.inner = inner;
+    }
+
+    @Override
+    @Locked(name = LOWER)
+    public void transfer(TransferRequest request) {
+      inner.transfer(request);
+    }
+  }
+
+  @Service
+  @Profile("unfenced")
+  class UnfencedInner {
+    private final Ledger ledger;
+
+    UnfencedInner(Ledger ledger) {
+      this.ledger = ledger;
+    }
+
+    @Locked(name = HIGHER)
+    @Transactional
+    public void transfer(TransferRequest request) {
+      ledger.book(request);
+    }
+  }
+}
