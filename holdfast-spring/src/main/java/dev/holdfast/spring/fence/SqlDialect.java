@@ -69,7 +69,9 @@ enum SqlDialect {
 
     @Override
     Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
-      return set(connection, "wait_timeout", "LEAST(@@wait_timeout, " + seconds(idle) + ")");
+      // MySQL's LEAST returns a decimal here, which the variable does not accept.
+      String limit = "CAST(LEAST(@@wait_timeout, " + seconds(idle) + ") AS UNSIGNED)";
+      return set(connection, "wait_timeout", limit);
     }
 
     private Reset set(Connection connection, String name, String value) throws SQLException {

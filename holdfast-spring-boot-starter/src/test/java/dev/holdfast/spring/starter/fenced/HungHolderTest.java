@@ -27,7 +27,7 @@ class HungHolderTest {
     CompletableFuture<Void> holder =
         CompletableFuture.runAsync(
             () -> bank.calls.transactional(id, work), task -> new Thread(task).start());
-    assertThat(hanging).succeedsWithin(LONG);
+    assertThat(CompletableFuture.anyOf(hanging, holder)).succeedsWithin(LONG).isEqualTo(true);
     return holder;
   }
 
