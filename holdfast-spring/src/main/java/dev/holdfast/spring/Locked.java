@@ -178,6 +178,15 @@ public @interface Locked {
   boolean fenced() default false;
 
   /**
+   * Whether entities that Hibernate or MyBatis has cached on this thread are read again once the
+   * lock is acquired. Turn it off only for a method that uses none of them: with open-in-view, it
+   * could otherwise overwrite what the previous holder wrote.
+   *
+   * @return false to save rereading a large persistence context at every call
+   */
+  boolean refreshEntities() default true;
+
+  /**
    * The name of the {@code LockClient} bean, where there are several.
    *
    * @return the name of the bean; empty for the only or primary one

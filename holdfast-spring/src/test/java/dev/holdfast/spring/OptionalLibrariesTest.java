@@ -44,7 +44,7 @@ class OptionalLibrariesTest {
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       File file = new File(entry);
       if (!file.getName()
-          .matches("(spring-(tx|jdbc|orm)|jakarta.persistence|hibernate|reactor)-.*")) {
+          .matches("(spring-(tx|jdbc|orm)|jakarta.persistence|hibernate|mybatis|reactor)-.*")) {
         required.add(file.toURI().toURL());
       }
     }

@@ -2,14 +2,13 @@ package dev.holdfast.spring.fence;
 
 import java.sql.SQLException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import javax.sql.DataSource;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Makes a call the thread's current one, and ensures that none of its transactions outlives it.
@@ -23,11 +22,8 @@ final class CallScope implements AutoCloseable {
   private final Fence fence;
   private final Deque<Runnable> undo = new ArrayDeque<>();
 
-  /** Called by a completion callback, with the finished transaction's connection still bound. */
-  private final boolean inCallback =
-      !TransactionSynchronizationManager.isSynchronizationActive()
-          && TransactionSynchronizationManager.getResourceMap().values().stream()
-              .anyMatch(it -> it instanceof ConnectionHolder && !(it instanceof BoundConnection));
+  /** The connections of the finished transactions whose callback has made this call. */
+  private final List<FencedConnection> completed = new ArrayList<>();
 
   private boolean returned;
 
@@ -38,8 +34,22 @@ final class CallScope implements AutoCloseable {
     Fence.setCurrent(fence);
   }
 
-  /** Has work to do only for data sources that the application can use without their proxy. */
   void open(int propagation) {
+    try {
+      for (FencedManager manager : fence.setup.managers()) {
+        FencedConnection connection = manager.completedConnection();
+        if (connection != null) {
+          connection.fence().commitPending();
+          completed.add(connection);
+        }
+      }
+      coverSourcesWithoutProxy(propagation);
+    } catch (SQLException error) {
+      throw Fencing.translate("Prepare the fenced call", error);
+    }
+  }
+
+  private void coverSourcesWithoutProxy(int propagation) throws SQLException {
     for (FencedManager manager : fence.setup.managers()) {
       if (manager.bypassable && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
         // The method's own suspension would leave no moment to bind a connection.
@@ -57,12 +67,8 @@ final class CallScope implements AutoCloseable {
         propagation == TransactionDefinition.PROPAGATION_REQUIRED
             || propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
             || propagation == TransactionDefinition.PROPAGATION_NESTED;
-    try {
-      for (FencedManager manager : fence.setup.managers()) {
-        manager.beforeCall(!transactional && manager == fence.setup.primary());
-      }
-    } catch (SQLException error) {
-      throw Fencing.translate("Record the fencing token", error);
+    for (FencedManager manager : fence.setup.managers()) {
+      manager.beforeCall(!transactional && manager == fence.setup.primary());
     }
   }
 
@@ -77,6 +83,7 @@ final class CallScope implements AutoCloseable {
   @Override
   public void close() {
     for (ConnectionFence connection : List.copyOf(fence.connections)) {
+      boolean inCallback = completed.stream().anyMatch(it -> it.fence() == connection);
       undo.push(() -> connection.callEnded(fence, inCallback, returned));
     }
     fence

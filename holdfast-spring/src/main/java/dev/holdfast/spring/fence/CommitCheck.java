@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How a database verifies a call's tokens. {@link ConnectionFence} decides when: it calls these
@@ -16,7 +17,9 @@ interface CommitCheck {
   enum Access {
     /** Read and write. */
     WRITABLE,
-    /** Read: this is a replica that has caught up, or the connection is read-only. */
+    /** Read: the server accepts no writes, and has caught up with its primary. */
+    REPLICA,
+    /** Read: it has caught up, and may be a replica although the server would accept writes. */
     READ_ONLY,
     /** Read: no fenced call can write to this database, so nothing needs to be shut out. */
     UNGUARDED
@@ -26,15 +29,21 @@ interface CommitCheck {
    * The first use of a connection in a call.
    *
    * @param readOnly the application has set the connection's read-only flag
-   * @param routed it may lead to a replica, which must not be written to even if it would allow it
+   * @param routedBy the lazy data source that chose it for a read-only transaction, if any; it may
+   *     then lead to a replica, which must not be written to even if it would allow it
    * @param writing the statement that waits to run may write
    */
   record Use(
       Connection connection,
       DataSource source,
       boolean readOnly,
-      boolean routed,
-      boolean writing) {}
+      @Nullable DataSource routedBy,
+      boolean writing) {
+
+    boolean routed() {
+      return routedBy != null;
+    }
+  }
 
   /** A lazy data source is about to choose the database of a read-only transaction. */
   void beforeRouting(Fence fence, DataSource source) throws SQLException;
@@ -48,9 +57,9 @@ interface CommitCheck {
   /**
    * Verifies the tokens, and keeps successors waiting until the transaction ends.
    *
-   * @param hasSnapshot whether another transaction of a call is open above READ COMMITTED, and
-   *     would fail if this one changed a row that it verifies later
+   * @param keepRow whether a call's row must not change, because this may be a replica or another
+   *     transaction of the call would fail on it
    */
-  void beforeCommit(Fence fence, Connection connection, Predicate<Fence> hasSnapshot)
+  void beforeCommit(Fence fence, Connection connection, Predicate<Fence> keepRow)
       throws SQLException;
 }

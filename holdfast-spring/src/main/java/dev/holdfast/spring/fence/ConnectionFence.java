@@ -11,35 +11,32 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the transactions of one connection. In a fenced call it shuts out earlier holders before
- * the first statement, and runs the {@link CommitCheck} before every commit, including that of a
- * statement in auto-commit mode. Like the connection, it is used by one thread at a time.
+ * the first statement, and runs the {@link CommitCheck} before every commit. Like the connection,
+ * it is used by one thread at a time.
  */
 final class ConnectionFence {
 
-  /** The call to the driver. */
-  @FunctionalInterface
-  interface Execution {
-    @Nullable Object run() throws SQLException;
-  }
-
   private static final Logger LOGGER = System.getLogger(ConnectionFence.class.getName());
 
-  private final Connection connection;
-  final DataSource source;
+  final Connection connection;
+  private final DataSource source;
 
-  /** The application has set the read-only flag. */
+  /** The application, and not the pool, has set the read-only flag. */
   boolean readOnly;
 
-  /** A lazy data source has chosen this connection for a read-only transaction. */
-  boolean routed;
+  /** The lazy data source that has chosen this connection for a read-only transaction. */
+  @Nullable DataSource routedBy;
 
   /** The call whose tokens are recorded in this database, and what it may do here. */
   private @Nullable Fence admitted;
 
   private Access access = Access.UNGUARDED;
 
-  /** What the open transaction has done; null before its first statement. */
-  private @Nullable SqlKind effect;
+  /** What the open transaction has done. */
+  private SqlKind effect = SqlKind.NONE;
+
+  /** Whether the open transaction began within one of Spring's, which will end it. */
+  private boolean managed;
 
   /** The call that must hold its locks when the open transaction commits. */
   private @Nullable Fence owner;
@@ -54,10 +51,12 @@ final class ConnectionFence {
     this.source = source;
   }
 
-  void setReadOnly(boolean flag) {
-    readOnly = flag;
-    if (!flag && routed) {
-      routed = false;
+  /** Call before the connection's own flag changes. */
+  void setReadOnly(boolean flag) throws SQLException {
+    // Only a fenced call asks, because some drivers ask their server.
+    readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
+    if (!flag && routedBy != null) {
+      routedBy = null;
       admitted = null;
     }
   }
@@ -66,73 +65,15 @@ final class ConnectionFence {
     return admitted != null && access == Access.WRITABLE;
   }
 
-  /** Runs one statement or batch of the application. */
-  @Nullable Object execute(SqlKind kind, Execution statement) throws SQLException {
-    Fence fence = Fence.current();
-    if (fence != null && connection.getAutoCommit()) {
-      return executeAlone(fence, kind, statement);
-    }
-    if (fence != null && commits(kind)) {
-      // The transaction's settings end with it.
-      join(SqlKind.WRITE);
-      beforeCommit();
-      fence.committing();
-      try {
-        return statement.run();
-      } finally {
-        ended();
-      }
-    }
-    join(kind);
-    return statement.run();
+  boolean isReplica() {
+    return access == Access.REPLICA;
   }
 
-  private boolean commits(SqlKind kind) throws SQLException {
-    if (kind != SqlKind.DDL && kind != SqlKind.BEGIN) {
-      return kind == SqlKind.COMMIT;
-    }
-    SqlDialect dialect = SqlDialect.of(connection);
-    return dialect != null && dialect.commitsBeforeDdl();
-  }
-
-  /** Gives a statement that may write a transaction, so that it commits only after the check. */
-  private @Nullable Object executeAlone(Fence fence, SqlKind kind, Execution statement)
-      throws SQLException {
-    if (kind == SqlKind.BEGIN) {
-      throw fence.refuse(
-          "it begins a transaction in SQL. Use @Transactional, a TransactionTemplate or"
-              + " Connection.setAutoCommit(false)",
-          null);
-    }
-    prepare(kind);
-    if (!kind.mayWrite() || (kind == SqlKind.FUNCTION_CALL && access == Access.READ_ONLY)) {
-      return statement.run();
-    }
-    SqlDialect dialect = SqlDialect.of(connection);
-    if (dialect == null) {
-      // A query on a database of another kind, which may have no transactions.
-      fence.committing();
-      return statement.run();
-    }
-    try (var unusedFlag = dialect.keepAutoCommitAccessMode(connection);
-        var unusedMode = GuardTable.autoCommit(connection, false)) {
-      try {
-        Object result = execute(kind, statement);
-        commit();
-        return result;
-      } catch (SQLException | RuntimeException | Error failure) {
-        rollBackQuietly();
-        throw failure;
-      }
-    } catch (SQLException error) {
-      if (kind == SqlKind.FUNCTION_CALL || !SqlDialect.needsAutoCommit(error)) {
-        throw error;
-      }
-    }
-    // Maintenance, such as VACUUM, changes no data that a successor could lose.
-    fence.requireLeases();
-    fence.committing();
-    return statement.run();
+  /** Outside fenced calls, the kind matters only in a transaction that Spring does not manage. */
+  SqlKind kindOf(String sql) throws SQLException {
+    boolean irrelevant =
+        Fence.current() == null && (FencedMethod.isTransactionOpen() || connection.getAutoCommit());
+    return irrelevant ? SqlKind.WRITE : SqlKind.of(sql);
   }
 
   /** Something is about to run in the open transaction, if there is one. */
@@ -142,14 +83,22 @@ final class ConnectionFence {
       return;
     }
     Fence fence = Fence.current();
-    if (fence != null) {
+    if (effect == SqlKind.NONE) {
+      managed = FencedMethod.isTransactionOpen();
+    }
+    if (fence != null && !belongsToCaller(fence)) {
       owner = fence;
       // SET TRANSACTION must come first, and settings lock nothing.
-      if (idleLimit == null && kind != SqlKind.SETTING && access != Access.UNGUARDED) {
+      if (idleLimit == null && !kind.isSetting() && access != Access.UNGUARDED) {
         idleLimit = Fence.unfenced(() -> fence.setup.limitIdleTime(connection));
       }
     }
-    effect = effect == null ? kind : effect.and(kind);
+    effect = effect.and(kind);
+  }
+
+  /** The call has suspended this transaction, but can reach it through an entity's lazy loading. */
+  private boolean belongsToCaller(Fence fence) {
+    return managed && effect != SqlKind.NONE && owner != fence;
   }
 
   /** Checks the leases, and records the tokens if this call has not done so here. */
@@ -160,18 +109,18 @@ final class ConnectionFence {
       fence.connections.add(this);
       user = fence.chain.get(0);
     }
-    if (kind == SqlKind.SCHEMA_SWITCH) {
+    if (kind == SqlKind.SCHEMA_SWITCH || kind == SqlKind.LOCAL_SCHEMA_SWITCH) {
+      if (owner != null && effect.mayWrite()) {
+        // At the commit, this schema's guard table will be out of reach.
+        checkEarly(owner, false);
+      }
       admitted = null;
     } else if (fence != null
-        && (admitted != fence || (access == Access.UNGUARDED && isWrite(kind)))) {
-      admit(fence, isWrite(kind));
+        && (admitted != fence || (access == Access.UNGUARDED && kind.writes()))) {
+      admit(fence, kind.writes());
       // The wait may have outlasted a lease.
       fence.requireLeases();
     }
-  }
-
-  private static boolean isWrite(@Nullable SqlKind kind) {
-    return kind != null && kind.mayWrite() && kind != SqlKind.FUNCTION_CALL;
   }
 
   private void admit(Fence fence, boolean writing) throws SQLException {
@@ -180,18 +129,24 @@ final class ConnectionFence {
       // A JPA provider without a proxy ends its transactions unobserved.
       ended();
     }
-    if (effect != null && owner != fence && effect.mayWrite()) {
+    if (belongsToCaller(fence) && !writing) {
+      for (FencedManager manager : fence.setup.managers()) {
+        manager.admitOwnTransaction(fence, this);
+      }
+      return;
+    }
+    if (belongsToCaller(fence) || (owner != fence && effect.mayWrite())) {
       throw fence.refuse(
           "it uses a connection whose transaction began before the lock was acquired. Commit that"
               + " transaction before the call",
           null);
     }
-    if (effect == null || owner != fence) {
+    if (owner != fence || effect == SqlKind.NONE || effect == SqlKind.SCHEMA_SWITCH) {
       // Ends a transaction that has only read, and with it any snapshot from before the lock.
       ended();
-      Use use = new Use(connection, source, readOnly, routed, writing);
+      Use use = new Use(connection, source, readOnly, routedBy, writing);
       access = Fence.unfenced(() -> check.admit(fence, use));
-    } else if ((readOnly || routed) && !writing) {
+    } else if ((readOnly || routedBy != null) && !writing) {
       access = Access.READ_ONLY;
     } else {
       Fence.runUnfenced(() -> check.admitInTransaction(fence, connection));
@@ -209,52 +164,80 @@ final class ConnectionFence {
     }
   }
 
-  /** Rolls the transaction back if it must not commit, so that no later cleanup can commit it. */
   void beforeCommit() throws SQLException {
-    Fence fence = owner;
-    if (fence == null) {
-      return;
+    if (owner != null) {
+      verify(owner, true);
+      owner = null;
+      effect = SqlKind.NONE;
     }
+  }
+
+  /** The next statement may commit, without a call that we could intercept. */
+  void beforeCommitInSql() {
+    if (owner != null) {
+      checkEarly(owner, true);
+    }
+  }
+
+  /** That statement may also have written after its commit, or not have committed at all. */
+  void afterCommitInSql() {
+    effect = SqlKind.FUNCTION_CALL;
+    resetIdleLimit();
+  }
+
+  /** The application could catch a failure and continue, unaware of the rollback. */
+  private void checkEarly(Fence fence, boolean committing) {
+    try {
+      verify(fence, committing);
+    } catch (SQLException error) {
+      throw fence.reject(Fencing.translate("Check the fencing token", error));
+    }
+  }
+
+  /** Rolls the transaction back if it must not commit, so that no later cleanup can commit it. */
+  private void verify(Fence fence, boolean committing) throws SQLException {
     try {
       fence.requireLeases();
       boolean wrote = Fence.unfenced(() -> check(fence));
       // With the rows locked, this shuts out a holder whose successor has not recorded its token.
       fence.requireLeasesAtCommit();
-      if (wrote) {
+      if (wrote && committing) {
         fence.committing();
       }
-      owner = null;
-      effect = null;
     } catch (SQLException | RuntimeException | Error failure) {
       rollBackQuietly();
       throw failure;
     }
   }
 
-  /** Returns whether the commit can change data. */
+  /** Returns whether a commit could change data. */
   private boolean check(Fence fence) throws SQLException {
-    if (!isWrite(effect)) {
-      SqlDialect dialect = SqlDialect.of(connection);
-      if (effect != SqlKind.FUNCTION_CALL
-          || access == Access.READ_ONLY
-          || dialect == null
-          || !dialect.mayHaveWritten(connection)) {
-        return false;
-      }
-      if (access == Access.UNGUARDED && dialect != SqlDialect.POSTGRESQL) {
-        // The function is most likely a built-in one, but this database cannot confirm that.
-        return !readOnly;
-      }
-    }
-    try {
-      fence.setup.check().beforeCommit(fence, connection, this::anotherHasSnapshot);
-    } catch (SQLException error) {
-      if (isWrite(effect) || !SqlDialect.isReadOnlyTransaction(error)) {
-        throw error;
-      }
+    SqlDialect dialect = effect.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
+    if (dialect == null) {
       return false;
     }
-    return isWrite(effect) || !readOnly;
+    boolean meantToWrite = access == Access.WRITABLE && !readOnly;
+    if (!(effect.writes() && meantToWrite) && !dialect.mayHaveWritten(connection)) {
+      return false;
+    }
+    // The others cannot confirm a write, and a query's function is most likely a built-in one.
+    boolean wrote = effect.writes() || dialect == SqlDialect.POSTGRESQL;
+    if (!wrote && access == Access.UNGUARDED) {
+      return !readOnly;
+    }
+    try {
+      fence
+          .setup
+          .check()
+          .beforeCommit(
+              fence, connection, it -> !(wrote || meantToWrite) || anotherHasSnapshot(it));
+    } catch (SQLException error) {
+      if (dialect.provesThatNothingWasWritten(error)) {
+        return false;
+      }
+      throw error;
+    }
+    return wrote || meantToWrite;
   }
 
   private boolean anotherHasSnapshot(Fence fence) {
@@ -272,7 +255,7 @@ final class ConnectionFence {
     }
   }
 
-  private void rollBackQuietly() {
+  void rollBackQuietly() {
     try {
       rollback();
     } catch (SQLException broken) {
@@ -292,7 +275,7 @@ final class ConnectionFence {
   void enableAutoCommit() throws SQLException {
     Fence fence = owner;
     try {
-      if (fence != null && hasWrites()) {
+      if (fence != null && effect.mayWrite()) {
         commitUnobserved(fence);
       }
     } finally {
@@ -310,14 +293,20 @@ final class ConnectionFence {
     }
   }
 
-  private boolean hasWrites() {
-    return effect != null && effect.mayWrite();
+  /** Commits what earlier completion callbacks have written, as Spring is about to. */
+  void commitPending() throws SQLException {
+    if (effect != SqlKind.NONE && !connection.getAutoCommit()) {
+      commit();
+    }
   }
 
-  /** The transaction is over. */
-  void ended() {
-    effect = null;
+  private void ended() {
+    effect = SqlKind.NONE;
     owner = null;
+    resetIdleLimit();
+  }
+
+  private void resetIdleLimit() {
     SqlDialect.Reset reset = idleLimit;
     idleLimit = null;
     if (reset != null) {
@@ -344,11 +333,11 @@ final class ConnectionFence {
     if (owner != fence) {
       return;
     }
-    if (!hasWrites()) {
+    if (!effect.mayWrite()) {
       ended();
     } else if (!returned) {
       rollBackQuietly();
-    } else if (inCallback || !isWrite(effect)) {
+    } else if (inCallback || !effect.writes()) {
       // The second case is a query outside a transaction, on a pool without auto-commit.
       commitUnobserved(fence);
     } else {
@@ -359,8 +348,8 @@ final class ConnectionFence {
 
   /** The connection goes back to its pool. */
   void closing() {
-    if (owner != null && hasWrites()) {
-      if (isWrite(effect)) {
+    if (owner != null && effect.mayWrite()) {
+      if (effect.writes()) {
         LOGGER.log(
             Level.WARNING,
             "A connection was closed with uncommitted writes under lock ''{0}''; they were rolled"
@@ -372,7 +361,7 @@ final class ConnectionFence {
     }
     ended();
     admitted = null;
-    routed = false;
+    routedBy = null;
     if (user != null) {
       user.connections.remove(this);
       user = null;

@@ -14,6 +14,7 @@ import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.ClassUtils;
 
 /** Makes a data source hand out {@linkplain FencedConnection fenced connections}. Immutable. */
@@ -51,6 +52,12 @@ final class DataSourceProxy implements MethodInterceptor {
     return source instanceof LazyConnectionDataSourceProxy
         || (source instanceof DelegatingDataSource wrapper
             && isLazy(wrapper.getTargetDataSource()));
+  }
+
+  static boolean isRouter(@Nullable DataSource source) {
+    return source instanceof AbstractRoutingDataSource
+        || (source instanceof DelegatingDataSource wrapper
+            && isRouter(wrapper.getTargetDataSource()));
   }
 
   /** A final method would run on the proxy's empty fields. */

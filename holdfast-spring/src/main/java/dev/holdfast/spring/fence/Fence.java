@@ -12,10 +12,10 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
@@ -48,7 +48,7 @@ final class Fence {
   /** This call and the fenced calls that enclose it, outermost first: the order of locking. */
   final List<Fence> chain;
 
-  /** The open connections that have run a statement in the outermost call. Shared by the chain. */
+  /** The open connections that the outermost call has used. Another thread may close one. */
   final Set<ConnectionFence> connections;
 
   /** The unfinished Spring transactions, innermost first. Shared by the chain. */
@@ -77,7 +77,7 @@ final class Fence {
     this.exclusive = exclusive;
     this.maxWait = maxWait;
     this.setup = setup;
-    this.connections = outer == null ? new LinkedHashSet<>() : outer.connections;
+    this.connections = outer == null ? ConcurrentHashMap.newKeySet() : outer.connections;
     this.open = outer == null ? new ArrayDeque<>() : outer.open;
     this.chain = new ArrayList<>(outer == null ? List.of() : outer.chain);
     chain.add(this);

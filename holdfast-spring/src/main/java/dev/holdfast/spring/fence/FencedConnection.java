@@ -6,9 +6,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -35,6 +33,10 @@ final class FencedConnection implements InvocationHandler {
 
   private boolean resolved;
   private boolean passive;
+
+  /** A transaction has ended on it, and its manager has not reset it yet. */
+  private boolean completed;
+
   private @Nullable Runnable onRelease;
 
   private FencedConnection(Connection target, DataSource source) {
@@ -72,6 +74,15 @@ final class FencedConnection implements InvocationHandler {
     fence.readOnly = true;
   }
 
+  boolean isCompleted() {
+    return completed;
+  }
+
+  /** Unlike {@link #resolve}, this leaves a lazy connection unopened. */
+  ConnectionFence fence() {
+    return fence;
+  }
+
   void onRelease(Runnable action) {
     onRelease = action;
   }
@@ -106,7 +117,9 @@ final class FencedConnection implements InvocationHandler {
         fence = require(target.unwrap(Fenced.class)).resolve();
         passive = true;
       }
-      fence.routed |= routed;
+      if (routed) {
+        fence.routedBy = source;
+      }
       resolved = true;
     }
     return fence;
@@ -121,10 +134,10 @@ final class FencedConnection implements InvocationHandler {
       return answerAboutProxy(proxy, name, first);
     }
     switch (name) {
-      case "close", "abort" -> {
-        if (name.equals("abort")) {
-          call(target, method, args);
-        }
+      case "commit" -> completed = true;
+      case "rollback" -> completed |= args == null;
+      case "setAutoCommit" -> completed = false;
+      case "close" -> {
         try {
           released();
         } finally {
@@ -146,21 +159,7 @@ final class FencedConnection implements InvocationHandler {
       throws SQLException {
     switch (method.getName()) {
       case "createStatement", "prepareStatement", "prepareCall" -> {
-        SqlKind kind = first instanceof String sql ? kindOf(sql) : SqlKind.SETTING;
-        if (first instanceof String) {
-          // Not only at the execution: binding a large object already writes.
-          fence.prepare(kind);
-        }
-        int concurrency = first instanceof String ? 2 : 1;
-        boolean updatable =
-            args != null
-                && args.length > concurrency
-                && Objects.equals(args[concurrency], ResultSet.CONCUR_UPDATABLE);
-        Statement statement = (Statement) Objects.requireNonNull(call(target, method, args));
-        return Proxy.newProxyInstance(
-            Fenced.class.getClassLoader(),
-            new Class<?>[] {method.getReturnType()},
-            new StatementProxy(proxy, statement, updatable ? kind.and(SqlKind.WRITE) : kind));
+        return FencedStatement.create(proxy, fence, method, args);
       }
       case "commit" -> {
         fence.commit();
@@ -178,14 +177,16 @@ final class FencedConnection implements InvocationHandler {
           return null;
         }
       }
-      case "setReadOnly" -> {
-        call(target, method, args);
-        fence.setReadOnly(Boolean.TRUE.equals(first));
-        return null;
-      }
+      case "setReadOnly" -> fence.setReadOnly(Boolean.TRUE.equals(first));
       case "setSavepoint" -> fence.join(SqlKind.READ);
-      // The driver's own interfaces, such as PostgreSQL's COPY, can write unobserved.
-      case "unwrap" -> fence.join(SqlKind.FUNCTION_CALL);
+      case "unwrap" -> {
+        // The driver's own interfaces, such as PostgreSQL's COPY, can write unobserved.
+        fence.join(SqlKind.FUNCTION_CALL);
+        Fence call = Fence.current();
+        if (call != null && target.getAutoCommit()) {
+          call.committing();
+        }
+      }
       case "setCatalog" -> fence.prepare(SqlKind.SCHEMA_SWITCH);
       case "setSchema" -> {
         if (resolved || !DataSourceProxy.isLazy(source)) {
@@ -197,14 +198,7 @@ final class FencedConnection implements InvocationHandler {
     return call(target, method, args);
   }
 
-  /** Outside fenced calls, the kind matters only in a transaction that Spring does not manage. */
-  private SqlKind kindOf(String sql) throws SQLException {
-    boolean irrelevant =
-        Fence.current() == null && (FencedMethod.isTransactionOpen() || target.getAutoCommit());
-    return irrelevant ? SqlKind.WRITE : SqlKind.of(sql);
-  }
-
-  private static boolean isAboutProxy(Object proxy, String name, @Nullable Object first) {
+  static boolean isAboutProxy(Object proxy, String name, @Nullable Object first) {
     return switch (name) {
       case "equals", "hashCode" -> true;
       case "unwrap", "isWrapperFor" -> first instanceof Class<?> type && type.isInstance(proxy);
@@ -212,7 +206,7 @@ final class FencedConnection implements InvocationHandler {
     };
   }
 
-  private static Object answerAboutProxy(Object proxy, String name, @Nullable Object first) {
+  static Object answerAboutProxy(Object proxy, String name, @Nullable Object first) {
     return switch (name) {
       case "equals" -> proxy == first;
       case "hashCode" -> System.identityHashCode(proxy);
@@ -221,8 +215,8 @@ final class FencedConnection implements InvocationHandler {
     };
   }
 
-  private static @Nullable Object call(
-      Object target, Method method, @Nullable Object @Nullable [] args) throws SQLException {
+  static @Nullable Object call(Object target, Method method, @Nullable Object @Nullable [] args)
+      throws SQLException {
     try {
       return method.invoke(target, args);
     } catch (InvocationTargetException wrapped) {
@@ -238,58 +232,6 @@ final class FencedConnection implements InvocationHandler {
           : new UndeclaredThrowableException(failure);
     } catch (IllegalAccessException impossible) {
       throw new LinkageError(method + " is not public", impossible);
-    }
-  }
-
-  private final class StatementProxy implements InvocationHandler {
-
-    private final Connection connection;
-    private final Statement statement;
-
-    /** The kind of the prepared SQL, and of everything that was added to the batch. */
-    private SqlKind prepared;
-
-    StatementProxy(Connection connection, Statement statement, SqlKind prepared) {
-      this.connection = connection;
-      this.statement = statement;
-      this.prepared = prepared;
-    }
-
-    @Override
-    public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
-        throws SQLException {
-      String name = method.getName();
-      Object first = args == null ? null : args[0];
-      if (name.startsWith("execute")) {
-        return execute(
-            first instanceof String sql ? prepared.and(kindOf(sql)) : prepared, method, args);
-      }
-      if (isAboutProxy(proxy, name, first)) {
-        return answerAboutProxy(proxy, name, first);
-      }
-      if (name.equals("getConnection")) {
-        return connection;
-      }
-      if (name.equals("addBatch") && first instanceof String sql) {
-        prepared = prepared.and(kindOf(sql));
-      }
-      return call(statement, method, args);
-    }
-
-    private @Nullable Object execute(
-        SqlKind kind, Method method, @Nullable Object @Nullable [] args) throws SQLException {
-      // The commit that follows would close a cursor, so such a result is fetched whole.
-      int fetchSize =
-          Fence.current() != null && kind.mayWrite() && target.getAutoCommit()
-              ? statement.getFetchSize()
-              : 0;
-      if (fetchSize == 0) {
-        return fence.execute(kind, () -> call(statement, method, args));
-      }
-      statement.setFetchSize(0);
-      try (SqlDialect.Reset unused = () -> statement.setFetchSize(fetchSize)) {
-        return fence.execute(kind, () -> call(statement, method, args));
-      }
     }
   }
 }

@@ -6,8 +6,6 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -35,11 +33,8 @@ final class FencedManager implements TransactionExecutionListener {
   /** The JPA provider does so: its statements and commits pass no proxy. */
   private final boolean unobserved;
 
-  private final DataSource original;
-
   FencedManager(PlatformTransactionManager manager, DataSource original) {
     this.manager = manager;
-    this.original = original;
     this.source = DataSourceProxy.of(original);
     this.jpa = !(manager instanceof DataSourceTransactionManager);
     this.bypassable = !((FencedDataSource) source).replacesBean();
@@ -77,11 +72,32 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   private boolean routesLazily() {
-    DataSource inner = original;
-    while (inner instanceof DelegatingDataSource wrapper) {
-      inner = wrapper.getTargetDataSource();
+    return DataSourceProxy.isRouter(source) && DataSourceProxy.isLazy(source);
+  }
+
+  /** Records the tokens in the call's own transaction, ahead of a read on another connection. */
+  void admitOwnTransaction(Fence fence, ConnectionFence other) throws SQLException {
+    Open open = fence.open.peek();
+    FencedConnection connection =
+        open != null && open.fence == fence && open.isOf(this) && !routesLazily()
+            ? connection(fence)
+            : null;
+    if (connection != null && connection.resolve() != other) {
+      connection.resolve().prepare(SqlKind.READ);
     }
-    return inner instanceof AbstractRoutingDataSource && DataSourceProxy.isLazy(original);
+  }
+
+  /** The connection of a finished JDBC transaction, which stays bound during its callbacks. */
+  @Nullable FencedConnection completedConnection() {
+    FencedConnection connection =
+        !jpa
+                && !TransactionSynchronizationManager.isSynchronizationActive()
+                && TransactionSynchronizationManager.getResource(source)
+                    instanceof ConnectionHolder holder
+                && !(holder instanceof BoundConnection)
+            ? FencedConnection.of(holder.getConnection())
+            : null;
+    return connection != null && connection.isCompleted() ? connection : null;
   }
 
   @Override
@@ -244,6 +260,10 @@ final class FencedManager implements TransactionExecutionListener {
       this.fence = fence;
       this.status = status;
       this.bound = bound;
+    }
+
+    private boolean isOf(FencedManager other) {
+      return other == FencedManager.this;
     }
 
     void rollback() {

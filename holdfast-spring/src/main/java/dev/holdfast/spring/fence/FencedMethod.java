@@ -47,7 +47,9 @@ public final class FencedMethod {
     return new LockedDeclarationException(where + " cannot be fenced: " + reason);
   }
 
-  /** False in completion callbacks, although Spring still calls the transaction active there. */
+  /**
+   * False in afterCompletion callbacks, although Spring still calls the transaction active there.
+   */
   static boolean isTransactionOpen() {
     return TransactionSynchronizationManager.isActualTransactionActive()
         && TransactionSynchronizationManager.isSynchronizationActive();
@@ -65,6 +67,7 @@ public final class FencedMethod {
           where,
           "its caller's transaction is already open, so it may have read stale data and would"
               + " commit after the lock's release. Acquire the lock around that transaction. In a"
+              + " commit callback, declare the method @Transactional(propagation = REQUIRES_NEW); in a"
               + " @Transactional test, add holdfast-spring-boot-starter-test");
     }
     // JPA would join the finished transaction, and never write the method's changes.

@@ -30,6 +30,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
@@ -208,7 +209,10 @@ public final class Fencing {
             ? jdbc.getDataSource()
             : DataSourcePostProcessor.JPA ? Jpa.dataSource(manager) : null;
     TransactionExecutionListener listener = new Unsupported(manager.getClass().getName());
-    if (source != null) {
+    // Without synchronization, a caller's open transaction could not be detected.
+    if (source != null
+        && ((AbstractPlatformTransactionManager) manager).getTransactionSynchronization()
+            != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
       FencedManager fenced = new FencedManager((PlatformTransactionManager) manager, source);
       fenced.proxyConnections();
       listener = fenced;
@@ -228,7 +232,9 @@ public final class Fencing {
       Fence fence = Fence.current();
       if (fence != null) {
         throw fence.refuse(
-            type + " is not a JDBC or JPA transaction manager with a data source", null);
+            type
+                + " is not a JDBC or JPA transaction manager with a data source and transaction synchronization",
+            null);
       }
     }
   }

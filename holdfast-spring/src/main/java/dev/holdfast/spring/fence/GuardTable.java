@@ -54,7 +54,7 @@ final class GuardTable implements CommitCheck {
 
   /** Records the tokens if the connection leads to a writable database with the table. */
   void recordIfWritable(Fence fence, Connection connection, DataSource source) throws SQLException {
-    admit(fence, new Use(connection, source, false, false, false), false);
+    admit(fence, new Use(connection, source, false, null, false), false);
   }
 
   private Access admit(Fence innermost, Use use, boolean willRead) throws SQLException {
@@ -78,7 +78,7 @@ final class GuardTable implements CommitCheck {
         if (!readOnly && fence.exclusive && row.token() == fence.lease.fencingToken()) {
           fence.recorded = row;
         } else if (readOnly || !record(fence, dialect, use, row)) {
-          access = Access.READ_ONLY;
+          access = row.serverIsReadOnly() ? Access.REPLICA : Access.READ_ONLY;
           if (willRead) {
             Replicas.await(this, fence, use, row, () -> read(fence, dialect, connection));
           }
@@ -101,7 +101,7 @@ final class GuardTable implements CommitCheck {
       }
       if (use.routed() && fence.recorded != null) {
         // The primary has the table, so this replica lags.
-        return new Row(0, 0, true);
+        return new Row(0, 0, false);
       }
       if (tryToCreate(dialect, use, error)) {
         return read(fence, dialect, connection);
@@ -198,11 +198,15 @@ final class GuardTable implements CommitCheck {
    * @param update whether to write the row, as {@link JdbcGuard} does
    */
   private Row check(
-      Fence fence, SqlDialect dialect, Connection connection, boolean update, boolean last)
+      Fence fence,
+      SqlDialect dialect,
+      Connection connection,
+      boolean update,
+      boolean ownTransaction)
       throws SQLException {
     String name = fence.lease.name();
     long token = fence.lease.fencingToken();
-    try (var unused = dialect.limitLockWait(connection, fence.maxWait, last)) {
+    try (var unused = dialect.limitLockWait(connection, fence.maxWait, ownTransaction)) {
       if (!update) {
         Row row = lock(fence, dialect, connection);
         if (row.checks() > 0 && (!fence.exclusive || row.token() == token)) {
@@ -230,7 +234,7 @@ final class GuardTable implements CommitCheck {
 
   @Override
   public void admitInTransaction(Fence innermost, Connection connection) throws SQLException {
-    checkAll(innermost, connection, fence -> true, false);
+    checkAll(innermost, connection, fence -> true);
   }
 
   /**
@@ -238,13 +242,12 @@ final class GuardTable implements CommitCheck {
    * JdbcGuard} that its snapshot is older than this commit, and replicas show their progress by it.
    */
   @Override
-  public void beforeCommit(Fence innermost, Connection connection, Predicate<Fence> hasSnapshot)
+  public void beforeCommit(Fence innermost, Connection connection, Predicate<Fence> keepRow)
       throws SQLException {
-    checkAll(innermost, connection, fence -> fence.exclusive && !hasSnapshot.test(fence), true);
+    checkAll(innermost, connection, fence -> fence.exclusive && !keepRow.test(fence));
   }
 
-  private void checkAll(
-      Fence innermost, Connection connection, Predicate<Fence> update, boolean last)
+  private void checkAll(Fence innermost, Connection connection, Predicate<Fence> update)
       throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
@@ -252,7 +255,7 @@ final class GuardTable implements CommitCheck {
     }
     for (Fence fence : innermost.chain) {
       try {
-        check(fence, dialect, connection, update.test(fence), last);
+        check(fence, dialect, connection, update.test(fence), false);
       } catch (SQLException error) {
         if (SqlDialect.isConflict(error) || SqlDialect.isAccessError(error)) {
           connection.rollback();
@@ -278,6 +281,9 @@ final class GuardTable implements CommitCheck {
   private SQLException explained(
       Fence fence, SqlDialect dialect, Connection connection, SQLException error)
       throws SQLException {
+    if (dialect.isHiddenByTableLocks(error)) {
+      throw fence.refuse("LOCK TABLES hides the guard table. Lock rows with FOR UPDATE", error);
+    }
     boolean missing = dialect.isMissingTable(error);
     if (!missing && !SqlDialect.isAccessError(error)) {
       return error;
@@ -287,7 +293,7 @@ final class GuardTable implements CommitCheck {
             ? "is not accessible in %s. Create it with a migration, and grant SELECT, INSERT and"
                 + " UPDATE on it"
             : mode == InitializeSchema.ALWAYS
-                ? "is missing in %s and could not be created. Create it with a migration"
+                ? "is missing in %s and cannot be created here. Create it with a migration"
                 : "is missing in %s. Create it with a migration, or set"
                     + " holdfast.jdbc.initialize-schema=always";
     // Not the URL, which may contain a password.

@@ -4,6 +4,8 @@ import dev.holdfast.spring.fence.CommitCheck.Use;
 import dev.holdfast.spring.fence.GuardTable.Row;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -18,22 +20,40 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class Replicas {
 
+  // The pause between polls doubles from 1 ms.
+  private static final long RECORD_AGAIN_MILLIS = 16;
   private static final long POLL_MILLIS_MAX = 50;
 
   private Replicas() {}
 
-  /** Records the tokens through a writable connection, which is closed again. */
+  /** Records the tokens through a writable connection, unless the call may have done so. */
   static void recordOn(GuardTable table, Fence fence, DataSource source) throws SQLException {
-    if (fence.recorded != null
-        && fence.connections.stream()
-            .anyMatch(
-                open ->
-                    open.isWritable()
-                        && (fence.setup.sources().size() == 1
-                            || defaultTarget(open.source) == defaultTarget(source)))) {
-      // The call holds a connection to the primary, and a second one could deadlock the pool.
-      return;
+    // A second connection to the primary could deadlock the pool. A holder finds out from the
+    // replica whether it has recorded in the right database; a reader could not.
+    boolean holdsPrimary =
+        fence.recorded != null && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
+    if (!holdsPrimary || (!fence.exclusive && hasSeveralPrimaries(fence))) {
+      record(table, fence, source);
     }
+  }
+
+  private static boolean hasSeveralPrimaries(Fence fence) {
+    List<DataSource> sources = fence.setup.sources();
+    return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRouter);
+  }
+
+  private static List<DataSource> managersPrimaries(Fence fence, Use use) {
+    List<DataSource> primaries = new ArrayList<>();
+    for (DataSource source : fence.setup.sources()) {
+      DataSource primary = defaultTarget(source);
+      if (primary != null && primary != use.source()) {
+        primaries.add(primary);
+      }
+    }
+    return primaries;
+  }
+
+  private static void record(GuardTable table, Fence fence, DataSource source) throws SQLException {
     // Routers commonly choose the replica by this flag.
     boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
@@ -51,11 +71,8 @@ final class Replicas {
       return;
     }
     if (!use.routed() || fence.recorded == null) {
-      for (DataSource source : fence.setup.sources()) {
-        DataSource primary = defaultTarget(source);
-        if (primary != null && primary != use.source()) {
-          recordOn(table, fence, primary);
-        }
+      for (DataSource primary : managersPrimaries(fence, use)) {
+        recordOn(table, fence, primary);
       }
     }
     if (fence.recorded == null) {
@@ -77,6 +94,13 @@ final class Replicas {
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
         throw fence.timeOut("it was interrupted while it waited for the read replica");
+      }
+      if (pause == RECORD_AGAIN_MILLIS && fence.exclusive && hasSeveralPrimaries(fence)) {
+        // The primary that the call is connected to may be another database's.
+        DataSource lazy = use.routedBy();
+        for (DataSource primary : lazy == null ? managersPrimaries(fence, use) : List.of(lazy)) {
+          record(table, fence, primary);
+        }
       }
       pause = Math.min(2 * pause, POLL_MILLIS_MAX);
       fence.requireLeases();

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 enum SqlDialect {
   POSTGRESQL("pg_is_in_recovery() OR current_setting('default_transaction_read_only') = 'on'") {
     @Override
-    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+    Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
         throws SQLException {
-      String before = lastStatement ? null : query(connection, "SHOW lock_timeout");
+      String before = ownTransaction ? null : query(connection, "SHOW lock_timeout");
       execute(connection, "SET LOCAL lock_timeout = " + millis(wait));
       return before == null
           ? NOTHING
@@ -62,7 +62,7 @@ enum SqlDialect {
   /** MariaDB and MySQL, whose settings outlast the transaction. */
   MYSQL("@@GLOBAL.read_only NOT IN ('0', 'OFF')") {
     @Override
-    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+    Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
         throws SQLException {
       return set(connection, "innodb_lock_wait_timeout", seconds(wait));
     }
@@ -93,7 +93,7 @@ enum SqlDialect {
 
   H2("READONLY()") {
     @Override
-    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+    Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
         throws SQLException {
       String before = query(connection, "CALL LOCK_TIMEOUT()");
       execute(connection, "SET LOCK_TIMEOUT " + millis(wait));
@@ -114,7 +114,7 @@ enum SqlDialect {
   /** Its own busy timeout bounds the wait. */
   SQLITE("0") {
     @Override
-    Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement) {
+    Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction) {
       return NOTHING;
     }
 
@@ -159,9 +159,9 @@ enum SqlDialect {
   /**
    * Bounds waits for row locks.
    *
-   * @param lastStatement whether the transaction ends before the application uses it again
+   * @param ownTransaction whether the transaction has none of the application's work
    */
-  abstract Reset limitLockWait(Connection connection, Duration wait, boolean lastStatement)
+  abstract Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
       throws SQLException;
 
   /** Lets the server end the session if this transaction is idle. Never raises a lower limit. */
@@ -187,7 +187,7 @@ enum SqlDialect {
 
   abstract boolean isMissingTable(SQLException error);
 
-  boolean commitsBeforeDdl() {
+  boolean commitsImplicitly() {
     return this == MYSQL || this == H2;
   }
 
@@ -209,8 +209,18 @@ enum SqlDialect {
         || (error.getErrorCode() == 1020 && "HY000".equals(error.getSQLState()));
   }
 
-  static boolean isReadOnlyTransaction(SQLException error) {
-    return "25006".equals(error.getSQLState());
+  /** Elsewhere, a transaction can become read-only after it has written. */
+  boolean provesThatNothingWasWritten(SQLException error) {
+    return this == MYSQL && "25006".equals(error.getSQLState());
+  }
+
+  static boolean isCommitInProcedure(SQLException error) {
+    return "2D000".equals(error.getSQLState());
+  }
+
+  /** After LOCK TABLES, MariaDB and MySQL allow access only to those tables. */
+  boolean isHiddenByTableLocks(SQLException error) {
+    return this == MYSQL && error.getErrorCode() == 1100;
   }
 
   /** A missing table or privilege. */

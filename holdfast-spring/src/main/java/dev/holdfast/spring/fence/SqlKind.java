@@ -11,31 +11,38 @@ import java.util.regex.Pattern;
  */
 @SuppressWarnings("EnumOrdinal") // The constants are in the order of increasing caution.
 enum SqlKind {
+  /** No statement. */
+  NONE,
+  /** Selects another schema for the session, which may have another guard table. */
+  SCHEMA_SWITCH,
   /** Changes a setting. */
   SETTING,
-  /** Selects another schema, which may have another guard table. */
-  SCHEMA_SWITCH,
+  /** Selects another schema until the transaction ends. */
+  LOCAL_SCHEMA_SWITCH,
   /** Writes nothing. */
   READ,
   /** A query that calls a function, and so may write. */
   FUNCTION_CALL,
   /** Anything that has no other kind. */
   WRITE,
-  /** Commits implicitly on MariaDB, MySQL and H2. */
-  DDL,
+  /** DDL, a procedure or the like, which can commit on MariaDB, MySQL and H2. */
+  IMPLICIT_COMMIT,
   /** Commits without {@code Connection.commit}. */
   COMMIT,
-  /** Begins a transaction without {@code Connection.setAutoCommit}. */
+  /** Begins a transaction or switches auto-commit without {@code Connection.setAutoCommit}. */
   BEGIN;
 
   // MariaDB and MySQL execute comments that start with ! or M!.
   private static final Pattern FIRST_WORD =
-      Pattern.compile("(?:[\\s(]++|--[^\\n]*+|/\\*(?!M?!)(?>.*?\\*/))*+(\\w++)", Pattern.DOTALL);
+      Pattern.compile("(?:[\\s({?=]++|--[^\\n]*+|/\\*(?!M?!)(?>.*?\\*/))*+(\\w++)", Pattern.DOTALL);
   private static final Pattern TOKEN =
       Pattern.compile("([\\w$.\\P{ASCII}]++)[\"`]?+\\s*+(\\(|/\\*|--)?|;\\s*+(?=\\S)|'");
   private static final Pattern SCHEMA =
-      Pattern.compile("(?i)^\\s*+set\\s++(?:(?:local|session)\\s++)?(?:schema|search_path)\\b");
+      Pattern.compile("(?i)^\\s*+set\\s++(?:(local)\\s++|session\\s++)?(?:schema|search_path)\\b");
   private static final Pattern TEMPORARY = Pattern.compile("(?i)\\s++temporary\\b");
+  private static final Pattern AUTO_COMMIT = Pattern.compile("(?i)\\bautocommit\\b");
+  private static final Pattern LATER_COMMIT =
+      Pattern.compile("(?i);\\s*+(?:commit|end|begin|start|create|alter|drop|truncate|call)\\b");
   private static final Pattern BLOCK = Pattern.compile("(?i)\\bnot\\s++atomic\\b");
   private static final Set<String> WRITES =
       Set.of("insert", "update", "delete", "merge", "into", ";");
@@ -43,35 +50,64 @@ enum SqlKind {
   /** Keywords that precede a parenthesis, and common functions without side effects. */
   private static final Set<String> PURE =
       Set.of(
-          ("abs all and any as avg between by case cast coalesce concat count date distinct else"
+          ("abs all and any as avg between by case cast coalesce concat count date date_format date_trunc distinct else"
                   + " exists extract filter from greatest having ifnull in join lateral least"
                   + " length like lower max min not now nullif on or over round row row_number"
                   + " select substring sum then trim union upper using values when where")
               .split(" ", -1));
 
   static SqlKind of(String sql) {
+    SqlKind first = ofFirstWord(sql);
+    return first != BEGIN && sql.indexOf(';') >= 0 && LATER_COMMIT.matcher(sql).find()
+        ? COMMIT
+        : first;
+  }
+
+  private static SqlKind ofFirstWord(String sql) {
     Matcher first = FIRST_WORD.matcher(sql);
     if (!first.lookingAt()) {
       return WRITE;
     }
     return switch (first.group(1).toLowerCase(Locale.ROOT)) {
-      case "select", "with", "values", "table", "show" -> ofQuery(sql, first.start(1));
+      case "select", "with", "values", "table", "show", "explain", "describe" ->
+          ofQuery(sql, first.start(1));
       case "set" -> ofSetting(sql, first.start(1));
       case "use" -> SCHEMA_SWITCH;
-      case "create", "alter", "drop", "truncate", "rename", "grant", "revoke" ->
-          TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt() ? WRITE : DDL;
+      case "create", "drop" ->
+          TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt()
+              ? WRITE
+              : IMPLICIT_COMMIT;
+      case "alter",
+          "truncate",
+          "rename",
+          "grant",
+          "revoke",
+          "analyze",
+          "optimize",
+          "repair",
+          "check",
+          "flush",
+          "lock",
+          "unlock",
+          "call",
+          "execute" ->
+          IMPLICIT_COMMIT;
       case "commit", "end" -> COMMIT;
-      case "begin", "start" -> BLOCK.matcher(sql).find() ? WRITE : BEGIN;
+      case "begin", "start" -> BLOCK.matcher(sql).find() ? IMPLICIT_COMMIT : BEGIN;
       default -> WRITE;
     };
   }
 
   private static SqlKind ofSetting(String sql, int start) {
-    SqlKind body = ofQuery(sql, start);
-    if (body != READ) {
-      return body;
+    if (AUTO_COMMIT.matcher(sql).find()) {
+      return BEGIN;
     }
-    return SCHEMA.matcher(sql).region(start, sql.length()).lookingAt() ? SCHEMA_SWITCH : SETTING;
+    SqlKind body = ofQuery(sql, start);
+    Matcher schema = SCHEMA.matcher(sql).region(start, sql.length());
+    if (body != READ || !schema.lookingAt()) {
+      return body == READ ? SETTING : body;
+    }
+    return schema.group(1) == null ? SCHEMA_SWITCH : LOCAL_SCHEMA_SWITCH;
   }
 
   private static SqlKind ofQuery(String sql, int start) {
@@ -106,8 +142,16 @@ enum SqlKind {
     return sql.regionMatches(true, start, "set", 0, 3);
   }
 
+  boolean isSetting() {
+    return compareTo(READ) < 0;
+  }
+
   boolean mayWrite() {
-    return this != SETTING && this != SCHEMA_SWITCH && this != READ;
+    return compareTo(FUNCTION_CALL) >= 0;
+  }
+
+  boolean writes() {
+    return compareTo(WRITE) >= 0;
   }
 
   /** The kind of a batch or a transaction that contains both. */

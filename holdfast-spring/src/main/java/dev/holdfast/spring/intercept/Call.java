@@ -74,7 +74,7 @@ record Call(
 
   /** The refresh is a read like the method's own, so it must follow the claim of a token. */
   private @Nullable Object body(boolean refresh) throws Throwable {
-    if (refresh) {
+    if (refresh && method.refreshEntities()) {
       PersistenceContexts.refresh(
           method.where(), invocation.getArguments(), method.suspendsTransaction());
     }

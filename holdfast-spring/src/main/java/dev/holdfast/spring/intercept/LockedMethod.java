@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param fair whether strict order is asked for
  * @param skip whether to do nothing when it is held by others
  * @param suspendsTransaction whether it runs apart from a transaction of its caller
+ * @param refreshEntities whether an open persistence context is refreshed first
  * @param onLost what is done when the lock is lost
  * @param fallback what to call when it is held by others; null for nothing
  * @param leaseParameter the index of the parameter that gets the lease; -1 for none
@@ -39,6 +40,7 @@ record LockedMethod(
     boolean fair,
     boolean skip,
     boolean suspendsTransaction,
+    boolean refreshEntities,
     OnLost onLost,
     @Nullable Method fallback,
     int leaseParameter,

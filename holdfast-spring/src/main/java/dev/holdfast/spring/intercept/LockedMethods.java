@@ -135,6 +135,7 @@ public final class LockedMethods {
         locked.fair(),
         skip,
         OpenTransactions.suspendedBy(method, targetClass),
+        locked.refreshEntities(),
         locked.onLost(),
         fallback(locked, method, targetClass),
         leaseParameter(method, where),

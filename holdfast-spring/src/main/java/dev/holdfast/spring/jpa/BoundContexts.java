@@ -21,6 +21,7 @@ final class BoundContexts {
 
   private static final Logger LOGGER = System.getLogger(PersistenceContexts.class.getName());
   private static final boolean HIBERNATE = PersistenceContexts.isPresent("org.hibernate.Session");
+  private static final int LARGE = 500;
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   /** A refresh loads entities, whose listeners may call locked methods. */
@@ -62,6 +63,7 @@ final class BoundContexts {
         // JPA can neither list a context's entities nor tell which of them have changes.
         warn(where, provider, "only Hibernate is supported");
       } else {
+        warnIfLarge(where, SessionRefresh.size(provider));
         SessionRefresh.refresh(provider, arguments);
       }
     } catch (NoSuchMethodError | NoClassDefFoundError incompatible) {
@@ -95,6 +97,18 @@ final class BoundContexts {
     return dialect != null
         ? dialect
         : EntityManagerFactoryUtils::convertJpaAccessExceptionIfPossible;
+  }
+
+  private static void warnIfLarge(String where, int entities) {
+    if (entities > LARGE && WARNED.add(where)) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} rereads the {1} entities of its caller''s persistence context at every call. In a"
+              + " loop, load only ids beforehand or clear the EntityManager. If the method uses no"
+              + " entities, declare @Locked(refreshEntities = false)",
+          where,
+          entities);
+    }
   }
 
   private static void warn(String where, Object provider, String reason) {

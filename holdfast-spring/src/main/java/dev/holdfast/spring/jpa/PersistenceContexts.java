@@ -16,11 +16,16 @@ public final class PersistenceContexts {
       isPresent("jakarta.persistence.EntityManager")
           && isPresent("org.springframework.orm.jpa.EntityManagerHolder");
 
+  private static final boolean MYBATIS =
+      isPresent("org.mybatis.spring.SqlSessionHolder")
+          && isPresent("org.springframework.transaction.support.ResourceHolder");
+
   private PersistenceContexts() {}
 
   /**
    * Updates the entities in the calling thread's persistence contexts to what the database has now.
-   * They stay managed and keep their unflushed changes. Writes nothing.
+   * They stay managed and keep their unflushed changes. Also clears MyBatis's session caches.
+   * Writes nothing.
    *
    * @param where the locked method, for messages
    * @param arguments the arguments of the call
@@ -31,6 +36,9 @@ public final class PersistenceContexts {
    */
   public static void refresh(
       String where, @Nullable Object[] arguments, boolean suspendsTransaction) {
+    if (MYBATIS) {
+      MyBatisSessions.clearCaches();
+    }
     if (JPA) {
       BoundContexts.refresh(where, arguments, suspendsTransaction);
     }

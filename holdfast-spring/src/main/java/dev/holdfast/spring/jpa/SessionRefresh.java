@@ -29,6 +29,12 @@ final class SessionRefresh {
     return provider instanceof SessionImplementor;
   }
 
+  static int size(Object provider) {
+    return ((SessionImplementor) provider)
+        .getPersistenceContextInternal()
+        .getNumberOfManagedEntities();
+  }
+
   static void refresh(Object provider, @Nullable Object[] arguments) throws Conflict {
     SessionImplementor session = (SessionImplementor) provider;
     PersistenceContext context = session.getPersistenceContextInternal();

@@ -28,15 +28,18 @@ class SqlKindTest {
           WRITE         | SELECT 1; UPDATE account SET balance = 0
           WRITE         | SET x = 1; DELETE FROM account
           WRITE         | /*! DELETE FROM account WHERE id IN */ (SELECT 1)
-          WRITE         | {call deposit(?)}
+          IMPLICIT_COMMIT | {? = call deposit(?)}
           WRITE         | SELECT * INTO copy FROM account
           WRITE         | CREATE TEMPORARY TABLE t (id INT)
-          WRITE         | BEGIN NOT ATOMIC DELETE FROM account; END
+          COMMIT        | BEGIN NOT ATOMIC DELETE FROM account; END
+          COMMIT        | UPDATE account SET balance = 0; commit
+          BEGIN         | SET autocommit = 1
+          READ          | EXPLAIN SELECT 1
           WRITE         | SET STATEMENT max_statement_time=1 FOR UPDATE account SET balance = 0
           SETTING       | SET TRANSACTION READ ONLY
-          SCHEMA_SWITCH | set local search_path to tenant
+          LOCAL_SCHEMA_SWITCH | set local search_path to tenant
           SCHEMA_SWITCH | USE tenant
-          DDL           | TRUNCATE account
+          IMPLICIT_COMMIT | TRUNCATE account
           COMMIT        | commit
           BEGIN         | START TRANSACTION
           """)

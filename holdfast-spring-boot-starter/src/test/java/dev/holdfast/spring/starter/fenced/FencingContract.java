@@ -3,6 +3,7 @@ package dev.holdfast.spring.starter.fenced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.springframework.transaction.annotation.Isolation.READ_COMMITTED;
 import static org.springframework.transaction.annotation.Isolation.REPEATABLE_READ;
 import static org.springframework.transaction.annotation.Isolation.SERIALIZABLE;
@@ -21,11 +22,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -35,8 +38,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
@@ -346,6 +351,16 @@ abstract class FencingContract {
   }
 
   @Test
+  void methodCalledByASecondListener_commitsTheFirstOnesWriteToo() {
+    bank.transaction(
+        () -> {
+          Bank.afterCommit(() -> bank.add(id, 1));
+          Bank.afterCompletion(() -> calls.programmatic(id, () -> bank.add(id, 10)));
+        });
+    assertThat(bank.committed(id)).isEqualTo(11);
+  }
+
+  @Test
   void callersTransaction_isRefused_unlessTheMethodHasItsOwn() {
     assertRefused(
         "already open", () -> bank.transaction(() -> calls.transactional(id, this::deposit)));
@@ -511,9 +526,91 @@ abstract class FencingContract {
     assertRolledBack(() -> calls.programmatic(id, this::lose));
   }
 
+  private List<String> commitsInSql() {
+    List<String> all = new ArrayList<>(List.of("COMMIT", "CREATE TABLE never_created (id INT)"));
+    if (database == Database.POSTGRESQL) {
+      all.add("SELECT 1; COMMIT");
+    } else if (database != Database.H2) {
+      all.addAll(List.of("ANALYZE TABLE account", "SET autocommit = 1", "CALL commits()"));
+    }
+    return all;
+  }
+
+  @Test
+  void updatableResultSet_isFenced() {
+    Consumer<Runnable> update =
+        meanwhile ->
+            bank.jdbc.execute(
+                (Connection connection) -> {
+                  try (var query =
+                      connection.prepareStatement(
+                          "SELECT id, balance FROM account WHERE id = ?",
+                          ResultSet.TYPE_FORWARD_ONLY,
+                          ResultSet.CONCUR_UPDATABLE)) {
+                    query.setString(1, id);
+                    ResultSet row = query.executeQuery();
+                    row.next();
+                    row.updateInt(2, 5);
+                    meanwhile.run();
+                    row.updateRow();
+                    return true;
+                  }
+                });
+    assertRolledBack(() -> calls.programmatic(id, () -> update.accept(this::overtake)));
+    id = bank.open();
+    calls.programmatic(id, () -> update.accept(() -> {}));
+    assertThat(bank.committed(id)).isEqualTo(5);
+  }
+
+  @Test
+  void readOnlyTransaction_runsAQueryThatLooksLikeAWrite() {
+    calls.readOnly(
+        id, () -> bank.jdbc.queryForList("SELECT id FROM account -- as of the last update"));
+    assertThat(accepted()).isPositive();
+  }
+
+  @Test
+  void cacheOfTheCallersScope_isNotOlderThanTheLock() {
+    bank.transaction(
+        Propagation.SUPPORTS,
+        false,
+        () -> {
+          read();
+          bank.outside.update("UPDATE account SET balance = 100 WHERE id = ?", id);
+          calls.unfenced(id, () -> assertThat(bank.balance(id)).isEqualTo(100));
+        });
+  }
+
+  /** Lazy loading reaches the connection of a suspended transaction in this way. */
+  @Test
+  void suspendedTransactionOfTheCaller_canBeRead_andStaysOpen() {
+    assumeFalse(handWired);
+    Runnable caller =
+        () -> {
+          Connection callers = DataSourceUtils.getConnection(bank.jdbc.getDataSource());
+          JdbcTemplate suspended = new JdbcTemplate(new SingleConnectionDataSource(callers, true));
+          String other = bank.open();
+          bank.add(id, 1);
+          calls.requiresNew(
+              other,
+              () -> {
+                suspended.queryForList("SELECT id FROM account");
+                assertThat(Bank.accepted(bank.outside, other)).isPositive();
+              });
+          assertRefused(
+              "began before the lock",
+              () -> calls.requiresNew(other, () -> suspended.update("DELETE FROM account")));
+        };
+    calls.transactional(id, caller);
+    assertThat(bank.committed(id)).isOne();
+    id = bank.open();
+    bank.transaction(caller);
+    assertThat(bank.committed(id)).isOne();
+  }
+
   @Test
   void commitInSql_isChecked() {
-    for (String commit : List.of("COMMIT", "CREATE TABLE never_created (id INT)")) {
+    for (String commit : commitsInSql()) {
       id = bank.open();
       assertRolledBack(
           () ->
@@ -550,6 +647,7 @@ abstract class FencingContract {
         () ->
             Bank.afterCompletion(
                 () -> {
+                  bank.add(bank.open(), 1);
                   calls.requiresNew(id, this::deposit);
                   seen.add(bank.committed(id));
                   calls.programmatic(id, () -> bank.add(id, 10));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.TransactionDefinition;
 
@@ -63,6 +65,40 @@ class PostgresqlStatementsTest {
                     }))
         .isInstanceOf(FencedRollbackException.class);
     assertThat(bank.committed(id)).isOne();
+  }
+
+  @Test
+  void procedureThatCommits_isRefused() {
+    bank.outside.execute(
+        "CREATE PROCEDURE commits() LANGUAGE plpgsql"
+            + " AS 'BEGIN UPDATE account SET balance = 5; COMMIT; END'");
+    assertThatThrownBy(() -> bank.calls.programmatic(id, () -> bank.jdbc.execute("CALL commits()")))
+        .isInstanceOf(LockedDeclarationException.class);
+    assertThat(bank.committed(id)).isZero();
+  }
+
+  @Test
+  void driversOwnInterface_outsideATransaction_countsAsACommit() {
+    Runnable work =
+        () -> {
+          bank.jdbc.execute((Connection connection) -> connection.unwrap(PGConnection.class));
+          bank.lose();
+          bank.add(id, 1);
+        };
+    assertThatThrownBy(() -> bank.calls.programmatic(id, work))
+        .isInstanceOf(PartialCommitException.class);
+  }
+
+  @Test
+  void deferredTrigger_seesTheApplicationsLockTimeout() {
+    bank.outside.execute(
+        "CREATE TABLE seen (setting TEXT); CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql"
+            + " AS $$BEGIN UPDATE seen SET setting = current_setting('lock_timeout'); RETURN NULL;"
+            + " END$$; CREATE CONSTRAINT TRIGGER note AFTER INSERT ON seen INITIALLY DEFERRED"
+            + " FOR EACH ROW EXECUTE FUNCTION note()");
+    bank.calls.transactional(id, () -> bank.jdbc.update("INSERT INTO seen VALUES ('')"));
+    assertThat(bank.outside.queryForObject("SELECT setting FROM seen", String.class))
+        .isEqualTo("0");
   }
 
   @Test

@@ -21,12 +21,16 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.annotation.Propagation;
 
 /** One data source that leads to several databases, or wraps another one. */
 @Tag("slow")
 class RoutingTest {
 
   private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+
+  private static final String GUARD_TABLE =
+      "CREATE TABLE holdfast_guard (resource TEXT PRIMARY KEY, token BIGINT, checks BIGINT)";
 
   private final String firstUrl = Database.POSTGRESQL.create();
   private final JdbcTemplate second = Database.jdbc(Database.POSTGRESQL.create());
@@ -130,6 +134,83 @@ class RoutingTest {
     }
   }
 
+  @Test
+  void secondTenant_canBeReadInsideTheFirstTenantsTransaction() {
+    try (Bank bank = lazyRouter(Access.JDBC).start()) {
+      bank.open("a");
+      bank.calls.transactional(
+          "a",
+          () -> {
+            bank.deposit("a", 1);
+            TENANT.set("second");
+            bank.transaction(
+                Propagation.REQUIRES_NEW, true, () -> assertThat(bank.balance("a")).isZero());
+          });
+      assertThat(Bank.accepted(second, "a")).isPositive();
+      assertThat(bank.committed("a")).isOne();
+    }
+  }
+
+  @Test
+  void databaseThatIsSelectedForAWhile_isCheckedBeforeItIsLeft() {
+    String url = Database.MARIADB.create();
+    try (Bank tenant = new Bank.Setup(url, Access.JDBC).start();
+        Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).start()) {
+      String id = tenant.open();
+      String home = bank.outside.queryForObject("SELECT DATABASE()", String.class);
+      String other = tenant.outside.queryForObject("SELECT DATABASE()", String.class);
+      Runnable overtaken =
+          () -> {
+            bank.jdbc.execute("USE " + other);
+            bank.deposit(id, 1);
+            // This would wait if the switch had left the guard row locked.
+            tenant.overtake(id);
+            bank.jdbc.execute("USE " + home);
+          };
+      assertThatThrownBy(() -> bank.calls.transactional(id, overtaken))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(tenant.committed(id)).isZero();
+    }
+  }
+
+  @Test
+  void writingQuery_inAReadOnlyScopeOfALazyDataSource_isFenced() {
+    Bank.Setup setup =
+        new Bank.Setup(firstUrl, Access.JDBC).wrapped(LazyConnectionDataSourceProxy::new);
+    try (Bank bank = setup.start()) {
+      String id = bank.open();
+      bank.outside.execute(
+          "CREATE FUNCTION pay() RETURNS void LANGUAGE sql AS 'UPDATE account SET balance = 5'");
+      Runnable overtaken =
+          () -> {
+            bank.balance(id);
+            bank.overtake(id);
+            bank.jdbc.execute("SELECT pay()");
+          };
+      assertThatThrownBy(
+              () ->
+                  bank.calls.programmatic(
+                      id, () -> bank.transaction(Propagation.SUPPORTS, true, overtaken)))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committed(id)).isZero();
+    }
+  }
+
+  @Test
+  void readOnlyPool_isNotWritten() {
+    Bank.Setup setup =
+        new Bank.Setup(firstUrl, Access.JPA)
+            .with(
+                "holdfast.jdbc.initialize-schema=never", "spring.datasource.hikari.read-only=true");
+    try (Bank bank = setup.start()) {
+      bank.outside.execute(GUARD_TABLE);
+      String id = bank.open();
+      assertThatThrownBy(() -> bank.calls.readOnly(id, () -> bank.balance(id)))
+          .isInstanceOf(LockedDeclarationException.class);
+      assertThat(Bank.accepted(bank.outside, id)).isZero();
+    }
+  }
+
   enum Switch {
     ON_CHECKOUT,
     IN_THE_TRANSACTION
@@ -158,8 +239,7 @@ class RoutingTest {
       if (when == Switch.ON_CHECKOUT) {
         TENANT.set("second");
       } else {
-        second.execute(
-            "CREATE TABLE holdfast_guard (resource TEXT PRIMARY KEY, token BIGINT, checks BIGINT)");
+        second.execute(GUARD_TABLE);
         deposit =
             () -> {
               bank.jdbc.execute("SET LOCAL search_path = " + schema);

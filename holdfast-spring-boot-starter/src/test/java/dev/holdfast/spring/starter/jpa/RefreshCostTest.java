@@ -64,6 +64,12 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
+  void methodThatOptsOut_takesNoQuery() {
+    wallet();
+    assertThat(shop.statementsOf(service::withoutRefresh)).isEmpty();
+  }
+
+  @Test
   void reentrantCall_takesNoQuery_butAnotherLockDoes() {
     service.locked(
         () -> {

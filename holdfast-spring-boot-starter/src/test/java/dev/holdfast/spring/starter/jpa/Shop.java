@@ -51,6 +51,9 @@ final class Shop implements AutoCloseable {
       body.accept(argument);
     }
 
+    @Locked(name = "other", refreshEntities = false)
+    public void withoutRefresh() {}
+
     @Locked("other")
     public void withoutTransaction(Runnable body) {
       body.run();

@@ -1,0 +1,205 @@
+package dev.holdfast.spring.fence;
+
+import static dev.holdfast.spring.fence.FencedConnection.answerAboutProxy;
+import static dev.holdfast.spring.fence.FencedConnection.call;
+import static dev.holdfast.spring.fence.FencedConnection.isAboutProxy;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes a statement so that whatever it commits has been checked. Like its connection, it is
+ * used by one thread at a time.
+ */
+final class FencedStatement implements InvocationHandler {
+
+  /** The call to the driver. */
+  @FunctionalInterface
+  private interface Execution {
+    @Nullable Object run() throws SQLException;
+  }
+
+  private static final Set<String> ROW_WRITES = Set.of("updateRow", "insertRow", "deleteRow");
+
+  private final Connection proxy;
+  private final ConnectionFence fence;
+  private final Connection connection;
+  private final Statement statement;
+  private final boolean updatable;
+
+  /** The kind of the prepared SQL, and of everything that was added to the batch. */
+  private SqlKind prepared;
+
+  private FencedStatement(
+      Connection proxy,
+      ConnectionFence fence,
+      Statement statement,
+      SqlKind prepared,
+      boolean updatable) {
+    this.proxy = proxy;
+    this.fence = fence;
+    this.connection = fence.connection;
+    this.statement = statement;
+    this.prepared = prepared;
+    this.updatable = updatable;
+  }
+
+  /** Calls one of the connection's methods that create a statement. */
+  static Object create(
+      Connection proxy, ConnectionFence fence, Method method, @Nullable Object @Nullable [] args)
+      throws SQLException {
+    SqlKind kind = SqlKind.NONE;
+    int concurrency = 1;
+    if (args != null && args[0] instanceof String sql) {
+      kind = fence.kindOf(sql);
+      concurrency = 2;
+      // Not only at the execution: binding a large object already writes.
+      fence.prepare(kind);
+    }
+    boolean updatable =
+        args != null
+            && args.length > concurrency
+            && Objects.equals(args[concurrency], ResultSet.CONCUR_UPDATABLE);
+    Statement statement = (Statement) Objects.requireNonNull(call(fence.connection, method, args));
+    return proxy(
+        method.getReturnType(), new FencedStatement(proxy, fence, statement, kind, updatable));
+  }
+
+  private static Object proxy(Class<?> type, InvocationHandler handler) {
+    return Proxy.newProxyInstance(
+        FencedStatement.class.getClassLoader(), new Class<?>[] {type}, handler);
+  }
+
+  @Override
+  public @Nullable Object invoke(Object self, Method method, @Nullable Object @Nullable [] args)
+      throws SQLException {
+    String name = method.getName();
+    Object first = args == null ? null : args[0];
+    if (isAboutProxy(self, name, first)) {
+      return answerAboutProxy(self, name, first);
+    }
+    if (name.equals("getConnection")) {
+      return proxy;
+    }
+    if (name.equals("addBatch") && first instanceof String sql) {
+      prepared = prepared.and(fence.kindOf(sql));
+    }
+    Object result =
+        name.startsWith("execute")
+            ? execute(
+                first instanceof String sql ? prepared.and(fence.kindOf(sql)) : prepared,
+                () -> call(statement, method, args))
+            : call(statement, method, args);
+    return updatable && result instanceof ResultSet rows ? fenceRowWrites(rows) : result;
+  }
+
+  private Object fenceRowWrites(ResultSet rows) {
+    return proxy(
+        ResultSet.class,
+        new InvocationHandler() {
+          @Override
+          public @Nullable Object invoke(
+              Object self, Method method, @Nullable Object @Nullable [] args) throws SQLException {
+            Object first = args == null ? null : args[0];
+            if (isAboutProxy(self, method.getName(), first)) {
+              return answerAboutProxy(self, method.getName(), first);
+            }
+            return ROW_WRITES.contains(method.getName())
+                ? execute(SqlKind.WRITE, () -> call(rows, method, args))
+                : call(rows, method, args);
+          }
+        });
+  }
+
+  private @Nullable Object execute(SqlKind kind, Execution execution) throws SQLException {
+    Fence call = Fence.current();
+    if (call != null && connection.getAutoCommit()) {
+      return executeAlone(call, kind, execution);
+    }
+    return executeInTransaction(kind, execution);
+  }
+
+  private @Nullable Object executeInTransaction(SqlKind kind, Execution execution)
+      throws SQLException {
+    fence.join(kind);
+    if (Fence.current() == null || !mayCommit(kind)) {
+      return execution.run();
+    }
+    fence.beforeCommitInSql();
+    try {
+      return execution.run();
+    } finally {
+      fence.afterCommitInSql();
+    }
+  }
+
+  private boolean mayCommit(SqlKind kind) throws SQLException {
+    if (kind != SqlKind.IMPLICIT_COMMIT && kind != SqlKind.BEGIN) {
+      return kind == SqlKind.COMMIT;
+    }
+    SqlDialect dialect = SqlDialect.of(connection);
+    return dialect != null && dialect.commitsImplicitly();
+  }
+
+  /** Gives a statement that may write a transaction, so that it commits only after the check. */
+  private @Nullable Object executeAlone(Fence call, SqlKind kind, Execution execution)
+      throws SQLException {
+    if (kind == SqlKind.BEGIN) {
+      throw call.refuse(
+          "it begins a transaction in SQL. Use @Transactional, a TransactionTemplate or"
+              + " Connection.setAutoCommit(false)",
+          null);
+    }
+    fence.prepare(kind);
+    if (!kind.mayWrite() || fence.isReplica()) {
+      return execution.run();
+    }
+    SqlDialect dialect = SqlDialect.of(connection);
+    if (dialect == null) {
+      // A query on a database of another kind, which may have no transactions.
+      call.committing();
+      return execution.run();
+    }
+    try (var unusedCursor = fetchWhole();
+        var unusedFlag = dialect.keepAutoCommitAccessMode(connection);
+        var unusedMode = GuardTable.autoCommit(connection, false)) {
+      try {
+        Object result = executeInTransaction(kind, execution);
+        fence.commit();
+        return result;
+      } catch (SQLException | RuntimeException | Error failure) {
+        fence.rollBackQuietly();
+        throw failure;
+      }
+    } catch (SQLException error) {
+      if (SqlDialect.isCommitInProcedure(error)) {
+        throw call.refuse("it calls a procedure that commits, which cannot be checked", error);
+      }
+      if (kind == SqlKind.FUNCTION_CALL || !SqlDialect.needsAutoCommit(error)) {
+        throw error;
+      }
+    }
+    // Maintenance, such as VACUUM, changes no data that a successor could lose.
+    call.requireLeases();
+    call.committing();
+    return execution.run();
+  }
+
+  /** The commit that follows the statement would close its cursor. */
+  private SqlDialect.Reset fetchWhole() throws SQLException {
+    int fetchSize = statement.getFetchSize();
+    if (fetchSize == 0) {
+      return SqlDialect.NOTHING;
+    }
+    statement.setFetchSize(0);
+    return () -> statement.setFetchSize(fetchSize);
+  }
+}
