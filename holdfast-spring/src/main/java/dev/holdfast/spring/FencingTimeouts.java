@@ -21,16 +21,18 @@ public record FencingTimeouts(Duration maxWait, Duration idleTimeout) {
    * Checks the timeouts.
    *
    * @param maxWait positive, and at most 24 days
-   * @param idleTimeout not negative, and at most 24 days
+   * @param idleTimeout zero, or from one second to 24 days
    */
   public FencingTimeouts {
     if (maxWait.compareTo(Duration.ZERO) <= 0 || maxWait.compareTo(MAX) > 0) {
       throw new IllegalArgumentException(
           "The maximum wait must be positive and at most 24 days, not " + DurationText.of(maxWait));
     }
-    if (idleTimeout.isNegative() || idleTimeout.compareTo(MAX) > 0) {
+    boolean tooShort = !idleTimeout.isZero() && idleTimeout.compareTo(Duration.ofSeconds(1)) < 0;
+    if (tooShort || idleTimeout.compareTo(MAX) > 0) {
       throw new IllegalArgumentException(
-          "The idle timeout must be from 0 to 24 days, not " + DurationText.of(idleTimeout));
+          "The idle timeout must be 0, or from 1 second to 24 days, not "
+              + DurationText.of(idleTimeout));
     }
   }
 

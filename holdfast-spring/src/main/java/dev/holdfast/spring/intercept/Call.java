@@ -74,11 +74,17 @@ record Call(
 
   /** The refresh is a read like the method's own, so it must follow the claim of a token. */
   private @Nullable Object body(boolean refresh) throws Throwable {
-    if (refresh && method.refreshEntities()) {
-      PersistenceContexts.refresh(
-          method.where(), invocation.getArguments(), method.suspendsTransaction());
+    if (!refresh || !method.refreshEntities()) {
+      return invocation.proceed();
     }
-    return invocation.proceed();
+    Runnable ended =
+        PersistenceContexts.refresh(
+            method.where(), invocation.getArguments(), method.suspendsTransaction());
+    try {
+      return invocation.proceed();
+    } finally {
+      ended.run();
+    }
   }
 
   /** Goes on under a lease of its own, which the thread has until the method returns. */

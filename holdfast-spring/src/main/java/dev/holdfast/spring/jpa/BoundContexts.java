@@ -3,6 +3,7 @@ package dev.holdfast.spring.jpa;
 import jakarta.persistence.EntityManager;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,33 +30,43 @@ final class BoundContexts {
 
   private BoundContexts() {}
 
-  static void refresh(String where, @Nullable Object[] arguments, boolean suspendsTransaction) {
-    Map<Object, Object> resources = TransactionSynchronizationManager.getResourceMap();
-    if (resources.isEmpty() || REFRESHING.get() != null) {
-      return;
+  /** Returns what to run when the method has ended. */
+  static Runnable refresh(String where, @Nullable Object[] arguments, boolean suspendsTransaction) {
+    if (REFRESHING.get() != null) {
+      return () -> {};
     }
     boolean suspends =
         suspendsTransaction && TransactionSynchronizationManager.isActualTransactionActive();
+    List<EntityManager> contexts = new ArrayList<>();
+    List<Runnable> afterwards = new ArrayList<>();
     REFRESHING.set(true);
     try {
       // A copy, because those listeners may also bind resources.
-      for (Map.Entry<Object, Object> resource : List.copyOf(resources.entrySet())) {
-        if (resource.getValue() instanceof EntityManagerHolder holder
-            && !(suspends && holder.isSynchronizedWithTransaction())) {
-          refresh(resource.getKey(), holder, where, arguments);
+      for (Map.Entry<Object, Object> resource :
+          List.copyOf(TransactionSynchronizationManager.getResourceMap().entrySet())) {
+        EntityManager manager =
+            resource.getValue() instanceof EntityManagerHolder holder
+                    && !(suspends && holder.isSynchronizedWithTransaction())
+                ? openManager(holder)
+                : null;
+        if (manager != null) {
+          contexts.add(manager);
+          refresh(resource.getKey(), manager, where, arguments, afterwards);
         }
       }
     } finally {
       REFRESHING.remove();
     }
+    warnIfDetached(where, DetachedArguments.find(arguments, contexts));
+    return () -> afterwards.forEach(Runnable::run);
   }
 
   private static void refresh(
-      Object factory, EntityManagerHolder holder, String where, @Nullable Object[] arguments) {
-    EntityManager manager = openManager(holder);
-    if (manager == null) {
-      return;
-    }
+      Object factory,
+      EntityManager manager,
+      String where,
+      @Nullable Object[] arguments,
+      List<Runnable> afterwards) {
     // Unlike unwrap, this does not fail for another provider.
     Object provider = manager.getDelegate();
     try {
@@ -64,7 +75,10 @@ final class BoundContexts {
         warn(where, provider, "only Hibernate is supported");
       } else {
         warnIfLarge(where, SessionRefresh.size(provider));
+        SessionRefresh.dropClosedConnection(provider);
         SessionRefresh.refresh(provider, arguments);
+        RolledBackArguments.replace(provider, arguments);
+        afterwards.add(RolledBackArguments.watch(provider, arguments));
       }
     } catch (NoSuchMethodError | NoClassDefFoundError incompatible) {
       warn(where, provider, "this version of Hibernate is not supported: " + incompatible);
@@ -97,6 +111,18 @@ final class BoundContexts {
     return dialect != null
         ? dialect
         : EntityManagerFactoryUtils::convertJpaAccessExceptionIfPossible;
+  }
+
+  private static void warnIfDetached(String where, @Nullable Class<?> entity) {
+    if (entity != null && WARNED.add(where + " " + entity.getName())) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} receives a {1} that is not managed and has no @Version. If it was loaded before the"
+              + " lock, saving it overwrites what other holders have written since. Pass its id,"
+              + " and load it in the method",
+          where,
+          entity.getSimpleName());
+    }
   }
 
   private static void warnIfLarge(String where, int entities) {

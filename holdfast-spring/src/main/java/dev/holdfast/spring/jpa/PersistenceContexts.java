@@ -28,20 +28,20 @@ public final class PersistenceContexts {
    * Writes nothing.
    *
    * @param where the locked method, for messages
-   * @param arguments the arguments of the call
+   * @param arguments the arguments of the call; an entity that a failed call left detached is
+   *     replaced
    * @param suspendsTransaction whether the method suspends a transaction of its caller, and with it
    *     that transaction's context
+   * @return what to run on this thread when the method has ended
    * @throws org.springframework.dao.OptimisticLockingFailureException if an unflushed change
    *     conflicts with what the database has now
    */
-  public static void refresh(
+  public static Runnable refresh(
       String where, @Nullable Object[] arguments, boolean suspendsTransaction) {
     if (MYBATIS) {
       MyBatisSessions.clearCaches();
     }
-    if (JPA) {
-      BoundContexts.refresh(where, arguments, suspendsTransaction);
-    }
+    return JPA ? BoundContexts.refresh(where, arguments, suspendsTransaction) : () -> {};
   }
 
   static boolean isPresent(String className) {

@@ -7,12 +7,14 @@ import java.util.Map;
 import org.hibernate.CacheMode;
 import org.hibernate.FlushMode;
 import org.hibernate.Hibernate;
+import org.hibernate.HibernateException;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.resource.transaction.spi.TransactionStatus;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Refreshes one Hibernate session by a three-way merge of what it loaded, what its entities hold
@@ -33,6 +35,23 @@ final class SessionRefresh {
     return ((SessionImplementor) provider)
         .getPersistenceContextInternal()
         .getNumberOfManagedEntities();
+  }
+
+  /**
+   * Open-in-view keeps its connection even after the database has ended it, which fails a retry.
+   */
+  static void dropClosedConnection(Object provider) {
+    SessionImplementor session = (SessionImplementor) provider;
+    var logical = session.getJdbcCoordinator().getLogicalConnection();
+    try {
+      if (logical.isPhysicallyConnected()
+          && !TransactionSynchronizationManager.isActualTransactionActive()
+          && logical.getPhysicalConnection().isClosed()) {
+        logical.manualDisconnect();
+      }
+    } catch (SQLException | HibernateException broken) {
+      // Hibernate lets go of the connection even so, or else its next use reports the failure.
+    }
   }
 
   static void refresh(Object provider, @Nullable Object[] arguments) throws Conflict {

@@ -123,7 +123,14 @@ class DataSourceBeansTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"max-wait=0", "max-wait=-1s", "idle-timeout=-1s", "idle-timeout=99d"})
+  @ValueSource(
+      strings = {
+        "max-wait=0",
+        "max-wait=-1s",
+        "idle-timeout=-1s",
+        "idle-timeout=30",
+        "idle-timeout=99d"
+      })
   void invalidTimeout_failsStartup(String setting) {
     runner(new DriverManagerDataSource(url()))
         .withPropertyValues("holdfast.fencing." + setting)

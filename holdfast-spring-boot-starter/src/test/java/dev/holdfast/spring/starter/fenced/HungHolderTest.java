@@ -76,6 +76,34 @@ class HungHolderTest {
   }
 
   @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  void callWhoseSessionWasEnded_canBeRetriedInTheSameRequest(Database database) {
+    String url = database.create();
+    try (Bank bank = new Bank.Setup(url, Access.JPA).with("logging.level.root=off").start()) {
+      String id = bank.open();
+      Runnable ended =
+          () -> {
+            bank.deposit(id, 1);
+            bank.spy.listener =
+                (step, connection) -> {
+                  bank.spy.listener = SpyDataSource.NONE;
+                  database.kill(connection, url);
+                  bank.lose();
+                };
+          };
+      bank.inView(
+          id,
+          () -> {
+            assertThatThrownBy(() -> bank.calls.transactional(id, ended))
+                .isInstanceOf(FencedRollbackException.class);
+            bank.calls.transactional(id, () -> bank.deposit(id, 10));
+          });
+      assertThat(bank.committed(id)).isEqualTo(10);
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @ParameterizedTest
   @EnumSource
   void holderThatHangsInItsCommit_boundsTheSuccessorsWait_andIsReadAfterwards(Database database) {
     try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).start()) {

@@ -1,0 +1,78 @@
+package dev.holdfast.spring.starter.jpa;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.spring.starter.jpa.Model.Wallet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.dao.OptimisticLockingFailureException;
+
+/** Entities that reach a locked method detached. */
+class EntityArgumentTest extends ShopFixture {
+
+  private void depositAndFail(Wallet wallet) {
+    Consumer<Wallet> failing =
+        it -> {
+          it.balance += 100;
+          throw new IllegalStateException("rolled back");
+        };
+    assertThatThrownBy(() -> service.lockedWith(wallet, failing)).hasMessage("rolled back");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retryAfterARollback_appliesItsChangeOnce_toTheCurrentRow(boolean saves) {
+    Wallet wallet = wallet();
+    depositAndFail(wallet);
+    depositAndFail(wallet);
+    shop.execute("UPDATE wallet SET balance = 17");
+    service.lockedWith(
+        wallet,
+        it -> {
+          it.balance += 100;
+          if (saves) {
+            entities.merge(it);
+          }
+        });
+    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(117);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retry_isRefusedIfItWouldDropTheCallersChange(boolean beforeTheFailure) {
+    Wallet wallet = wallet();
+    if (beforeTheFailure) {
+      wallet.name = "mine";
+    }
+    depositAndFail(wallet);
+    wallet.name = "mine";
+    assertThatThrownBy(() -> service.lockedWith(wallet, entities::merge))
+        .isInstanceOf(OptimisticLockingFailureException.class)
+        .hasMessageContaining("detached by a rollback");
+    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(10);
+  }
+
+  @Test
+  void detachedArgument_isWarnedOfOnce_andAManagedOneIsNot() {
+    Wallet wallet = wallet();
+    List<String> warnings = new ArrayList<>();
+    Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
+    logger.setFilter(entry -> warnings.add(entry.getMessage()));
+    try {
+      service.lockedWith(wallet, it -> {});
+      assertThat(warnings).isEmpty();
+      shop.closeView();
+      service.lockedWith(wallet, it -> {});
+      service.lockedWith(wallet, it -> {});
+      assertThat(warnings).singleElement().asString().contains("Pass its id");
+    } finally {
+      logger.setFilter(null);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package dev.holdfast.spring.jpa;
+
+import jakarta.persistence.EmbeddedId;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.Id;
+import jakarta.persistence.Version;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Finds arguments that would overwrite another holder's update if the method saved them. They are
+ * not refused, because the method may use only their id, or mean to replace the row.
+ */
+final class DetachedArguments {
+
+  /** The id field of each entity class that has no version. */
+  private static final ClassValue<Optional<Field>> UNVERSIONED_ID =
+      new ClassValue<>() {
+        @Override
+        protected Optional<Field> computeValue(Class<?> type) {
+          List<Field> fields = new ArrayList<>();
+          if (type.isAnnotationPresent(Entity.class)) {
+            ReflectionUtils.doWithFields(type, fields::add);
+          }
+          return fields.stream().anyMatch(it -> it.isAnnotationPresent(Version.class))
+              ? Optional.empty()
+              : fields.stream()
+                  .filter(
+                      it ->
+                          it.isAnnotationPresent(Id.class)
+                              || it.isAnnotationPresent(EmbeddedId.class))
+                  .filter(Field::trySetAccessible)
+                  .findAny();
+        }
+      };
+
+  private DetachedArguments() {}
+
+  static boolean isEntity(Object argument) {
+    return argument.getClass().isAnnotationPresent(Entity.class);
+  }
+
+  /** The class of an argument that has an id, no version and no context; null if there is none. */
+  static @Nullable Class<?> find(@Nullable Object[] arguments, List<EntityManager> contexts) {
+    for (Object argument : arguments) {
+      if (argument != null
+          && UNVERSIONED_ID
+              .get(argument.getClass())
+              .map(id -> ReflectionUtils.getField(id, argument))
+              .isPresent()
+          && contexts.stream().noneMatch(context -> contains(context, argument))) {
+        return argument.getClass();
+      }
+    }
+    return null;
+  }
+
+  private static boolean contains(EntityManager context, Object entity) {
+    // Asking about another persistence unit's entity could mark the transaction rollback-only.
+    return context.getMetamodel().getEntities().stream()
+            .anyMatch(type -> type.getJavaType() == entity.getClass())
+        && context.contains(entity);
+  }
+}

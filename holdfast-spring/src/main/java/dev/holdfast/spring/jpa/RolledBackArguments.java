@@ -1,0 +1,146 @@
+package dev.holdfast.spring.jpa;
+
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import org.hibernate.Hibernate;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes it safe to retry a locked method with an entity as its argument. A rollback detaches the
+ * entity but leaves the method's changes in it, so the retry would apply them twice, to a state
+ * from before the lock. The retry gets the current entity instead.
+ */
+final class RolledBackArguments {
+
+  /**
+   * An argument as the rollback left it.
+   *
+   * @param changedByCaller it had unflushed changes before the call
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Records are never compared.
+  private record Detached(
+      EntityPersister persister, Object id, @Nullable Object[] values, boolean changedByCaller) {}
+
+  /** A property of the session, so that the records end with it. */
+  private static final String KEY = RolledBackArguments.class.getName();
+
+  private RolledBackArguments() {}
+
+  /** Replaces, in the array, the entities that the rollback of an earlier call has detached. */
+  static void replace(Object provider, @Nullable Object[] arguments) throws Conflict {
+    SessionImplementor session = (SessionImplementor) provider;
+    for (int i = 0; i < arguments.length; i++) {
+      Object entity = instance(arguments[i]);
+      Detached detached =
+          entity != null && DetachedArguments.isEntity(entity) && entry(session, entity) == null
+              ? records(session).get(entity)
+              : null;
+      if (entity != null && detached != null) {
+        arguments[i] = reload(session, entity, detached);
+      }
+    }
+  }
+
+  private static Object reload(SessionImplementor session, Object entity, Detached detached)
+      throws Conflict {
+    EntityPersister persister = detached.persister();
+    if (detached.changedByCaller() || differs(persister, entity, detached.values())) {
+      throw new Conflict(
+          persister.getEntityName(),
+          detached.id(),
+          "was detached by a rollback, and has changes of both the caller and the failed call");
+    }
+    Object current = session.find(persister.getMappedClass(), detached.id());
+    if (current == null) {
+      throw new Conflict(persister.getEntityName(), detached.id(), "has been deleted");
+    }
+    return Hibernate.unproxy(current);
+  }
+
+  /** Returns what to run after the method, to record the arguments that it has left detached. */
+  static Runnable watch(Object provider, @Nullable Object[] arguments) {
+    SessionImplementor session = (SessionImplementor) provider;
+    List<Runnable> checks = new ArrayList<>();
+    for (Object argument : arguments) {
+      Object entity = instance(argument);
+      EntityEntry entry = entity == null ? null : entry(session, entity);
+      if (entity == null || entry == null || !entry.isExistsInDatabase()) {
+        continue;
+      }
+      EntityPersister persister = entry.getPersister();
+      Object id = entry.getId();
+      Object[] loaded = entry.getLoadedState();
+      boolean changed =
+          loaded != null && (differs(persister, entity, loaded) || hasChangedCollection(loaded));
+      checks.add(
+          () -> {
+            if (session.isOpen() && entry(session, entity) == null) {
+              IdentityHashMap<Object, Detached> records = records(session);
+              records.put(entity, new Detached(persister, id, copy(persister, entity), changed));
+              session.setProperty(KEY, records);
+            }
+          });
+    }
+    return () -> checks.forEach(Runnable::run);
+  }
+
+  private static @Nullable Object instance(@Nullable Object argument) {
+    return argument != null && Hibernate.isInitialized(argument)
+        ? Hibernate.unproxy(argument)
+        : null;
+  }
+
+  private static @Nullable EntityEntry entry(SessionImplementor session, Object entity) {
+    return session.getPersistenceContextInternal().getEntry(entity);
+  }
+
+  @SuppressWarnings("unchecked") // Only this class sets the property.
+  private static IdentityHashMap<Object, Detached> records(SessionImplementor session) {
+    Object records = session.getProperties().get(KEY);
+    return records == null ? new IdentityHashMap<>() : (IdentityHashMap<Object, Detached>) records;
+  }
+
+  private static @Nullable Object[] copy(EntityPersister persister, Object entity) {
+    Type[] types = persister.getPropertyTypes();
+    @Nullable Object[] values = persister.getValues(entity);
+    for (int i = 0; i < types.length; i++) {
+      if (Values.isPresent(values[i])) {
+        values[i] = types[i].deepCopy(values[i], persister.getFactory());
+      }
+    }
+    return values;
+  }
+
+  private static boolean differs(
+      EntityPersister persister, Object entity, @Nullable Object[] earlier) {
+    Type[] types = persister.getPropertyTypes();
+    Object[] values = persister.getValues(entity);
+    for (int i = 0; i < types.length; i++) {
+      boolean same =
+          values[i] == earlier[i]
+              || (!types[i].isAssociationType()
+                  && Values.isPresent(values[i])
+                  && Values.isPresent(earlier[i])
+                  && types[i].isEqual(values[i], earlier[i]));
+      if (!same) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean hasChangedCollection(Object[] values) {
+    for (Object value : values) {
+      if (value instanceof PersistentCollection<?> collection && collection.isDirty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
