@@ -3,6 +3,7 @@ package dev.holdfast.spring.fence;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Arrays;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -21,6 +22,8 @@ import org.springframework.util.ClassUtils;
 final class DataSourceProxy implements MethodInterceptor {
 
   private final DataSource target;
+
+  /** The application does not use the original. */
   private final boolean replacesBean;
 
   private DataSourceProxy(DataSource target, boolean replacesBean) {
@@ -45,6 +48,18 @@ final class DataSourceProxy implements MethodInterceptor {
     return !(source instanceof FencedDataSource
         || source instanceof ScopedObject
         || source instanceof TransactionAwareDataSourceProxy);
+  }
+
+  /**
+   * Whether every user of a data source gets fenced connections: it is a proxied bean, or wraps
+   * one, as the decorators of tracing libraries do.
+   */
+  static boolean isCovered(DataSource source) {
+    try {
+      return of(source).isWrapperFor(FencedDataSource.class);
+    } catch (SQLException | RuntimeException unknown) {
+      return false;
+    }
   }
 
   /** Whether a connection chooses its database only at its first statement. */
@@ -100,8 +115,11 @@ final class DataSourceProxy implements MethodInterceptor {
       case "unfenced" -> {
         return target;
       }
-      case "replacesBean" -> {
-        return replacesBean;
+      case "isWrapperFor" -> {
+        if (arguments[0] == FencedDataSource.class) {
+          // A router would answer only for its current target.
+          return replacesBean || (!isRouter(target) && target.isWrapperFor(FencedDataSource.class));
+        }
       }
       case "getWrappedObject" -> {
         return target instanceof InfrastructureProxy proxy ? proxy.getWrappedObject() : target;

@@ -16,7 +16,4 @@ public interface FencedDataSource extends InfrastructureProxy, RawTargetAccess {
 
   /** The original. */
   DataSource unfenced();
-
-  /** Whether the proxy has replaced a bean, so that the application does not use the original. */
-  boolean replacesBean();
 }

@@ -37,8 +37,8 @@ final class FencedManager implements TransactionExecutionListener {
     this.manager = manager;
     this.source = DataSourceProxy.of(original);
     this.jpa = !(manager instanceof DataSourceTransactionManager);
-    this.bypassable = !((FencedDataSource) source).replacesBean();
-    this.unobserved = jpa && !(original instanceof FencedDataSource);
+    this.bypassable = !DataSourceProxy.isCovered(source);
+    this.unobserved = jpa && bypassable && !(original instanceof FencedDataSource);
   }
 
   void proxyConnections() {

@@ -163,7 +163,7 @@ public final class Fencing {
     List<DataSource> candidates = new ArrayList<>();
     managers.stream().filter(it -> it.bypassable).forEach(it -> candidates.add(it.source));
     singletons(DataSource.class).stream()
-        .filter(DataSourceProxy::needsProxy)
+        .filter(it -> DataSourceProxy.needsProxy(it) && !DataSourceProxy.isCovered(it))
         .forEach(candidates::add);
     for (DataSource source : candidates) {
       sources.computeIfAbsent(

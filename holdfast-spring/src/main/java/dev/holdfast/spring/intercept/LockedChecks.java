@@ -72,7 +72,11 @@ public final class LockedChecks implements SmartInitializingSingleton {
   public static Optional<String> findFenced(ConfigurableListableBeanFactory beans) {
     for (String name : beans.getBeanDefinitionNames()) {
       try {
-        Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+        // Creates no factory bean, which could need the data source that is being created.
+        Class<?> type =
+            beans.containsSingleton(name)
+                ? AutoProxyUtils.determineTargetClass(beans, name)
+                : beans.getType(name, false);
         if (type != null && AnnotationUtils.isCandidateClass(type, Locked.class)) {
           for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
             Locked locked = LockedMethods.annotation(method, type);

@@ -9,6 +9,7 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;
+import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -18,16 +19,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ListFactoryBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Every kind of data source bean keeps its type, and is fenced also through an older reference. */
 class DataSourceBeansTest {
@@ -107,6 +115,62 @@ class DataSourceBeansTest {
               }
               assertThat(jdbc.queryForList("SELECT id FROM note")).hasSize(6);
             });
+  }
+
+  @Test
+  void decoratorAroundTheProxy_countsAsProxied() {
+    new ApplicationContextRunner()
+        .withUserConfiguration(
+            HoldfastAutoConfiguration.class,
+            Decorated.class,
+            FencingStartupTest.Transactions.class,
+            Calls.class)
+        .withPropertyValues("holdfast.url=memory:")
+        .run(
+            context -> {
+              assertThat(context.getBean(DataSource.class))
+                  .isExactlyInstanceOf(DelegatingDataSource.class);
+              JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+              TransactionTemplate suspending =
+                  new TransactionTemplate(context.getBean(DataSourceTransactionManager.class));
+              suspending.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+              context
+                  .getBean(Calls.class)
+                  .transactional(
+                      "k", () -> suspending.executeWithoutResult(it -> jdbc.execute("SELECT 1")));
+              assertThat(Bank.accepted(jdbc, "k")).isPositive();
+            });
+  }
+
+  /** Wraps the data source later than Holdfast does, as a tracing library may. */
+  static class Decorated {
+    @Bean
+    DataSource dataSource() {
+      return pool();
+    }
+
+    /** Its type is unknown until it is created, which needs the data source. */
+    @Bean
+    FactoryBean<?> untyped(DataSource source) {
+      ListFactoryBean factory = new ListFactoryBean();
+      factory.setSourceList(List.of(source));
+      return factory;
+    }
+
+    @Bean
+    DataSourceTransactionManager manager(DataSource source) {
+      return new DataSourceTransactionManager(source);
+    }
+
+    @Bean
+    static BeanPostProcessor decorator() {
+      return new BeanPostProcessor() {
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+          return bean instanceof HikariDataSource pool ? new DelegatingDataSource(pool) : bean;
+        }
+      };
+    }
   }
 
   @Test
