@@ -57,7 +57,7 @@ interface CommitCheck {
   /**
    * Verifies the tokens, and keeps successors waiting until the transaction ends.
    *
-   * @param keepRow whether a call's row must not change, because this may be a replica or another
+   * @param keepRow whether a call's row must not change, because this may be read-only, or another
    *     transaction of the call would fail on it
    */
   void beforeCommit(Fence fence, Connection connection, Predicate<Fence> keepRow)

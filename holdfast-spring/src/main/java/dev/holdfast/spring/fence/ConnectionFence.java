@@ -229,8 +229,7 @@ final class ConnectionFence {
       fence
           .setup
           .check()
-          .beforeCommit(
-              fence, connection, it -> !(wrote || meantToWrite) || anotherHasSnapshot(it));
+          .beforeCommit(fence, connection, it -> !meantToWrite || anotherHasSnapshot(it));
     } catch (SQLException error) {
       if (dialect.provesThatNothingWasWritten(error)) {
         return false;
