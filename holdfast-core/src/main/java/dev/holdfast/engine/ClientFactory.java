@@ -17,8 +17,6 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +83,7 @@ public final class ClientFactory {
             address,
             new StoreContext(
                 options.clientName(),
-                hostName(),
+                HostName.local(),
                 ProcessHandle.current().pid(),
                 time,
                 scheduler,
@@ -129,13 +127,5 @@ public final class ClientFactory {
       failure.addSuppressed(closeFailure);
     }
     throw failure;
-  }
-
-  private static String hostName() {
-    try {
-      return InetAddress.getLocalHost().getHostName();
-    } catch (UnknownHostException nameless) {
-      return "";
-    }
   }
 }

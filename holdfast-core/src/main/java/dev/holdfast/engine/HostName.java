@@ -1,0 +1,49 @@
+package dev.holdfast.engine;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/** Finds this machine's name for display, also if the name does not resolve. */
+final class HostName {
+
+  private static final Path KERNEL = Path.of("/proc/sys/kernel/hostname");
+
+  private HostName() {}
+
+  /** The name, or an empty string if no source has one. */
+  static String local() {
+    return resolved().orElseGet(() -> unresolved(KERNEL, System.getenv()));
+  }
+
+  /** Prefers the kernel's name, because a variable may be inherited from another machine. */
+  static String unresolved(Path kernel, Map<String, String> environment) {
+    return read(kernel)
+        .or(() -> name(environment.getOrDefault("COMPUTERNAME", "")))
+        .or(() -> name(environment.getOrDefault("HOSTNAME", "")))
+        .orElse("");
+  }
+
+  private static Optional<String> resolved() {
+    try {
+      return name(InetAddress.getLocalHost().getHostName());
+    } catch (IOException unresolved) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<String> read(Path file) {
+    try {
+      return name(Files.readString(file));
+    } catch (IOException notLinux) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<String> name(String text) {
+    return Optional.of(text.strip()).filter(name -> !name.isEmpty());
+  }
+}

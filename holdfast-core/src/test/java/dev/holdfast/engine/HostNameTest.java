@@ -1,0 +1,70 @@
+package dev.holdfast.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+class HostNameTest {
+
+  @TempDir Path folder;
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aHolderShowsAHostNameThatDoesNotResolve() throws Exception {
+    Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
+    Path shown = folder.resolve("shown");
+    Process child =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Djdk.net.hosts.file=" + hosts,
+                "-cp",
+                System.getProperty("java.class.path"),
+                PrintHost.class.getName())
+            .redirectOutput(shown.toFile())
+            .start();
+    try {
+      assertThat(child.waitFor(60, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      child.destroyForcibly();
+    }
+
+    assertThat(shown).hasContent(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
+  }
+
+  @Test
+  void theKernelWinsOverTheEnvironment() throws IOException {
+    Path kernel = Files.writeString(folder.resolve("hostname"), "pod-7\n");
+
+    assertThat(HostName.unresolved(kernel, Map.of("HOSTNAME", "builder"))).isEqualTo("pod-7");
+  }
+
+  @Test
+  void otherSystemsUseTheEnvironment() {
+    Path absent = folder.resolve("absent");
+
+    assertThat(HostName.unresolved(absent, Map.of("COMPUTERNAME", "DESK"))).isEqualTo("DESK");
+    assertThat(HostName.unresolved(absent, Map.of("HOSTNAME", "laptop"))).isEqualTo("laptop");
+    assertThat(HostName.unresolved(absent, Map.of())).isEmpty();
+  }
+
+  static final class PrintHost {
+    private PrintHost() {}
+
+    public static void main(String[] arguments) throws InterruptedException {
+      try (LockClient client = LockClient.connect("memory:");
+          Lease lease = client.lock("a").acquire()) {
+        System.out.println(client.lock(lease.name()).inspect().holders().get(0).party().host());
+      }
+    }
+  }
+}
