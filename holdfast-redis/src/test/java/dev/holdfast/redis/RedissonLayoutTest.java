@@ -12,7 +12,17 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.tck.arena.SessionLog;
 import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.Match;
 import dev.holdfast.testing.proxy.TcpProxy;
@@ -22,7 +32,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,6 +80,34 @@ class RedissonLayoutTest {
     }
     assertThat(raw.command("GET", "n")).isEqualTo("data");
     assertThat(expiry()).isEqualTo(-1);
+  }
+
+  @Test
+  void renewalAfterTheLeaseTime_reportsTheLoss() throws Exception {
+    SkippingTime time = new SkippingTime();
+    SessionLog log = new SessionLog();
+    try (TimerThread timer = new TimerThread("redisson-layout")) {
+      StoreContext context = new StoreContext("a", "host", 42, time, timer);
+      LockStore store = new RedisStoreProvider().create(StoreAddress.parse(uri), context);
+      try {
+        StoreSession session = get(store.openSession(0, Duration.ofMinutes(10), log));
+        RequestId id = new RequestId("r");
+        ResourceId lock = new ResourceId(ResourceKind.LOCK, "n");
+        get(session.request(new Request(id, lock, true, false, Optional.empty(), "main", "")));
+        get(session.settle(lock, id, Duration.ofMinutes(1)));
+        get(session.renew());
+        assertThat(log.count(SessionLog.Event.Missing.class)).isZero();
+        time.skip(Duration.ofMinutes(1));
+        get(session.renew());
+        assertThat(log.count(SessionLog.Event.Missing.class)).isOne();
+      } finally {
+        get(store.close());
+      }
+    }
+  }
+
+  private static <T> T get(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(WAIT.toSeconds(), TimeUnit.SECONDS);
   }
 
   @Test

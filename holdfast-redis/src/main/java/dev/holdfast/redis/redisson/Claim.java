@@ -187,7 +187,16 @@ final class Claim {
     hash = null;
   }
 
+  /** The session's renewal covers every lease, so one that it does not extend is reported lost. */
   CompletionStage<?> renew() {
+    if (hash != null && holds(hash) && hash.expired()) {
+      reportLoss();
+      return completedFuture(true);
+    }
+    return extend();
+  }
+
+  private CompletionStage<?> extend() {
     HashLease current = hash;
     if (current == null || withdrawn) {
       return completedFuture(true);
@@ -256,7 +265,7 @@ final class Claim {
     hash.limit(leaseTime);
     return parts
         .resume(inner.settle(request.resource(), request.id(), leaseTime))
-        .thenCombine(renew(), (answer, renewed) -> answer)
+        .thenCombine(extend(), (answer, renewed) -> answer)
         .whenComplete(
             (answer, failure) -> {
               if (answer == SettleAnswer.NOT_HOLDING) {

@@ -89,6 +89,11 @@ final class HashLease {
     }
   }
 
+  /** Whether the lease time has passed, after which renewals no longer extend the hash. */
+  boolean expired() {
+    return expiryMillis() == 0;
+  }
+
   CompletionStage<ExpireHash.Answer> release() {
     held = false;
     return parts.resume(parts.hashes.release(name, id, sequence));

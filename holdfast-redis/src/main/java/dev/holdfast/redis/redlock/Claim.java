@@ -46,7 +46,7 @@ final class Claim {
 
   /** Of a renewal. */
   enum Renewed {
-    /** The lease lasts for its whole time from the renewal on, or there is none to extend. */
+    /** The keys last for a TTL from the renewal or until the lease time ends, or none are held. */
     DONE,
     /** The lease is lost. */
     LOST
@@ -60,11 +60,12 @@ final class Claim {
   private final Request request;
   private final Serial serial = new Serial();
   private final NextTry next;
-  private final Term term;
   private final Cleanup cleanup;
   private final List<CompletableFuture<RequestAnswer>> asks = new ArrayList<>();
   private Phase phase = Phase.IDLE;
   private @Nullable Round round;
+  // Replaced with each round, so that no bound outlives the keys that it was set for.
+  private Term term;
   // Of the last round that has ended.
   private @Nullable OwnKeys keys;
   private boolean waited;
@@ -121,6 +122,7 @@ final class Claim {
   private void attempt() {
     phase = Phase.TRYING;
     next.begins();
+    term = new Term(parts, session.ttl());
     long millis = term.firstMillis(waited ? Optional.empty() : request.leaseTime());
     Round begun =
         new Round(
@@ -265,10 +267,10 @@ final class Claim {
     CompletableFuture<Renewed> renewed = new CompletableFuture<>();
     serial.run(
         () -> {
-          if (phase != Phase.HELD || term.boundReached()) {
+          if (phase != Phase.HELD) {
             renewed.complete(Renewed.DONE);
-          } else if (!term.valid()) {
-            // Others may have had it since.
+          } else if (term.boundReached() || !term.valid()) {
+            // The keys may have expired, and others may have held the lock since.
             renewed.complete(Renewed.LOST);
           } else {
             keys().extend(result -> renewed(result, renewed));
@@ -303,12 +305,23 @@ final class Claim {
           }
           if (first && leaseTime.compareTo(session.ttl()) < 0) {
             keys().extend(result -> renewed(result, stored));
+            var unused = stored.thenAccept(this::releaseIfLost);
           } else {
             stored.complete(Renewed.DONE);
           }
         });
     return stored.thenApply(
         result -> result == Renewed.LOST ? SettleAnswer.NOT_HOLDING : SettleAnswer.SETTLED);
+  }
+
+  /** After {@link SettleAnswer#NOT_HOLDING}, the engine forgets the request without a release. */
+  private void releaseIfLost(Renewed result) {
+    if (result == Renewed.LOST) {
+      parts.holdsNoMore(keys().value());
+      phase = Phase.ENDED;
+      session.forget(this);
+      keys().drop();
+    }
   }
 
   CompletableFuture<HoldAnswer> holdAtLeast(Duration minimum) {

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * How long a lease lasts: as long as its keys were surely set for, by the local clock alone, and
  * not beyond its own bound if it has one.
  *
- * <p>Confined to its claim.
+ * <p>Belongs to one round, and is confined to the serial of its claim.
  */
 final class Term {
 

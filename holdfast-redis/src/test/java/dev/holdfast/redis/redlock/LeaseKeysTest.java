@@ -8,9 +8,8 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.engine.time.TimerThread;
-import dev.holdfast.redis.script.Script;
+import dev.holdfast.redis.SkippingTime;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.Request;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,13 +53,15 @@ class LeaseKeysTest {
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, KEY);
   private static final RequestId ID = new RequestId("r");
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Match EXTEND = Match.containing(script("extend-plain-2.lua").digest());
-  private static final Match FREE = Match.containing(script("free-plain-1.lua").digest());
+  private static final Match TAKE = Match.containing(PlainScripts.TAKE.digest());
+  private static final Match EXTEND = Match.containing(PlainScripts.EXTEND.digest());
+  private static final Match FREE = Match.containing(PlainScripts.FREE.digest());
 
   private static Nodes nodes;
 
   private final List<TcpProxy> proxies = new ArrayList<>();
   private final TimerThread timer = new TimerThread("lease-keys");
+  private final SkippingTime time = new SkippingTime();
   private final SessionLog log = new SessionLog();
   private LockStore store;
   private StoreSession session;
@@ -186,7 +188,7 @@ class LeaseKeysTest {
   void releaseThatOvertakesItsRequest_leavesNoKey() throws Exception {
     open(3);
     nodes.command(2, "SCRIPT", "FLUSH");
-    nodes.command(2, "SCRIPT", "LOAD", script("free-plain-1.lua").text());
+    nodes.command(2, "SCRIPT", "LOAD", PlainScripts.FREE.text());
     HeldRequest slow = proxies.get(2).hold(Match.command("EVALSHA"));
     assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
     assertThat(release()).isEqualTo(Outcome.RELEASED);
@@ -244,6 +246,58 @@ class LeaseKeysTest {
     delete(0);
     assertThat(get(session.settle(LOCK, ID, PATIENCE))).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(nodes.holding(KEY)).isZero();
+    // The engine forgets such a request without releasing it.
+    assertThat(renewalReportsLoss()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void grantAfterAFailedExtension_takesItsOwnLeaseTime(int count) throws Exception {
+    holdAfterAFailedExtension(count);
+    assertThat(get(session.settle(LOCK, ID, Duration.ofMinutes(1))))
+        .isEqualTo(SettleAnswer.SETTLED);
+    assertThat(nodesWithMoreThan(Duration.ofMinutes(1))).isLessThanOrEqualTo(count / 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void grantAfterAFailedExtension_withoutALeaseTime_isStillExtended(int count) throws Exception {
+    holdAfterAFailedExtension(count);
+    for (int renewal = 0; renewal < 4; renewal++) {
+      time.skip(Duration.ofMinutes(4));
+      assertThat(renewalReportsLoss()).isFalse();
+      assertThat(nodesWithMoreThan(Duration.ofMinutes(9))).isGreaterThan(count / 2);
+    }
+  }
+
+  @Test
+  void renewalAfterTheLeaseTime_reportsTheLoss() throws Exception {
+    hold(1);
+    get(session.settle(LOCK, ID, Duration.ofMinutes(1)));
+    assertThat(renewalReportsLoss()).isFalse();
+    time.skip(Duration.ofMinutes(1));
+    assertThat(renewalReportsLoss()).isTrue();
+  }
+
+  /** The first round wins during a renewal, with a lease time above the TTL. A later one holds. */
+  private void holdAfterAFailedExtension(int count) throws Exception {
+    open(count);
+    List<TcpProxy> used = proxies.subList(0, count);
+    List<HeldRequest> round = used.stream().map(proxy -> proxy.hold(TAKE)).toList();
+    Optional<Duration> leaseTime = Optional.of(Duration.ofMinutes(11));
+    var asked = session.request(new Request(ID, LOCK, true, false, leaseTime, "main", ""));
+    round.forEach(take -> take.awaitCaught(PATIENCE));
+    get(session.renew());
+    used.forEach(proxy -> proxy.dropReply(EXTEND, After.CUT));
+    round.forEach(HeldRequest::release);
+    assertThat(get(asked)).isInstanceOf(RequestAnswer.Queued.class);
+    await().ignoreExceptions().until(() -> get(request(true)) instanceof RequestAnswer.Granted);
+  }
+
+  private static long nodesWithMoreThan(Duration left) {
+    return IntStream.range(0, nodes.size())
+        .filter(node -> Long.parseLong("" + nodes.command(node, "PTTL", KEY)) > left.toMillis())
+        .count();
   }
 
   @ParameterizedTest
@@ -291,9 +345,7 @@ class LeaseKeysTest {
   private void open(int count) throws Exception {
     store =
         new RedlockStoreProvider()
-            .create(
-                StoreAddress.parse(uri(count)),
-                new StoreContext("a", "host", 42, new SystemTime(), timer));
+            .create(StoreAddress.parse(uri(count)), new StoreContext("a", "host", 42, time, timer));
     get(store.connect());
     session = get(store.openSession(0, Duration.ofMinutes(10), log));
   }
@@ -325,10 +377,6 @@ class LeaseKeysTest {
     for (int node : from) {
       nodes.command(node, "DEL", KEY);
     }
-  }
-
-  private static Script script(String file) {
-    return Script.PLAIN.stream().filter(s -> s.file().equals(file)).findAny().orElseThrow();
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {

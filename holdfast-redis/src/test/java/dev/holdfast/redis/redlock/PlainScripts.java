@@ -1,0 +1,20 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.redis.script.Script;
+
+/** The scripts of the plain format, by which tests recognize commands. */
+final class PlainScripts {
+
+  static final Script TAKE = named("take-plain-2.lua");
+  static final Script EXTEND = named("extend-plain-2.lua");
+  static final Script FREE = named("free-plain-1.lua");
+
+  private PlainScripts() {}
+
+  private static Script named(String file) {
+    return Script.PLAIN.stream()
+        .filter(script -> script.file().equals(file))
+        .findAny()
+        .orElseThrow();
+  }
+}
