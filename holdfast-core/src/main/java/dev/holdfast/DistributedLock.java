@@ -316,6 +316,21 @@ public interface DistributedLock extends Lock {
   LockView inspect();
 
   /**
+   * Reads the first holders and waiters, for a message after a failed {@code tryLock}. Unlike
+   * {@link #inspect}, this is cheap enough to call after every timeout: concurrent callers share a
+   * read, whose result may be a fraction of a second old. Blocks for at most half a second.
+   *
+   * <p>The default implementation calls {@link #inspect}.
+   *
+   * @return the head of the queue; empty if the store did not respond in time, or if the client is
+   *     making too many such reads
+   * @throws UnsupportedOperationException for a multi-lock
+   */
+  default Optional<QueueHead> tryInspectHead() {
+    return Optional.of(QueueHead.of(inspect()));
+  }
+
+  /**
    * Acquires a lease, waiting up to the client's default wait.
    *
    * @return the lease, to be closed

@@ -1,6 +1,7 @@
 package dev.holdfast;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The lock stayed busy throughout the wait. The request was withdrawn from the store. */
@@ -8,7 +9,9 @@ public final class LockNotAcquiredException extends HoldfastException {
 
   private static final long serialVersionUID = 1L;
 
-  private final transient @Nullable LockView view;
+  private transient volatile @Nullable LockView view;
+  // Null once the view is final. Written after the view.
+  private transient volatile @Nullable Supplier<Optional<LockView>> wholeView;
 
   /**
    * Creates the exception.
@@ -25,11 +28,41 @@ public final class LockNotAcquiredException extends HoldfastException {
   }
 
   /**
+   * Creates the exception for a queue that was read only in part.
+   *
+   * @param message what happened, to which lock, who holds it, and what to do
+   * @param lockName the lock concerned
+   * @param store the store's address without secrets
+   * @param head the first holders and waiters
+   * @param wholeView reads all of them when {@link #view} is first called; empty if it cannot
+   */
+  public LockNotAcquiredException(
+      String message,
+      String lockName,
+      String store,
+      LockView head,
+      Supplier<Optional<LockView>> wholeView) {
+    this(message, lockName, store, head);
+    this.wholeView = wholeView;
+  }
+
+  /**
    * Who held the lock and who waited for it when the wait ended.
    *
-   * @return the view; empty when the store did not respond in time, and after deserialization
+   * <p>A timeout reads at most 16 holders and 16 waiters. If there were more, the first call of
+   * this method reads the current queue from the store, and blocks like {@link
+   * DistributedLock#inspect}. If that read fails or is skipped, the view has only the first holders
+   * and waiters.
+   *
+   * @return the view; empty when the store did not respond in time, when too many acquisitions
+   *     failed at once, and after deserialization
    */
   public Optional<LockView> view() {
+    Supplier<Optional<LockView>> read = wholeView;
+    if (read != null) {
+      read.get().ifPresent(whole -> view = whole);
+      wholeView = null;
+    }
     return Optional.ofNullable(view);
   }
 }

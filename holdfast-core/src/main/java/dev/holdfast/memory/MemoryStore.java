@@ -2,6 +2,7 @@ package dev.holdfast.memory;
 
 import dev.holdfast.LockView;
 import dev.holdfast.LockView.Party;
+import dev.holdfast.QueueHead;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.memory.model.Description;
@@ -134,6 +135,11 @@ final class MemoryStore implements LockStore {
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
     return call(resource.name(), turn -> turn.model().inspect(turn.now(), resource));
+  }
+
+  @Override
+  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return call(resource.name(), turn -> turn.model().inspectHead(turn.now(), resource));
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.holdfast.spi;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreUnavailableException;
 import java.time.Duration;
@@ -209,6 +210,18 @@ public interface LockStore {
    * @return the view; without holders and waiters if the resource does not exist
    */
   CompletionStage<LockView> inspect(ResourceId resource);
+
+  /**
+   * Reads the first holders and waiters, and counts the others. The engine calls this after each
+   * timed-out acquisition, so its cost should not grow with the queue. The default truncates the
+   * result of {@link #inspect}.
+   *
+   * @param resource a lock or semaphore
+   * @return the head; it lists the exclusive holder, if there is one
+   */
+  default CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return inspect(resource).thenApply(QueueHead::of);
+  }
 
   /**
    * Reads a semaphore's permits.

@@ -1,6 +1,7 @@
 package dev.holdfast.etcd;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.etcd.admin.LockLister;
 import dev.holdfast.etcd.admin.QueueInspector;
@@ -21,7 +22,6 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.ordered.PendingReleases;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
@@ -126,6 +126,16 @@ final class EtcdStore implements LockStore {
   }
 
   @Override
+  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    if (options.sharedLayout() && resource.kind() != ResourceKind.LOCK) {
+      return notInLayout(resource);
+    }
+    return explained(
+        resource.name(),
+        () -> releases.done(resource::equals).thenCompose(done -> inspector().head(resource)));
+  }
+
+  @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
     return options.sharedLayout()
         ? notInLayout(semaphore)
@@ -134,8 +144,7 @@ final class EtcdStore implements LockStore {
             () ->
                 releases
                     .done(semaphore::equals)
-                    .thenCompose(done -> inspector().read(semaphore))
-                    .thenApply(LockViews::permits));
+                    .thenCompose(done -> inspector().permits(semaphore)));
   }
 
   @Override

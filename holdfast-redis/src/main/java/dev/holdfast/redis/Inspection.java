@@ -1,9 +1,11 @@
 package dev.holdfast.redis;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.ViewText;
+import dev.holdfast.redis.script.InspectHead;
 import dev.holdfast.redis.script.InspectLock;
 import dev.holdfast.redis.script.InspectLock.Row;
 import dev.holdfast.redis.script.ReadLatch;
@@ -33,6 +35,8 @@ final class Inspection {
   private final List<LockView.Waiter> queue = new ArrayList<>();
   private final List<LockView.Holder> minimumHolds = new ArrayList<>();
   private long capacity;
+  // Whether some sharers were not read.
+  private boolean partial;
 
   /** The fields are changed by one answer after the other. */
   Inspection(StoreParts parts, Link link, ResourceId resource) {
@@ -50,6 +54,29 @@ final class Inspection {
   /** Shows no more of those who share or wait than one call brings. */
   CompletionStage<LockView> firstPage() {
     return view(isLatch() ? count() : InspectLock.call(link, keys, 0).thenAccept(this::add));
+  }
+
+  /** Reads the first holders and waiters of a lock or semaphore, and counts the others. */
+  CompletionStage<QueueHead> head() {
+    CompletionStage<InspectHead.Reply> call = InspectHead.call(link, keys, QueueHead.LISTED_MAX);
+    return view(call.thenAccept(this::addHead))
+        .thenCompose(view -> call.thenApply(reply -> head(view, reply)));
+  }
+
+  private void addHead(InspectHead.Reply reply) {
+    capacity = reply.capacity();
+    partial = reply.omittedHolders() > 0;
+    reply.rows().forEach(this::add);
+  }
+
+  private static QueueHead head(LockView view, InspectHead.Reply reply) {
+    QueueHead listed = QueueHead.of(view);
+    return new QueueHead(
+        listed.view(),
+        listed.omittedHolders() + reply.omittedHolders(),
+        listed.omittedUnits() + reply.omittedUnits(),
+        reply.omittedWaiters(),
+        true);
   }
 
   private boolean isLatch() {
@@ -104,10 +131,14 @@ final class Inspection {
       return;
     }
     LockView.Waiter waiter = ViewText.waiter(row.text(), request, row.description());
-    if (ViewText.isHold(request)) {
-      minimumHolds.add(ViewText.hold(request, waiter.units(), waiter.party(), row.remaining()));
-    } else {
+    if (!ViewText.isHold(request)) {
       queue.add(waiter);
+      return;
+    }
+    LockView.Holder hold = ViewText.hold(request, waiter.units(), waiter.party(), row.remaining());
+    // The hold of a sharer that was not read must not be shown as if that sharer were gone.
+    if (!partial || holders.stream().anyMatch(it -> it.fencingToken() == hold.fencingToken())) {
+      minimumHolds.add(hold);
     }
   }
 

@@ -222,9 +222,10 @@ final class RedisSession implements StoreSession {
   /** What hung on the session has no force; it is left to tell whether somebody else has it. */
   private CompletionStage<ReleaseAnswer> releasedAfterEnd(ResourceId resource) {
     return parts
-        .inspect(resource)
+        .inspectHead(resource)
         .thenApply(
-            view -> new ReleaseAnswer(ReleaseAnswer.Outcome.GONE, !view.holders().isEmpty()));
+            head ->
+                new ReleaseAnswer(ReleaseAnswer.Outcome.GONE, !head.view().holders().isEmpty()));
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.holdfast.redis;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.Network;
@@ -184,6 +185,14 @@ final class RedisStore implements LockStore {
 
   private CompletionStage<LockView> inspectNative(ResourceId resource) {
     return shards.get(shardOf(resource)).inspect(resource);
+  }
+
+  @Override
+  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    CompletionStage<QueueHead> head = shards.get(shardOf(resource)).inspectHead(resource);
+    return hashes == null
+        ? head
+        : new RedissonViews(hashes, this::inspectNative).inspectHead(resource, head);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.holdfast.redis;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.redis.SessionState.Phase;
 import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.connection.LinkKeeper;
@@ -63,6 +64,10 @@ final class Shard {
 
   CompletionStage<LockView> inspect(ResourceId resource) {
     return parts.inspect(resource);
+  }
+
+  CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return parts.inspectHead(resource);
   }
 
   CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {

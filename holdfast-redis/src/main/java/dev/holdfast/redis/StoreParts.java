@@ -1,6 +1,7 @@
 package dev.holdfast.redis;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.connection.RedisErrors;
@@ -78,6 +79,11 @@ final class StoreParts {
   /** Looks at a lock, semaphore or latch over the present link. */
   CompletionStage<LockView> inspect(ResourceId resource) {
     return link.get().thenCompose(present -> new Inspection(this, present, resource).run());
+  }
+
+  /** Reads the head of a queue over the present link. */
+  CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return link.get().thenCompose(present -> new Inspection(this, present, resource).head());
   }
 
   /** Why a call could not be sent for a session that is attached to no link. */

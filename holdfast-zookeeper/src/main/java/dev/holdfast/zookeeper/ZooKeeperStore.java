@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
@@ -16,7 +17,6 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.codec.RevocationText;
-import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.zookeeper.admin.Inspector;
 import dev.holdfast.zookeeper.admin.Lister;
 import dev.holdfast.zookeeper.admin.Revoker;
@@ -24,7 +24,6 @@ import dev.holdfast.zookeeper.admin.Sweeper;
 import dev.holdfast.zookeeper.connection.Connector;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import dev.holdfast.zookeeper.layout.NodePaths;
-import dev.holdfast.zookeeper.queue.QueueReader;
 import dev.holdfast.zookeeper.session.Sessions;
 import java.time.Duration;
 import java.util.List;
@@ -117,6 +116,11 @@ final class ZooKeeperStore implements LockStore {
   }
 
   @Override
+  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return sessions.query(resource.name(), calls -> new Inspector(calls).head(resource));
+  }
+
+  @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
     return paths.curator()
         ? failedFuture(
@@ -124,12 +128,7 @@ final class ZooKeeperStore implements LockStore {
                 .errors()
                 .refused(
                     "layout=curator has no semaphores; use the default layout", semaphore.name()))
-        : sessions.query(
-            semaphore.name(),
-            calls ->
-                new QueueReader(calls, semaphore, calls.deadline())
-                    .readAll()
-                    .thenApply(LockViews::permits));
+        : sessions.query(semaphore.name(), calls -> new Inspector(calls).permits(semaphore));
   }
 
   @Override

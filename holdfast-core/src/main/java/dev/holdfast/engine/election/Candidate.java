@@ -233,7 +233,7 @@ public final class Candidate implements LeaderElection {
 
   @Override
   public Optional<Leader> leader() {
-    return LeaderPoller.leader(StoreQueries.inspect(client, resource));
+    return LeaderPoller.leader(StoreQueries.anyHolder(client, resource));
   }
 
   @Override

@@ -81,7 +81,7 @@ final class LeaderPoller implements LeaderElection.Observation {
       return;
     }
     var unused =
-        StoreQueries.inspectAsync(client, resource)
+        StoreQueries.anyHolderAsync(client, resource)
             .handle(
                 (view, failure) -> {
                   context.callbacks().run(() -> reportAndReschedule(view, failure));

@@ -2,18 +2,17 @@ package dev.holdfast.engine.lease;
 
 import dev.holdfast.AcquireOutcome;
 import dev.holdfast.HoldfastException;
-import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.Waiter;
-import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.ResourceId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** An acquisition whose future is the application's, and completes on the callback executor. */
 public final class AsyncAcquisition<T> {
@@ -74,12 +73,12 @@ public final class AsyncAcquisition<T> {
       result.completeExceptionally(Failures.forCaller(failure, resource));
     } else if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
       var unused =
-          StoreQueries.inspectOnce(client, resource)
-              .whenComplete((view, ignored) -> callbacks.execute(() -> refuse(view)));
+          FailureDetails.headAsync(client, resource)
+              .thenAccept(head -> callbacks.execute(() -> refuse(head)));
     }
   }
 
-  private void refuse(@Nullable LockView view) {
-    result.completeExceptionally(AcquireFailures.failure(client, resource, spec, view));
+  private void refuse(Optional<QueueHead> head) {
+    result.completeExceptionally(AcquireFailures.failure(client, resource, spec, head, ""));
   }
 }

@@ -4,7 +4,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
-import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Token;
 import java.util.Optional;
@@ -38,7 +38,7 @@ public final class LossFailures {
     // Other holders of a shared resource do not imply a takeover.
     if (known != LossReason.TAKEN && !revoked && lease.exclusive()) {
       Optional<LockView.Holder> other =
-          StoreQueries.tryInspect(client, resource).flatMap(view -> otherThan(lease, view));
+          FailureDetails.freshHead(client, resource).flatMap(head -> otherThan(lease, head.view()));
       if (other.isPresent()) {
         reason = LossReason.TAKEN;
         holder = ": " + other.get().party();

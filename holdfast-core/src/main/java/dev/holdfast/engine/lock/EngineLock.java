@@ -3,6 +3,7 @@ package dev.holdfast.engine.lock;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.engine.lease.AcquireFailures;
 import dev.holdfast.engine.lease.AsyncAcquisition;
@@ -15,6 +16,7 @@ import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.queue.Waiter;
+import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.Request;
@@ -126,8 +128,7 @@ public final class EngineLock extends AbstractLock {
     AcquireSpec spec = spec(Waits.checkedNanos(wait), options, false);
     Waiter waiter = handle(spec);
     if (waiter.state() != Waiter.State.GIVEN) {
-      LockView view = StoreQueries.tryInspect(client, resource).orElse(null);
-      throw AcquireFailures.failure(client, resource, spec, view);
+      throw AcquireFailures.failure(client, resource, spec);
     }
     return new LeaseHandle(client, waiter.lease());
   }
@@ -162,7 +163,8 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public boolean isLocked() {
-    return heldHere() != null || inspect().holders().stream().anyMatch(this::counts);
+    return heldHere() != null
+        || StoreQueries.anyHolder(client, resource).holders().stream().anyMatch(this::counts);
   }
 
   @Override
@@ -171,7 +173,7 @@ public final class EngineLock extends AbstractLock {
     if (here != null) {
       return Duration.ofNanos(here.remainingNanos(client.nanos()));
     }
-    return inspect().holders().stream()
+    return StoreQueries.allHolders(client, resource).holders().stream()
         .filter(this::counts)
         .map(LockView.Holder::remaining)
         .reduce((a, b) -> a.compareTo(b) > 0 ? a : b)
@@ -181,6 +183,11 @@ public final class EngineLock extends AbstractLock {
   @Override
   public LockView inspect() {
     return StoreQueries.inspect(client, resource);
+  }
+
+  @Override
+  public Optional<QueueHead> tryInspectHead() {
+    return FailureDetails.head(client, resource);
   }
 
   /** A writer counts as a holder of the read lock, but not the reverse. */

@@ -5,6 +5,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.engine.lease.AcquireFailures;
 import dev.holdfast.engine.lease.LeaseHandle;
@@ -15,7 +16,7 @@ import dev.holdfast.engine.lock.LeaseView;
 import dev.holdfast.engine.multilock.MultiAcquisition.End;
 import dev.holdfast.engine.multilock.MultiAcquisition.Wanted;
 import dev.holdfast.engine.queue.LockOptions;
-import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.time.Waits;
@@ -29,7 +30,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Several locks as one. Immutable: ownership is recorded in its members. */
 public final class MultiLock extends AbstractLock {
@@ -152,8 +152,7 @@ public final class MultiLock extends AbstractLock {
     Wanted busy = end.stoppedAt();
     if (busy != null) {
       EngineLock member = busy.member();
-      throw notAcquired(
-          busy, StoreQueries.tryInspect(member.client(), member.resource()).orElse(null));
+      throw notAcquired(busy, FailureDetails.head(member.client(), member.resource()));
     }
     return lease(end);
   }
@@ -196,10 +195,10 @@ public final class MultiLock extends AbstractLock {
     if (failure != null) {
       return CompletableFuture.failedFuture(Failures.forCaller(failure, member.resource()));
     }
-    return StoreQueries.inspectOnce(member.client(), member.resource())
-        .handle(
-            (view, unseen) -> {
-              throw new CompletionException(notAcquired(stoppedAt, view));
+    return FailureDetails.headAsync(member.client(), member.resource())
+        .thenApply(
+            head -> {
+              throw new CompletionException(notAcquired(stoppedAt, head));
             });
   }
 
@@ -222,13 +221,13 @@ public final class MultiLock extends AbstractLock {
     return new MultiLease(name(), handles);
   }
 
-  private LockNotAcquiredException notAcquired(Wanted busy, @Nullable LockView view) {
+  private LockNotAcquiredException notAcquired(Wanted busy, Optional<QueueHead> head) {
     EngineLock member = busy.member();
     String addition =
         members.size() == 1
             ? ""
             : "; it is one of " + members.size() + " locks requested together; none was acquired";
-    return AcquireFailures.failure(member.client(), member.resource(), busy.spec(), view, addition);
+    return AcquireFailures.failure(member.client(), member.resource(), busy.spec(), head, addition);
   }
 
   // ---- questions ---------------------------------------------------------------------------

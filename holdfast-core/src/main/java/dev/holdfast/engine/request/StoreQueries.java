@@ -2,6 +2,7 @@ package dev.holdfast.engine.request;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
@@ -12,11 +13,10 @@ import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** Read-only queries about holders, waiters and permits. */
 public final class StoreQueries {
-
-  private static final Duration SHORT = Duration.ofMillis(500);
 
   private StoreQueries() {}
 
@@ -61,24 +61,41 @@ public final class StoreQueries {
     throw new StoreUnavailableException(message, "", client.store(), null);
   }
 
-  /** Best effort, for error messages: empty unless the store responds quickly. */
-  public static Optional<LockView> tryInspect(SessionServices client, ResourceId resource) {
-    try {
-      return Optional.of(await(client, inspectOnce(client, resource), SHORT));
-    } catch (HoldfastException ignored) {
-      // The caller reports its own failure, with less detail.
-      return Optional.empty();
-    }
+  /**
+   * A view with the exclusive holder, or with at least one holder if there is any. It may omit
+   * other holders, and waiters. Blocks like {@link #inspect}.
+   */
+  public static LockView anyHolder(SessionServices client, ResourceId resource) {
+    client.checkOpen(resource);
+    return answer(client, resource, anyHolderAsync(client, resource));
   }
 
-  public static CompletableFuture<LockView> inspectAsync(
+  /** Like {@link #anyHolder}; completes on a store or timer thread. */
+  public static CompletableFuture<LockView> anyHolderAsync(
+      SessionServices client, ResourceId resource) {
+    // The holders that were examined may all have expired.
+    return headOrAll(
+        client, resource, head -> head.listsAllHolders() || !head.view().holders().isEmpty());
+  }
+
+  /** A view with every holder, which may omit waiters. Blocks like {@link #inspect}. */
+  public static LockView allHolders(SessionServices client, ResourceId resource) {
+    client.checkOpen(resource);
+    return answer(client, resource, headOrAll(client, resource, QueueHead::listsAllHolders));
+  }
+
+  private static CompletableFuture<LockView> headOrAll(
+      SessionServices client, ResourceId resource, Predicate<QueueHead> suffices) {
+    return RetryingQuery.run(client, () -> client.context().store().inspectHead(resource))
+        .thenCompose(
+            head ->
+                suffices.test(head)
+                    ? CompletableFuture.completedFuture(head.view())
+                    : inspectAsync(client, resource));
+  }
+
+  private static CompletableFuture<LockView> inspectAsync(
       SessionServices client, ResourceId resource) {
     return RetryingQuery.run(client, () -> client.context().store().inspect(resource));
-  }
-
-  /** Does not retry, because it only adds detail to an error message. */
-  public static CompletableFuture<LockView> inspectOnce(
-      SessionServices client, ResourceId resource) {
-    return client.context().store().inspect(resource).toCompletableFuture();
   }
 }

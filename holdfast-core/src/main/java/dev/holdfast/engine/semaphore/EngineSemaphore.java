@@ -105,8 +105,7 @@ public final class EngineSemaphore implements DistributedSemaphore {
     Optional<Permits> acquired =
         permits(new BlockingAcquisition(client, resource, spec).await(true));
     if (acquired.isEmpty()) {
-      LockView view = StoreQueries.tryInspect(client, resource).orElse(null);
-      throw AcquireFailures.failure(client, resource, spec, view);
+      throw AcquireFailures.failure(client, resource, spec);
     }
     return acquired.get();
   }

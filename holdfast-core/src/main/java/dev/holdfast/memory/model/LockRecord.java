@@ -1,6 +1,7 @@
 package dev.holdfast.memory.model;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
@@ -178,7 +179,17 @@ final class LockRecord {
         .orElse(Duration.ZERO);
   }
 
+  QueueHead head(Moment now) {
+    QueueHead head = QueueHead.of(view(now, QueueHead.LISTED_MAX));
+    int omitted = queue.size() - head.waiters();
+    return new QueueHead(head.view(), head.omittedHolders(), head.omittedUnits(), omitted, true);
+  }
+
   LockView view(Moment now) {
+    return view(now, queue.size());
+  }
+
+  private LockView view(Moment now, int waitersMax) {
     return new LockView(
         resource.name(),
         resource.kind().shown(),
@@ -187,6 +198,6 @@ final class LockRecord {
             .filter(holder -> !holder.remaining(now).isZero())
             .map(holder -> holder.asHolder(now))
             .toList(),
-        queue.values().stream().map(RequestRecord::asWaiter).toList());
+        queue.values().stream().limit(waitersMax).map(RequestRecord::asWaiter).toList());
   }
 }

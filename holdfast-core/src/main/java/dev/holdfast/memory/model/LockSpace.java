@@ -4,6 +4,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.LockView.Party;
+import dev.holdfast.QueueHead;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -257,6 +258,13 @@ public final class LockSpace {
     }
     LockRecord lock = locks.get(resource);
     return (lock == null ? new LockRecord(resource) : lock).view(now);
+  }
+
+  /** The first holders and waiters of a lock or semaphore. */
+  public QueueHead inspectHead(Moment now, ResourceId resource) {
+    sessions.expire(now);
+    LockRecord lock = locks.get(resource);
+    return (lock == null ? new LockRecord(resource) : lock).head(now);
   }
 
   /** Some of what is held or waited for, in order, and where to go on if others follow. */

@@ -1,12 +1,18 @@
 package dev.holdfast.etcd.admin;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.ordered.LockViews;
+import dev.holdfast.store.ordered.QueueFront;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
@@ -43,6 +49,45 @@ public final class QueueInspector {
     return read(resource)
         .thenCompose(queue -> views(Map.of(resource, queue)))
         .thenApply(views -> views.get(0));
+  }
+
+  /** Reads the first holders and waiters, and counts the others. */
+  public CompletableFuture<QueueHead> head(ResourceId resource) {
+    return QueueFront.read(entries -> oldest(resource, entries), QueueFront.HEAD_ENTRIES_MAX)
+        .thenCompose(
+            front ->
+                views(Map.of(resource, front.listed()))
+                    .thenApply(views -> front.head(views.get(0))));
+  }
+
+  /** Reads a semaphore's permits from its holders. */
+  public CompletableFuture<Optional<Permits>> permits(ResourceId semaphore) {
+    return QueueFront.read(entries -> oldest(semaphore, entries), Integer.MAX_VALUE)
+        .thenApply(front -> LockViews.permits(front.queue()));
+  }
+
+  /** etcd sorts the whole range for this, but sends only the oldest entries. */
+  private CompletableFuture<QueueFront> oldest(ResourceId resource, int entries) {
+    QueueLayout layout = new QueueLayout(cluster.keys(), resource);
+    KeyRange range = layout.range();
+    // The permits key is the first of the range, but may be younger than the entries.
+    List<Op> reads =
+        layout.isSemaphore()
+            ? List.of(
+                Op.oldest(new KeyRange(range.first() + '\0', range.end()), entries),
+                Op.get(layout.permitsKey()))
+            : List.of(Op.oldest(range, entries));
+    return cluster
+        .calls()
+        .repeat(Rpcs.read(reads), deadlineNanos)
+        .thenApply(
+            answer -> {
+              Found found = answer.steps().get(0);
+              return new QueueFront(
+                  layout.snapshot(
+                      answer.steps().stream().flatMap(step -> step.keys().stream()).toList()),
+                  Math.toIntExact(found.count() - found.keys().size()));
+            });
   }
 
   CompletableFuture<ListPage> page(Map<ResourceId, QueueSnapshot> queues, Optional<String> next) {

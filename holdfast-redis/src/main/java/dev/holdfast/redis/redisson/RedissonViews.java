@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.connection.RedisErrors;
 import dev.holdfast.redis.layout.GlobText;
@@ -43,6 +44,20 @@ public final class RedissonViews {
         .thenCombine(
             hashes.inspect(lock.name()),
             (view, owner) -> owner.map(it -> heldBy(it, view)).orElse(view));
+  }
+
+  /** Adds Redisson's holder, if any, to the head of the native queue. */
+  public CompletionStage<QueueHead> inspectHead(
+      ResourceId lock, CompletionStage<QueueHead> nativeHead) {
+    return nativeHead.thenCombine(
+        hashes.inspect(lock.name()),
+        (head, owner) -> owner.map(it -> heldBy(it, head)).orElse(head));
+  }
+
+  private static QueueHead heldBy(InspectHash.Owner owner, QueueHead head) {
+    QueueHead listed = QueueHead.of(heldBy(owner, head.view()));
+    return new QueueHead(
+        listed.view(), 0, 0, listed.omittedWaiters() + head.omittedWaiters(), true);
   }
 
   /** While Redisson has the hash, the native holder is only the first waiter. */

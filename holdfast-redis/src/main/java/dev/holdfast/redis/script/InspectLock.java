@@ -46,18 +46,7 @@ public final class InspectLock {
   }
 
   static Page parse(List<String> list) {
-    if (list.size() % FIELDS != 2) {
-      throw Words.unknown(SCRIPT, list.toString());
-    }
-    List<Row> rows = new ArrayList<>();
-    for (int i = 2; i < list.size(); i += FIELDS) {
-      rows.add(
-          new Row(
-              Duration.ofMillis(Words.number(SCRIPT, list.get(i), list.get(i))),
-              list.get(i + 1),
-              list.get(i + 2),
-              list.get(i + 3)));
-    }
+    List<Row> rows = rows(SCRIPT, list, 2);
     return new Page(
         switch (list.get(0)) {
           case "more" -> true;
@@ -66,5 +55,22 @@ public final class InspectLock {
         },
         Words.units(SCRIPT, list.toString(), list.get(1)),
         rows);
+  }
+
+  /** Parses the rows that follow the first {@code start} elements of a reply. */
+  static List<Row> rows(Script script, List<String> list, int start) {
+    if (list.size() < start || (list.size() - start) % FIELDS != 0) {
+      throw Words.unknown(script, list.toString());
+    }
+    List<Row> rows = new ArrayList<>();
+    for (int i = start; i < list.size(); i += FIELDS) {
+      rows.add(
+          new Row(
+              Duration.ofMillis(Words.number(script, list.get(i), list.get(i))),
+              list.get(i + 1),
+              list.get(i + 2),
+              list.get(i + 3)));
+    }
+    return rows;
   }
 }

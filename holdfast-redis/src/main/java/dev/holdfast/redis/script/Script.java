@@ -28,6 +28,7 @@ public final class Script {
   static final Script FREE_PLAIN = new Script("free-plain-1.lua");
   static final Script HOLD_PLAIN = new Script("hold-plain-3.lua");
   static final Script INSPECT_HASH = new Script("inspect-hash-1.lua");
+  static final Script INSPECT_HEAD = new Script("inspect-head-6.lua");
   static final Script HOLD_LOCK = new Script("hold-lock-6.lua");
   static final Script INSPECT_LATCH = new Script("inspect-latch-3.lua");
   static final Script INSPECT_LOCK = new Script("inspect-lock-6.lua");
@@ -64,6 +65,7 @@ public final class Script {
           END_HOLD,
           EXTEND_SESSION,
           HOLD_LOCK,
+          INSPECT_HEAD,
           INSPECT_LATCH,
           INSPECT_LOCK,
           LEAVE_LATCH,

@@ -168,6 +168,7 @@ class ScriptHeaderTest {
         .filter(
             script ->
                 script != Script.INSPECT_LOCK
+                    && script != Script.INSPECT_HEAD
                     && script != Script.SAMPLE_INDEX
                     && script != Script.BATCH_LOCKS);
   }

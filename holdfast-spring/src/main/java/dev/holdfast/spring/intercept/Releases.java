@@ -5,6 +5,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.spi.DurationText;
@@ -13,6 +14,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** How guarded calls end: with their release, or because the lock was not to be had. */
@@ -73,30 +75,51 @@ final class Releases {
   }
 
   static LockNotAcquiredException notAcquired(LockClient client, String name, Duration wait) {
-    LockView view = null;
-    try {
-      view = client.lock(name).inspect();
-    } catch (RuntimeException silent) {
-      LOGGER.log(Level.DEBUG, "Cannot determine the lock's holder", silent);
+    Optional<QueueHead> head = read(() -> client.lock(name).tryInspectHead());
+    String message = busyMessage(name, wait, head);
+    LockView listed = head.map(QueueHead::view).orElse(null);
+    if (listed == null || head.orElseThrow().isComplete()) {
+      return new LockNotAcquiredException(message, name, client.store(), listed);
     }
-    String holders =
-        view == null || view.holders().isEmpty()
-            ? "its holder is unknown"
-            : view.holders().size() == 1
-                ? "it is held by " + view.holders().get(0).party()
-                : "it has " + view.holders().size() + " holders";
-    int waiting = view == null ? 0 : view.queue().size();
     return new LockNotAcquiredException(
-        "Lock '"
-            + name
-            + "' was not acquired within "
-            + DurationText.of(wait)
-            + ": "
-            + holders
-            + (waiting == 0 ? "" : ", " + waiting + " waiting")
-            + ". Wait longer, skip the call, or inspect the holder",
+        message,
         name,
         client.store(),
-        view);
+        listed,
+        () -> read(() -> Optional.of(client.lock(name).inspect())));
+  }
+
+  private static <T> Optional<T> read(Supplier<Optional<T>> query) {
+    try {
+      return query.get();
+    } catch (RuntimeException silent) {
+      LOGGER.log(Level.DEBUG, "Cannot determine the lock's holder", silent);
+      return Optional.empty();
+    }
+  }
+
+  private static String busyMessage(String name, Duration wait, Optional<QueueHead> head) {
+    return "Lock '"
+        + name
+        + "' was not acquired within "
+        + DurationText.of(wait)
+        + ": "
+        + head.map(known -> holders(known) + waiters(known)).orElse("its holder is unknown")
+        + ". Wait longer, skip the call, or inspect the holder";
+  }
+
+  private static String holders(QueueHead head) {
+    if (head.view().holders().isEmpty()) {
+      return "its holder is unknown";
+    }
+    return head.holders() == 1
+        ? "it is held by " + head.view().holders().get(0).party()
+        : "it has " + (head.holdersCounted() ? "" : "at least ") + head.holders() + " holders";
+  }
+
+  private static String waiters(QueueHead head) {
+    return head.waiters() == 0
+        ? ""
+        : (head.holdersCounted() ? ", " : ", at most ") + head.waiters() + " waiting";
   }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.tck.fault;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -133,6 +134,12 @@ public final class FaultyStore implements LockStore {
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
     return call(Call.INSPECT, resource.name(), commandTimeout(), () -> delegate.inspect(resource));
+  }
+
+  @Override
+  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return call(
+        Call.INSPECT, resource.name(), commandTimeout(), () -> delegate.inspectHead(resource));
   }
 
   @Override

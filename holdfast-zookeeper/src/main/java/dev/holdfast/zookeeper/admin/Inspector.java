@@ -3,15 +3,19 @@ package dev.holdfast.zookeeper.admin;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueFront;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.latch.LatchRound;
 import dev.holdfast.zookeeper.layout.SessionText;
+import dev.holdfast.zookeeper.queue.FrontReader;
 import dev.holdfast.zookeeper.queue.MinimumHolds;
 import dev.holdfast.zookeeper.queue.QueueReader;
 import java.time.Duration;
@@ -42,16 +46,38 @@ public final class Inspector {
     }
     return new QueueReader(calls, resource, deadlineNanos)
         .readAll()
+        .thenCompose(queue -> readSessions(resource, queue, deadlineNanos));
+  }
+
+  /** The first holders and waiters of a lock or semaphore, and the number of the others. */
+  public CompletableFuture<QueueHead> head(ResourceId resource) {
+    if (calls.paths().curator() && resource.kind() != ResourceKind.LOCK) {
+      return completedFuture(QueueHead.of(withoutQueue(resource, 0)));
+    }
+    long deadlineNanos = calls.deadline();
+    return new FrontReader(calls, resource, deadlineNanos)
+        .read(QueueFront.HEAD_ENTRIES_MAX)
         .thenCompose(
-            queue ->
-                calls
-                    .getAll(
-                        queue.holders().stream()
-                            .map(holder -> calls.paths().session(holder.session()))
-                            .distinct()
-                            .toList(),
-                        deadlineNanos)
-                    .thenApply(sessions -> view(resource, queue, sessions)));
+            front -> readSessions(resource, front.listed(), deadlineNanos).thenApply(front::head));
+  }
+
+  /** A semaphore's permits, from its holders. */
+  public CompletableFuture<Optional<Permits>> permits(ResourceId semaphore) {
+    return new FrontReader(calls, semaphore, calls.deadline())
+        .read(Integer.MAX_VALUE)
+        .thenApply(front -> LockViews.permits(front.queue()));
+  }
+
+  private CompletableFuture<LockView> readSessions(
+      ResourceId resource, QueueSnapshot queue, long deadlineNanos) {
+    List<String> paths =
+        queue.holders().stream()
+            .map(holder -> calls.paths().session(holder.session()))
+            .distinct()
+            .toList();
+    return calls
+        .getAll(paths, deadlineNanos)
+        .thenApply(sessions -> view(resource, queue, sessions));
   }
 
   private static LockView withoutQueue(ResourceId resource, long capacity) {

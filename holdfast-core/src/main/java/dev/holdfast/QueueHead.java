@@ -1,0 +1,95 @@
+package dev.holdfast;
+
+import java.util.List;
+
+/**
+ * The first holders and waiters of a lock or semaphore, and the number of the others. The counts
+ * may include requests of sessions that have ended.
+ *
+ * @param view at most {@link #LISTED_MAX} holders and as many waiters
+ * @param omittedHolders how many holders the view omits
+ * @param omittedUnits the units that those hold
+ * @param omittedWaiters how many waiters the view omits
+ * @param holdersCounted false if there were too many holders to count; the rest of them are then
+ *     counted as waiters
+ */
+public record QueueHead(
+    LockView view,
+    int omittedHolders,
+    long omittedUnits,
+    int omittedWaiters,
+    boolean holdersCounted) {
+
+  /** The highest number of holders, and of waiters, that a head lists. */
+  public static final int LISTED_MAX = 16;
+
+  /**
+   * Truncates a view.
+   *
+   * @param view holders and waiters, in any number
+   * @return the first of them, and the number of the others
+   */
+  public static QueueHead of(LockView view) {
+    List<LockView.Holder> holders = first(view.holders());
+    List<LockView.Waiter> queue = first(view.queue());
+    return new QueueHead(
+        new LockView(view.name(), view.kind(), view.capacity(), holders, queue),
+        view.holders().size() - holders.size(),
+        units(view.holders()) - units(holders),
+        view.queue().size() - queue.size(),
+        true);
+  }
+
+  private static <T> List<T> first(List<T> all) {
+    return all.subList(0, Math.min(LISTED_MAX, all.size()));
+  }
+
+  private static long units(List<LockView.Holder> holders) {
+    return holders.stream().mapToLong(LockView.Holder::units).sum();
+  }
+
+  /**
+   * Counts the holders.
+   *
+   * @return those listed and those omitted
+   */
+  public int holders() {
+    return view.holders().size() + omittedHolders;
+  }
+
+  /**
+   * Counts the units in use.
+   *
+   * @return the units of the holders, listed or omitted
+   */
+  public long heldUnits() {
+    return units(view.holders()) + omittedUnits;
+  }
+
+  /**
+   * Counts the waiters.
+   *
+   * @return those listed and those omitted
+   */
+  public int waiters() {
+    return view.queue().size() + omittedWaiters;
+  }
+
+  /**
+   * Whether the view lists every holder.
+   *
+   * @return false if it may omit one
+   */
+  public boolean listsAllHolders() {
+    return holdersCounted && omittedHolders == 0;
+  }
+
+  /**
+   * Whether the view is what {@link DistributedLock#inspect} would return.
+   *
+   * @return true if it omits nothing
+   */
+  public boolean isComplete() {
+    return listsAllHolders() && omittedWaiters == 0;
+  }
+}

@@ -1,0 +1,80 @@
+package dev.holdfast.engine.request;
+
+import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import dev.holdfast.engine.session.EngineContext;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.spi.ResourceId;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads that only add detail to an exception. They are never retried, and are shared or skipped
+ * when many calls fail at once. Thread-safe.
+ */
+public final class FailureDetails {
+
+  private static final Duration SHORT = Duration.ofMillis(500);
+
+  private static final Map<SessionServices, Limits> BY_CLIENT =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
+  private record Limits(SharedReads<QueueHead> heads, SharedReads<LockView> views) {}
+
+  private FailureDetails() {}
+
+  private static Limits limits(SessionServices client) {
+    return BY_CLIENT.computeIfAbsent(
+        client, first -> new Limits(new SharedReads<>(4, 64), new SharedReads<>(1, 4)));
+  }
+
+  /** Completes on a store thread, or at once; never fails. */
+  public static CompletableFuture<Optional<QueueHead>> headAsync(
+      SessionServices client, ResourceId resource) {
+    return readHead(client, resource, resource);
+  }
+
+  /** Blocks briefly. The result may be one that another caller received a moment ago. */
+  public static Optional<QueueHead> head(SessionServices client, ResourceId resource) {
+    return await(client, headAsync(client, resource), SHORT);
+  }
+
+  /** Like {@link #head}, but never older than this call. */
+  public static Optional<QueueHead> freshHead(SessionServices client, ResourceId resource) {
+    return await(client, readHead(client, resource, new Object()), SHORT);
+  }
+
+  /** Reads the whole queue. Blocks for at most one command timeout. */
+  public static Optional<LockView> view(SessionServices client, ResourceId resource) {
+    if (client.closed()) {
+      return Optional.empty();
+    }
+    EngineContext context = client.context();
+    return await(
+        client,
+        limits(client)
+            .views()
+            .read(resource, context.scheduler(), () -> context.store().inspect(resource)),
+        context.store().commandTimeout());
+  }
+
+  private static CompletableFuture<Optional<QueueHead>> readHead(
+      SessionServices client, ResourceId resource, Object key) {
+    EngineContext context = client.context();
+    return limits(client)
+        .heads()
+        .read(key, context.scheduler(), () -> context.store().inspectHead(resource));
+  }
+
+  private static <T> Optional<T> await(
+      SessionServices client, CompletableFuture<Optional<T>> read, Duration limit) {
+    return Blocking.await(read, limit.toNanos(), client.context().time())
+        ? read.join()
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,83 @@
+package dev.holdfast.engine.request;
+
+import dev.holdfast.spi.Scheduler;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the rate of optional reads. Callers share the read that is in flight for their key. A key
+ * that has used up its reads for the current window gets the last result again, and other keys get
+ * no result once the total is used up.
+ *
+ * <p>Called on any thread; a window ends on the timer thread. The fields are guarded by this, and
+ * no read starts or completes under that monitor.
+ */
+final class SharedReads<T> {
+
+  static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** The last read of a key, and how many the window has seen. */
+  private record Read<T>(CompletableFuture<Optional<T>> result, int count) {}
+
+  private final int perKeyMax;
+  private final int totalMax;
+  private final Map<Object, Read<T>> reads = new HashMap<>();
+  // Reads that started in this window or were in flight at its start; 0 while none is open.
+  private int total;
+
+  SharedReads(int perKeyMax, int totalMax) {
+    this.perKeyMax = perKeyMax;
+    this.totalMax = totalMax;
+  }
+
+  /** Never fails: the result is empty if the read failed or was skipped. */
+  CompletableFuture<Optional<T>> read(
+      Object key, Scheduler timer, Supplier<? extends CompletionStage<T>> call) {
+    CompletableFuture<Optional<T>> result = new CompletableFuture<>();
+    boolean opensWindow;
+    synchronized (this) {
+      Read<T> last = reads.get(key);
+      if (last != null
+          && (!last.result().isDone() || last.count() >= perKeyMax || total >= totalMax)) {
+        return last.result().copy();
+      }
+      if (total >= totalMax) {
+        return CompletableFuture.completedFuture(Optional.empty());
+      }
+      reads.put(key, new Read<>(result, last == null ? 1 : last.count() + 1));
+      opensWindow = total++ == 0;
+    }
+    if (opensWindow) {
+      endWindowLater(timer);
+    }
+    var unused =
+        CompletableFuture.completedFuture(call)
+            .thenCompose(Supplier::get)
+            .whenComplete(
+                (@Nullable T value, @Nullable Throwable failure) ->
+                    result.complete(Optional.ofNullable(value)));
+    return result.copy();
+  }
+
+  private void endWindowLater(Scheduler timer) {
+    var unused = timer.schedule(() -> endWindow(timer), WINDOW_NANOS);
+  }
+
+  private void endWindow(Scheduler timer) {
+    synchronized (this) {
+      reads.values().removeIf(read -> read.result().isDone());
+      reads.replaceAll((key, read) -> new Read<>(read.result(), 1));
+      total = reads.size();
+      if (total == 0) {
+        return;
+      }
+    }
+    endWindowLater(timer);
+  }
+}

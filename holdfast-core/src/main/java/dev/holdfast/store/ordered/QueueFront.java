@@ -1,0 +1,76 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+
+/**
+ * The oldest entries of a queue. Because entries hold in FIFO order, a front that contains a waiter
+ * contains every holder.
+ *
+ * @param queue the entries that were read
+ * @param unread how many entries follow them
+ */
+public record QueueFront(QueueSnapshot queue, int unread) {
+  private static final int FIRST_READ = 2 * QueueHead.LISTED_MAX;
+  private static final int GROWTH = 8;
+
+  /** The most entries that are read for a {@link QueueHead}. */
+  public static final int HEAD_ENTRIES_MAX = FIRST_READ * GROWTH;
+
+  /**
+   * Reads ever longer fronts until one contains every holder.
+   *
+   * @param oldest reads the given number of entries
+   * @param entriesMax the length at which to give up
+   */
+  public static CompletableFuture<QueueFront> read(
+      IntFunction<CompletableFuture<QueueFront>> oldest, int entriesMax) {
+    return read(oldest, FIRST_READ, entriesMax);
+  }
+
+  private static CompletableFuture<QueueFront> read(
+      IntFunction<CompletableFuture<QueueFront>> oldest, int entries, int entriesMax) {
+    return oldest
+        .apply(entries)
+        .thenCompose(
+            front ->
+                front.hasAllHolders() || entries > entriesMax / GROWTH
+                    ? CompletableFuture.completedFuture(front)
+                    : read(oldest, entries * GROWTH, entriesMax));
+  }
+
+  private boolean hasAllHolders() {
+    return unread == 0 || !queue.waiters().isEmpty();
+  }
+
+  /** The queue without the holders that a head omits, whose sessions need not be looked up. */
+  public QueueSnapshot listed() {
+    return new QueueSnapshot(
+        queue.capacity(),
+        queue.permits(),
+        queue.holders().subList(0, listedHolders()),
+        queue.waiters(),
+        queue.free(),
+        true,
+        queue.revision());
+  }
+
+  /** Completes the view of {@link #listed} with the counts. */
+  public QueueHead head(LockView listed) {
+    List<QueueEntry> omitted = queue.holders().subList(listedHolders(), queue.holders().size());
+    QueueHead head = QueueHead.of(listed);
+    return new QueueHead(
+        head.view(),
+        omitted.size(),
+        omitted.stream().mapToLong(QueueEntry::units).sum(),
+        head.omittedWaiters() + unread,
+        hasAllHolders());
+  }
+
+  private int listedHolders() {
+    return Math.min(QueueHead.LISTED_MAX, queue.holders().size());
+  }
+}

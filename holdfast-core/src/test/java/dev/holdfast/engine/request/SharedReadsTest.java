@@ -1,0 +1,93 @@
+package dev.holdfast.engine.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.engine.session.ManualTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class SharedReadsTest {
+
+  private static final Duration WINDOW = Duration.ofNanos(SharedReads.WINDOW_NANOS);
+
+  private final ManualTime time = new ManualTime();
+  private final SharedReads<String> reads = new SharedReads<>(2, 3);
+  private final List<CompletableFuture<String>> calls = new ArrayList<>();
+
+  private CompletableFuture<Optional<String>> read(String key) {
+    return reads.read(
+        key,
+        time,
+        () -> {
+          CompletableFuture<String> call = new CompletableFuture<>();
+          calls.add(call);
+          return call;
+        });
+  }
+
+  private Optional<String> read(String key, String stored) {
+    CompletableFuture<Optional<String>> result = read(key);
+    calls.forEach(call -> call.complete(stored));
+    return result.join();
+  }
+
+  @Test
+  void callersShareTheReadInFlight_andOneCannotCancelItForOthers() {
+    read("a").cancel(false);
+    time.pass(WINDOW.multipliedBy(3));
+
+    assertThat(read("a", "first")).contains("first");
+    assertThat(calls).hasSize(1);
+  }
+
+  @Test
+  void aBusyKeyReusesItsLastResult_untilTheWindowEnds() {
+    assertThat(read("a", "first")).contains("first");
+    assertThat(read("a", "second")).contains("second");
+    assertThat(read("a", "third")).contains("second");
+
+    time.pass(WINDOW);
+
+    assertThat(read("a", "fourth")).contains("fourth");
+  }
+
+  @Test
+  void keysBeyondTheTotalAreSkipped_untilTheWindowEnds() {
+    List.of("a", "b", "c").forEach(key -> assertThat(read(key, key)).contains(key));
+    assertThat(read("d", "d")).isEmpty();
+
+    time.pass(WINDOW);
+
+    assertThat(read("d", "d")).contains("d");
+  }
+
+  @Test
+  void readsInFlightCountInLaterWindows() {
+    List.of("a", "b", "c").forEach(key -> assertThat(read(key)).isNotDone());
+    time.pass(WINDOW.multipliedBy(3));
+
+    assertThat(read("d", "late")).isEmpty();
+    time.pass(WINDOW);
+    assertThat(read("d", "d")).contains("d");
+  }
+
+  @Test
+  void aFailedReadHasAnEmptyResult() {
+    CompletableFuture<Optional<String>> failed = read("a");
+    calls.get(0).completeExceptionally(new IllegalStateException("unreachable"));
+    CompletableFuture<Optional<String>> thrown =
+        reads.read(
+            "b",
+            time,
+            () -> {
+              throw new IllegalStateException("closed");
+            });
+
+    assertThat(failed).isCompletedWithValue(Optional.empty());
+    assertThat(thrown).isCompletedWithValue(Optional.empty());
+  }
+}

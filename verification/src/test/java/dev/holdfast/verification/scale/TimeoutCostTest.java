@@ -1,0 +1,180 @@
+package dev.holdfast.verification.scale;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.testing.server.EtcdServer;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.ZooKeeperNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Timeouts and simple queries cost the server the same behind a short and a long queue. */
+@Tag("slow")
+class TimeoutCostTest {
+
+  private static final int SHORT = 50;
+  private static final int LONG = 250;
+  private static final Duration WAIT = Duration.ofMinutes(5);
+
+  @Test
+  void redis_runsTheSameCommands() throws InterruptedException {
+    try (RedisServer server = RedisServer.start();
+        RawRedis raw = server.raw()) {
+      assertConstant(server.uri(), () -> commands(raw));
+    }
+  }
+
+  @Test
+  void etcd_sendsTheSameBytes() throws InterruptedException {
+    try (EtcdServer server = EtcdServer.start()) {
+      assertConstant(
+          server.uri(), () -> server.raw().metric("etcd_network_client_grpc_sent_bytes_total"));
+    }
+  }
+
+  @Test
+  void zooKeeper_receivesTheSameRequests() throws InterruptedException {
+    try (ZooKeeperNode server = ZooKeeperNode.start()) {
+      assertConstant(
+          server.uri(),
+          () ->
+              Long.parseLong(server.command("srvr").replaceAll("(?s).*Received: (\\d+).*", "$1")));
+    }
+  }
+
+  @Test
+  void massTimeoutsOnDistinctNames_skipTheDetail() throws InterruptedException {
+    int names = 1_000;
+    try (LockClient holder = connect("memory://timeouts");
+        LockClient caller = connect("memory://timeouts")) {
+      for (int i = 0; i < names; i++) {
+        var unused = holder.lock("name-" + i).acquire();
+      }
+      long startNanos = System.nanoTime();
+      int detailed = 0;
+      for (int i = 0; i < names; i++) {
+        String name = "name-" + i;
+        detailed +=
+            busy(() -> caller.lock(name).acquireAsync(Duration.ZERO)).view().isEmpty() ? 0 : 1;
+      }
+      long windows = 1 + Duration.ofNanos(System.nanoTime() - startNanos).toMillis() / 250;
+
+      assertThat((long) detailed).isBetween(64L, 64 * windows);
+    }
+  }
+
+  @Test
+  void holdersBeyondTheLimit_areReportedAsALowerBound() throws InterruptedException {
+    try (EtcdServer server = EtcdServer.start();
+        LockClient client = connect(server.uri())) {
+      DistributedSemaphore semaphore = client.semaphore("wide");
+      semaphore.trySetPermits(260);
+      for (int i = 0; i < 260; i++) {
+        var unused = semaphore.acquire();
+      }
+
+      LockNotAcquiredException failure = busy(() -> semaphore.acquireAsync(1, Duration.ZERO));
+
+      assertThat(failure).hasMessageContainingAll("at least 256 are held", "at most 4 waiting");
+      assertThat(failure.view().orElseThrow().holders()).hasSize(260);
+      assertThat(semaphore.availablePermits()).isZero();
+    }
+  }
+
+  private static long commands(RawRedis raw) {
+    return raw.commandStats().values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  private static LockClient connect(String uri) {
+    return LockClient.builder(uri).sessionTtl(Duration.ofSeconds(40)).connect();
+  }
+
+  private static LockNotAcquiredException busy(Supplier<CompletableFuture<?>> acquire) {
+    Throwable failure = catchThrowableOfType(RuntimeException.class, () -> acquire.get().join());
+    assertThat(failure).hasCauseInstanceOf(LockNotAcquiredException.class);
+    return (LockNotAcquiredException) Objects.requireNonNull(failure.getCause());
+  }
+
+  private static void assertConstant(String uri, LongSupplier work) throws InterruptedException {
+    Map<String, Long> behindFew = costs(uri, SHORT, work);
+    Map<String, Long> behindMany = costs(uri, LONG, work);
+
+    assertThat(behindMany)
+        .allSatisfy(
+            (call, cost) ->
+                assertThat(cost).as(call).isPositive().isLessThan(behindFew.get(call) * 5 / 4));
+  }
+
+  private static Map<String, Long> costs(String uri, int waiters, LongSupplier work)
+      throws InterruptedException {
+    String name = "queue-" + waiters;
+    try (LockClient crowd = connect(uri);
+        LockClient caller = connect(uri)) {
+      DistributedSemaphore semaphore = caller.semaphore(name);
+      semaphore.trySetPermits(1);
+      var unusedPermit = crowd.semaphore(name).acquire();
+      var unusedLease = crowd.fairLock(name).acquire();
+      for (int i = 0; i < waiters; i++) {
+        var unusedForPermit = crowd.semaphore(name).acquireAsync(1, WAIT);
+        var unusedForLock = crowd.fairLock(name).acquireAsync(WAIT);
+      }
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptions()
+          .until(
+              () ->
+                  semaphore.inspect().queue().size() == waiters
+                      && caller.lock(name).inspect().queue().size() == waiters);
+
+      List<LockNotAcquiredException> failures = new ArrayList<>();
+      Map<String, Long> costs = new LinkedHashMap<>();
+      costs.put("isLocked", cost(work, () -> assertThat(caller.lock(name).isLocked()).isTrue()));
+      costs.put(
+          "remaining", cost(work, () -> assertThat(caller.lock(name).remaining()).isPositive()));
+      costs.put("leader", cost(work, () -> assertThat(caller.election(name).leader()).isPresent()));
+      costs.put(
+          "availablePermits", cost(work, () -> assertThat(semaphore.availablePermits()).isZero()));
+      long timeout =
+          cost(work, () -> failures.add(busy(() -> semaphore.acquireAsync(1, Duration.ZERO))));
+      // The request itself is not part of this test: on etcd, it reads the queue.
+      costs.put(
+          "detail of a timeout",
+          timeout - cost(work, () -> assertThat(semaphore.tryAcquire()).isEmpty()));
+
+      LockNotAcquiredException first = failures.get(0);
+      assertThat(first).hasMessageContaining("1 is held by ");
+      assertThat(first).hasMessageContaining("; " + waiters + " waiting");
+      assertThat(first.view().orElseThrow().queue()).hasSize(waiters);
+      return costs;
+    }
+  }
+
+  /**
+   * The least of four measurements, because renewals and polls add to some. From the fifth on, a
+   * timeout could reuse an earlier read.
+   */
+  private static long cost(LongSupplier work, Runnable call) {
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      long before = work.getAsLong();
+      call.run();
+      least = Math.min(least, work.getAsLong() - before);
+    }
+    return least;
+  }
+}
