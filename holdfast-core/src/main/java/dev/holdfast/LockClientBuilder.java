@@ -30,6 +30,7 @@ public final class LockClientBuilder {
   private String clientName = "holdfast";
   private Duration defaultWait = Duration.ofSeconds(30);
   private Duration connectWait = Duration.ofSeconds(30);
+  private int maxBacklog = ClientOptions.defaultMaxBacklog();
   private boolean interruptOnLoss;
   private boolean lazyConnect;
   private boolean shutdownHook = true;
@@ -103,6 +104,23 @@ public final class LockClientBuilder {
    */
   public LockClientBuilder connectWait(Duration wait) {
     connectWait = notNegative("Connect wait", wait);
+    return this;
+  }
+
+  /**
+   * Sets how many acquisitions and latch waits may be pending at once. Further ones fail at once
+   * with {@link ClientOverloadedException}. Default: one per 8 KiB of the maximum heap, which is
+   * 131,072 for 1 GiB. Held leases do not count.
+   *
+   * @param max at least 1
+   * @return this builder
+   * @throws IllegalArgumentException if it is less
+   */
+  public LockClientBuilder maxBacklog(int max) {
+    if (max < 1) {
+      throw new IllegalArgumentException("The maximum backlog must be at least 1: " + max);
+    }
+    maxBacklog = max;
     return this;
   }
 
@@ -270,6 +288,7 @@ public final class LockClientBuilder {
             clientName,
             defaultWait,
             connectWait,
+            maxBacklog,
             interruptOnLoss,
             lazyConnect,
             shutdownHook,

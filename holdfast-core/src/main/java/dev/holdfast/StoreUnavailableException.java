@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The operation may or may not have taken effect. The client cancels an abandoned request in the
  * background; failing that, it expires with the session.
  */
-public final class StoreUnavailableException extends HoldfastException {
+public sealed class StoreUnavailableException extends HoldfastException
+    permits ClientOverloadedException {
 
   private static final long serialVersionUID = 1L;
 

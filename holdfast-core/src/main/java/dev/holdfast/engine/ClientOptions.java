@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockListener;
+import dev.holdfast.engine.flow.Backlog;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
@@ -17,6 +18,7 @@ public record ClientOptions(
     String clientName,
     Duration defaultWait,
     Duration connectWait,
+    int maxBacklog,
     boolean interruptOnLoss,
     boolean lazyConnect,
     boolean shutdownHook,
@@ -34,6 +36,11 @@ public record ClientOptions(
   /** Keeps the listeners as they are now. */
   public ClientOptions {
     listeners = List.copyOf(listeners);
+  }
+
+  /** The backlog limit of a client that sets none. */
+  public static int defaultMaxBacklog() {
+    return Backlog.defaultMax();
   }
 
   /** Checks a session's time to live, whichever way it was given. */

@@ -17,6 +17,8 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.engine.admin.Diagnosis;
 import dev.holdfast.engine.admin.LockAdmin;
 import dev.holdfast.engine.election.Candidate;
+import dev.holdfast.engine.flow.Backlog;
+import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.engine.latch.EngineLatch;
 import dev.holdfast.engine.latch.Latches;
 import dev.holdfast.engine.lease.LeaseServices;
@@ -70,7 +72,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       Stream.generate(ReentrantLock::new).limit(MUTEX_STRIPES).toList();
   private final long recordTtlNanos;
   private final RequestIds requestIds = new RequestIds();
-  private final Latches latches = new Latches(this);
+  private final Backlog backlog;
+  private final Latches latches;
   private final LostHolds lostHolds = new LostHolds();
   private final ClosingTasks closingTasks = new ClosingTasks();
   private final MinimumHolds minimumHolds = new MinimumHolds(this);
@@ -81,6 +84,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     this.context = parts.context();
     this.recordTtlNanos =
         context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
+    this.backlog = new Backlog(parts.options().maxBacklog(), store());
+    this.latches = new Latches(this, new Backlog(parts.options().maxBacklog(), store()));
     List<SessionKeeper> perShard = new ArrayList<>();
     for (int shard = 0; shard < context.store().shards(); shard++) {
       perShard.add(new SessionKeeper(context, shard, parts.sessionTtl()));
@@ -272,6 +277,17 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   @Override
   public CompletableFuture<ClientSession> session(ResourceId resource) {
     return keepers.get(context.store().shardOf(resource)).session();
+  }
+
+  @Override
+  public ShardFlow flow(ResourceId resource) {
+    // Hashing a name is not free, and most stores have one shard.
+    return keepers.get(keepers.size() == 1 ? 0 : context.store().shardOf(resource)).flow();
+  }
+
+  @Override
+  public Backlog backlog() {
+    return backlog;
   }
 
   @Override

@@ -1,19 +1,25 @@
 package dev.holdfast.spi;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.SessionListener.Known;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
  * A session, which owns all of one client's requests in one shard. Thread-safe and non-blocking.
  *
- * <p><b>Completion.</b> Every stage completes within the command timeout, often on a network
- * thread, so dependent actions must not block or run application code. It fails with {@link
- * dev.holdfast.StoreUnavailableException} if the outcome is unknown or nothing was sent, and with
- * {@link dev.holdfast.StoreRefusedException} if the store returned an error and changed nothing.
+ * <p><b>Completion.</b> Every stage completes within the command timeout, unless the store keeps
+ * responding to earlier calls. It often completes on a network thread, so dependent actions must
+ * not block or run application code. It fails with {@link dev.holdfast.StoreUnavailableException}
+ * if the outcome is unknown or nothing was sent, and with {@link
+ * dev.holdfast.StoreRefusedException} if the store returned an error and changed nothing.
+ *
+ * <p><b>Load.</b> The engine bounds the calls in flight, apart from renewals, and polls only one or
+ * two of a session's requests for a resource. A store bounds the calls that it starts by itself.
  *
  * <p><b>Retries.</b> Every call except {@link #close} must be idempotent, because the engine
  * retries after an unknown outcome. A delayed attempt must not take effect after the calls that
@@ -82,6 +88,17 @@ public interface StoreSession {
    */
   default CompletionStage<RenewAnswer> renew() {
     return renew(List.of());
+  }
+
+  /**
+   * Tells whether a call would fail without being sent. The engine asks before a request's first
+   * call, so that it need not release a request that never left the client.
+   *
+   * @param name the resource's name, for the exception
+   * @return the failure of such a call; empty if it may be sent, or if that is unknown
+   */
+  default Optional<HoldfastException> unavailable(String name) {
+    return Optional.empty();
   }
 
   /**

@@ -58,6 +58,7 @@ final class ChangedAnswers {
             "a",
             ttl,
             ttl,
+            1000,
             false,
             false,
             false,

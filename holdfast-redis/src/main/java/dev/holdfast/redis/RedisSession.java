@@ -35,6 +35,7 @@ import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -100,6 +101,14 @@ final class RedisSession implements StoreSession {
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
     return renewalCalls.renew(held);
+  }
+
+  @Override
+  public Optional<HoldfastException> unavailable(String name) {
+    Phase phase = state().phase();
+    return phase == Phase.ATTACHED || phase == Phase.ENDED
+        ? Optional.empty()
+        : Optional.of(parts.detached(name));
   }
 
   @Override

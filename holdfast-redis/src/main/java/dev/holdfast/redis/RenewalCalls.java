@@ -11,6 +11,7 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.SessionListener.Known;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The renewals of a session. */
@@ -35,29 +36,37 @@ final class RenewalCalls {
         now -> {
           Link link = now.link();
           long sentNanos = parts.context.time().nanos();
-          Scheduler.Timer limit = limitSilence(link);
           link.checkMessages();
-          return ExtendSession.call(link, parts.keys, now.caller(), held)
-              .whenComplete((answer, failure) -> limit.cancel())
+          CompletableFuture<ExtendSession.Answer> reply =
+              ExtendSession.call(link, parts.keys, now.caller(), held).toCompletableFuture();
+          limitSilence(link, reply);
+          return reply
               .thenApply(answer -> renewed(now, answer, sentNanos, held))
               .thenCompose(answer -> confirmations.renewed(now, sentNanos, answer));
         });
   }
 
-  /** A renewal waits for less than other calls when the session has not that long to live. */
-  private Scheduler.Timer limitSilence(Link link) {
+  /** With a short TTL, a silent connection is replaced before the command timeout. */
+  private void limitSilence(Link link, CompletableFuture<?> reply) {
     Duration limit = session.ttl().dividedBy(RENEWALS_PER_TTL);
     if (limit.compareTo(parts.timeout) >= 0) {
-      return () -> {};
+      return;
     }
-    return parts
-        .context
-        .scheduler()
-        .schedule(
-            () ->
-                link.failSilent(
-                    new LinkDownException("a renewal timed out after " + DurationText.of(limit))),
-            limit.toNanos());
+    long replies = link.replies();
+    Runnable check =
+        () -> {
+          if (reply.isDone()) {
+            return;
+          }
+          if (link.replies() == replies) {
+            link.failSilent(
+                new LinkDownException("a renewal timed out after " + DurationText.of(limit)));
+          } else {
+            limitSilence(link, reply);
+          }
+        };
+    Scheduler.Timer timer = parts.context.scheduler().schedule(check, limit.toNanos());
+    var unused = reply.whenComplete((answer, failure) -> timer.cancel());
   }
 
   private RenewAnswer renewed(

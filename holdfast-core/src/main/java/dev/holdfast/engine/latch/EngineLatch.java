@@ -180,6 +180,9 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   private Wait beginWait(long round, long waitNanos) {
     client.checkOpen(resource);
+    if (!client.backlog().tryAdd()) {
+      return new Wait(CompletableFuture.failedFuture(client.backlog().full(name())), () -> {});
+    }
     LatchAwaiter awaiter = new LatchAwaiter(round, waitNanos >= Waits.MAX.toNanos());
     LatchWatch watch = latches.enter(resource, awaiter);
     TimerSlot timer = new TimerSlot(context.scheduler());

@@ -128,6 +128,7 @@ final class LatchChannel extends RequestDriver implements SessionMember {
     if (state == State.OPEN) {
       state = State.LEAVING;
       stopPolling();
+      cancelUnsent();
       advance(effects);
     }
   }
@@ -145,11 +146,12 @@ final class LatchChannel extends RequestDriver implements SessionMember {
   protected void sendNext(Effects effects) {
     if (state == State.OPEN) {
       user.next().ifPresent(request -> sendRequest(request, effects));
-    } else if (state == State.LEAVING && awaits) {
+    } else if (state == State.LEAVING && awaits && reachedStore()) {
       StoreSession store = session().store();
       send(
-          Call.RELEASE,
-          () -> store.release(resource(), id()),
+          Call.CANCEL,
+          true,
+          sentNanos -> store.release(resource(), id()),
           (answer, next) -> finish(next),
           effects);
     } else if (state == State.LEAVING) {
@@ -165,7 +167,7 @@ final class LatchChannel extends RequestDriver implements SessionMember {
     user.onSending();
     awaits |= request instanceof LatchRequest.Await;
     StoreSession store = session().store();
-    send(Call.REQUEST, () -> store.latch(request), this::onAnswer, effects);
+    send(Call.REQUEST, true, sentNanos -> store.latch(request), this::onAnswer, effects);
   }
 
   private void onAnswer(LatchAnswer answer, Effects effects) {
@@ -185,7 +187,9 @@ final class LatchChannel extends RequestDriver implements SessionMember {
     if (state == State.OPEN) {
       user.onFailure(failure, effects);
     }
-    if (idle() && state != State.OVER) {
+    if (state == State.LEAVING && (!reachedStore() || refusedThroughout())) {
+      finish(effects);
+    } else if (idle() && state != State.OVER) {
       retry();
     }
   }
@@ -197,7 +201,9 @@ final class LatchChannel extends RequestDriver implements SessionMember {
   }
 
   HoldfastException unreachable() {
-    return outage().failure(client.context().store(), resource(), "");
+    return backlogged()
+        ? client.backlog().late(latch.name())
+        : outage().failure(client.context().store(), resource(), "");
   }
 
   // ---- events of the session ---------------------------------------------------------------

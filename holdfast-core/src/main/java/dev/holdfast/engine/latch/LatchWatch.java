@@ -32,6 +32,10 @@ final class LatchWatch implements LatchChannel.User {
   private final LatchChannel channel;
   private final Set<LatchAwaiter> awaiting = new LinkedHashSet<>();
 
+  // Those that no response has applied to yet.
+  private final Set<LatchAwaiter> unanswered = new LinkedHashSet<>();
+  // The round that was open in the last response, which all others await; 0 for none.
+  private long openRound;
   private boolean retired;
   private boolean toAsk;
   private int asked;
@@ -68,6 +72,7 @@ final class LatchWatch implements LatchChannel.User {
           }
           awaiter.enter(asked);
           awaiting.add(awaiter);
+          unanswered.add(awaiter);
           toAsk = true;
           channel.advance(effects);
           return true;
@@ -113,7 +118,7 @@ final class LatchWatch implements LatchChannel.User {
   void withdraw(LatchAwaiter awaiter) {
     channel.step(
         effects -> {
-          if (awaiting.remove(awaiter)) {
+          if (remove(awaiter)) {
             retireIfEmpty(effects);
           }
         });
@@ -125,15 +130,24 @@ final class LatchWatch implements LatchChannel.User {
   }
 
   private void end(LatchAwaiter awaiter, boolean ended, Effects effects) {
-    awaiting.remove(awaiter);
+    remove(awaiter);
     awaiter.end(ended, effects);
     retireIfEmpty(effects);
   }
 
   private void fail(LatchAwaiter awaiter, HoldfastException failure, Effects effects) {
-    awaiting.remove(awaiter);
+    remove(awaiter);
     awaiter.fail(failure, effects);
     retireIfEmpty(effects);
+  }
+
+  private boolean remove(LatchAwaiter awaiter) {
+    boolean present = awaiting.remove(awaiter);
+    if (present) {
+      unanswered.remove(awaiter);
+      client.backlog().remove();
+    }
+    return present;
   }
 
   private void failAll(Predicate<LatchAwaiter> which, HoldfastException failure, Effects effects) {
@@ -178,8 +192,12 @@ final class LatchWatch implements LatchChannel.User {
     if (expected == 0) {
       channel.awaitsNothing();
     }
-    for (LatchAwaiter awaiter : List.copyOf(awaiting)) {
+    // Each arrival causes a response, which must not cost a pass over all earlier waiters.
+    boolean unchanged = expected != 0 && expected == openRound;
+    openRound = expected;
+    for (LatchAwaiter awaiter : List.copyOf(unchanged ? unanswered : awaiting)) {
       if (awaiter.hears(asked)) {
+        unanswered.remove(awaiter);
         judge(awaiter, state, effects);
       }
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.engine.latch;
 
+import dev.holdfast.engine.flow.Backlog;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ResourceId;
 import java.util.ArrayList;
@@ -15,19 +16,32 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Latches {
 
   private final SessionServices client;
+  private final Backlog commandBacklog;
   private final ConcurrentHashMap<ResourceId, LatchWatch> watches = new ConcurrentHashMap<>();
   private final Set<LatchCommand> commands = ConcurrentHashMap.newKeySet();
 
-  /** The latches of a client that uses none yet. */
-  public Latches(SessionServices client) {
+  /** Commands have a backlog of their own, so that waiters cannot crowd out their countdown. */
+  public Latches(SessionServices client, Backlog commandBacklog) {
     this.client = client;
+    this.commandBacklog = commandBacklog;
   }
 
   /** Begins to do something to a latch. */
   public LatchCommand begin(ResourceId latch, LatchOperation operation) {
     LatchCommand command = new LatchCommand(client, latch, operation);
+    if (!commandBacklog.tryAdd()) {
+      command.outcome().completeExceptionally(commandBacklog.full(latch.name()));
+      return command;
+    }
     commands.add(command);
-    var unused = command.over().thenRun(() -> commands.remove(command));
+    var unused =
+        command
+            .over()
+            .thenRun(
+                () -> {
+                  commands.remove(command);
+                  commandBacklog.remove();
+                });
     command.start();
     return command;
   }

@@ -1,5 +1,6 @@
 package dev.holdfast.engine.queue;
 
+import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,9 +38,11 @@ public final class BatchRequest {
 
     private Part() {}
 
-    /** Adds the request to the batch. A retry is sent on its own. */
+    /** Adds the request to the batch, or sends it alone if it has left. */
     CompletionStage<RequestAnswer> submit(ClientSession session, Request request) {
-      return decide(session, request) ? response : session.store().request(request);
+      return decide(session, request)
+          ? response
+          : queue(session, () -> session.store().request(request));
     }
 
     /** Stops the batch from waiting for this request, unless it has been submitted. */
@@ -99,7 +103,14 @@ public final class BatchRequest {
       deliver(List.of(), null);
       return;
     }
-    session.store().requestTogether(requests, allOrNone).whenComplete(this::deliver);
+    queue(session, () -> session.store().requestTogether(requests, allOrNone))
+        .whenComplete(this::deliver);
+  }
+
+  /** The parts have waited their turn among the acquisitions, so their call goes ahead of those. */
+  private static <T> CompletionStage<T> queue(
+      ClientSession session, Supplier<CompletionStage<T>> call) {
+    return session.calls().submit(Priority.BACKGROUND, call);
   }
 
   /** The first that left without having joined; -1 if none did. */

@@ -201,8 +201,10 @@ public final class LocalQueue {
     return call(
         effects -> {
           boolean open = !retired;
-          if (open) {
+          if (open && waiter.joinBacklog(client.backlog())) {
             cores().of(waiter.spec()).admit(waiter, effects);
+          } else if (open) {
+            waiter.fail(client.backlog().full(resource.name()), effects);
           }
           return open;
         });

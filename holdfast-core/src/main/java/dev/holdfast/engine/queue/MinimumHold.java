@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.Scheduler.Timer;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,15 +104,14 @@ public final class MinimumHold {
     effects.add(() -> unguarded.complete(true));
     CompletableFuture<HoldAnswer> call =
         CompletableFuture.allOf(lastCall, unguarded)
-            .thenCompose(
-                ready ->
-                    request
-                        .session()
-                        .store()
-                        .holdAtLeast(request.resource(), request.id(), minimum))
+            .thenCompose(ready -> request.submit(Priority.LEASE, () -> hold(minimum)))
             .thenApply(answer -> answered(answer, minimum));
     lastCall = call.handle((answer, failure) -> true);
     return call;
+  }
+
+  private CompletionStage<HoldAnswer> hold(Duration minimum) {
+    return request.session().store().holdAtLeast(request.resource(), request.id(), minimum);
   }
 
   private HoldAnswer answered(HoldAnswer answer, Duration minimum) {

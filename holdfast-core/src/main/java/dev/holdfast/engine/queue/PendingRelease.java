@@ -2,6 +2,7 @@ package dev.holdfast.engine.queue;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.ReleaseAnswer;
 import java.lang.System.Logger;
@@ -85,14 +86,21 @@ final class PendingRelease {
     return done;
   }
 
-  /** Prepares one attempt to release, which is started outside the mutex. */
+  boolean hasMinimum() {
+    return minimum != null;
+  }
+
+  /**
+   * Prepares one attempt to release, which is started outside the mutex. After a minimum hold, it
+   * queues the release only once that call has ended, so that it never holds a slot while waiting.
+   */
   Supplier<CompletionStage<ReleaseAnswer>> nextCall(Effects effects) {
     calls++;
     if (minimum == null) {
       return this::call;
     }
     CompletableFuture<?> ready = minimum.beforeRelease(effects);
-    return () -> ready.thenCompose(unused -> call());
+    return () -> ready.thenCompose(unused -> request.submit(Priority.LEASE, this::call));
   }
 
   private CompletionStage<ReleaseAnswer> call() {

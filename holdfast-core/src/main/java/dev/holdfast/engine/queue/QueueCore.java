@@ -86,8 +86,12 @@ abstract class QueueCore {
 
   final void fail(Waiter waiter, Effects effects) {
     if (waiter.waiting()) {
+      StoreRequest request = waiting.requestOf(waiter);
+      boolean backlogged = request != null && request.backlogged();
       drop(waiter, effects);
-      waiter.fail(unreachable(), effects);
+      waiter.fail(
+          backlogged ? queue.client().backlog().late(queue.resource().name()) : unreachable(),
+          effects);
     }
   }
 

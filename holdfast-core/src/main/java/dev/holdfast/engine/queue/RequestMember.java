@@ -91,7 +91,8 @@ record RequestMember(StoreRequest request) implements SessionMember {
     RequestState state = request.state();
     long ageNanos = queue().context().time().nanos() - request.recordNanos();
     boolean recordDue =
-        state == RequestState.GRANTED && ageNanos > queue().client().recordTtlNanos() / 4;
+        (state == RequestState.GRANTED || state == RequestState.QUEUED)
+            && ageNanos > queue().client().recordTtlNanos() / 4;
     if (state == RequestState.HELD_BACK || recordDue) {
       queue().step(effects -> request.confirmed(recordDue, effects));
     }

@@ -4,7 +4,7 @@ package dev.holdfast.engine.queue;
 enum RequestState {
   /** No response and no failure yet. */
   REQUESTING,
-  /** The first call failed, so the store may or may not have the request. */
+  /** The first call failed. If it was sent, the store may or may not have the request. */
   IN_DOUBT,
   QUEUED,
   /** Granted while the session was suspect; delivered once a renewal succeeds. */

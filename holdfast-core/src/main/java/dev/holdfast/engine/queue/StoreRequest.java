@@ -3,8 +3,10 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.request.RequestDriver;
+import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.OutageTracker;
 import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.spi.Grant;
@@ -20,7 +22,9 @@ import dev.holdfast.spi.StoreSession;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,28 +35,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreRequest extends RequestDriver {
 
-  /** How the request reaches its grant, which decides when its lease time starts. */
-  private enum Route {
-    UNSENT,
-    DIRECT,
-    THROUGH_QUEUE
-  }
-
   private final LocalQueue queue;
   private final AcquireSpec spec;
   private final boolean boundLater;
   private final HandoffBudget budget = new HandoffBudget();
 
   private volatile RequestState state = RequestState.REQUESTING;
+  // Also written when a call is sent, before the store can respond to it.
   private volatile long recordNanos;
+  private volatile long firstSentNanos;
+  private volatile long lastSentNanos;
   // Created on first use, which for most requests is their release.
   private @Nullable PendingRelease releasing;
 
-  private Route route = Route.UNSENT;
+  // Whether the grant comes through the store's queue, which decides when its lease time starts.
+  private boolean throughQueue;
+  private boolean everGranted;
   private boolean shared;
   private int units;
   private int leases;
-  private long firstSentNanos;
 
   StoreRequest(LocalQueue queue, boolean shared, AcquireSpec spec, boolean boundLater) {
     super(queue.client(), queue.client().nextRequestId());
@@ -143,7 +144,7 @@ final class StoreRequest extends RequestDriver {
 
   /** Whether the lease time may run from the first call. Otherwise {@link #settle} starts it. */
   boolean boundedFromFirstSending() {
-    return leaseTime().isPresent() && route != Route.THROUGH_QUEUE;
+    return leaseTime().isPresent() && !throughQueue;
   }
 
   long firstSentNanos() {
@@ -184,13 +185,14 @@ final class StoreRequest extends RequestDriver {
         int left = units;
         send(
             Call.SHRINK,
-            () -> session().store().shrink(resource(), id(), left),
+            true,
+            sentNanos -> session().store().shrink(resource(), id(), left),
             (answer, next) -> onShrunk(answer, left, next),
             effects);
       }
       case RELEASING -> {
-        if (joined()) {
-          send(Call.RELEASE, releasing().nextCall(effects), this::onReleased, effects);
+        if (reachedStore()) {
+          sendRelease(effects);
         } else {
           finish(ReleaseOutcome.RELEASED, effects);
         }
@@ -201,9 +203,11 @@ final class StoreRequest extends RequestDriver {
 
   @Override
   protected void onFailure(Call call, HoldfastException failure, Effects effects) {
-    if (call == Call.SHRINK && state == RequestState.RELEASING) {
+    if (state == RequestState.RELEASING && (call == Call.SHRINK || !reachedStore())) {
       sendNext(effects);
-    } else if (call == Call.SHRINK || call == Call.RELEASE) {
+    } else if (call == Call.CANCEL && refusedThroughout()) {
+      finish(ReleaseOutcome.RELEASED, effects);
+    } else if (call == Call.SHRINK || call == Call.RELEASE || call == Call.CANCEL) {
       releasing().failed(failure, effects);
       retry();
     } else if (state == RequestState.SHRINKING || state == RequestState.RELEASING) {
@@ -228,28 +232,36 @@ final class StoreRequest extends RequestDriver {
   // ---- acquiring ---------------------------------------------------------------------------
 
   private void sendRequest(Call call, Effects effects) {
-    long sentNanos = client.nanos();
+    boolean first = !reachedStore();
     // Only the first call carries the lease time: see boundedFromFirstSending.
-    Request sent =
-        spec.toRequest(id(), resource(), route == Route.UNSENT ? leaseTime() : Optional.empty());
-    BatchRequest.Part part = spec.part();
-    if (route == Route.UNSENT) {
-      route = Route.DIRECT;
-      firstSentNanos = sentNanos;
-      recordNanos = sentNanos;
-    }
+    Request request = spec.toRequest(id(), resource(), first ? leaseTime() : Optional.empty());
+    BatchRequest.Part part = first ? spec.part() : null;
+    ClientSession session = session();
     send(
         call,
-        () -> part == null ? session().store().request(sent) : part.submit(session(), sent),
-        (answer, next) -> onAnswer(call, answer, sentNanos, next),
+        part == null,
+        sentNanos -> {
+          lastSentNanos = sentNanos;
+          if (first) {
+            firstSentNanos = sentNanos;
+            recordNanos = sentNanos;
+          }
+          return part == null ? session.store().request(request) : part.submit(session, request);
+        },
+        (answer, next) -> onAnswer(call, answer, next),
         effects);
   }
 
-  private void onAnswer(Call call, RequestAnswer answer, long sentNanos, Effects effects) {
-    recordNanos = sentNanos;
+  private void onAnswer(Call call, RequestAnswer answer, Effects effects) {
+    recordNanos = lastSentNanos;
     if (answer instanceof RequestAnswer.Gone) {
       sessionGone(effects);
       return;
+    }
+    if (state == RequestState.QUEUED && !(answer instanceof RequestAnswer.Queued)) {
+      // No notification came first, so the next waiter may have missed one too.
+      ClientSession session = session();
+      effects.add(() -> session.pollOldest(resource()));
     }
     if (answer instanceof RequestAnswer.Granted granted) {
       if (state.waits()) {
@@ -280,7 +292,7 @@ final class StoreRequest extends RequestDriver {
   private void queued(RequestAnswer.Queued answer, Effects effects) {
     if (state.waits()) {
       state = RequestState.QUEUED;
-      route = Route.THROUGH_QUEUE;
+      throughQueue = true;
       session().watch(new RequestMember(this), answer.checkAgainIn());
       core().onQueued(this, effects);
     }
@@ -289,9 +301,11 @@ final class StoreRequest extends RequestDriver {
   /** The store pushed a grant, possibly ahead of the response to the call in flight. */
   void pushed(Grant grant, Effects effects) {
     if (state.active()) {
-      resetBackoff();
-      outage().reset();
-      route = Route.THROUGH_QUEUE;
+      answered();
+      throughQueue = true;
+      if (state.waits()) {
+        cancelUnsent();
+      }
       granted(grant, effects);
     }
   }
@@ -300,6 +314,7 @@ final class StoreRequest extends RequestDriver {
     long nowNanos = client.nanos();
     if (state.waits()) {
       budget.begin(grant, nowNanos);
+      everGranted = true;
       stopPolling();
       // Set first, so that a concurrent renewal sees it and delivers the grant.
       state = RequestState.HELD_BACK;
@@ -323,13 +338,21 @@ final class StoreRequest extends RequestDriver {
     }
     if (state == RequestState.GRANTED && recordDue && idle()) {
       sendRequest(Call.REFRESH, effects);
+    } else if (state == RequestState.QUEUED && recordDue) {
+      // Most waiters are not polled, and a grant is only as valid as its record.
+      advance(effects);
     }
   }
 
   /** Starts the lease time in the store. Not retried: the lease's own timer enforces it too. */
   void settle(Duration leaseTime, Effects effects) {
     StoreSession store = session().store();
-    effects.add(() -> store.settle(resource(), id(), leaseTime).thenAccept(this::onSettled));
+    effects.add(
+        () -> {
+          var unused =
+              submit(Priority.LEASE, () -> store.settle(resource(), id(), leaseTime))
+                  .thenAccept(this::onSettled);
+        });
   }
 
   private void onSettled(SettleAnswer answer) {
@@ -350,8 +373,21 @@ final class StoreRequest extends RequestDriver {
     if (state.active()) {
       state = RequestState.RELEASING;
       stopPolling();
+      cancelUnsent();
       advance(effects);
     }
+  }
+
+  private void sendRelease(Effects effects) {
+    Call call = everGranted ? Call.RELEASE : Call.CANCEL;
+    boolean direct = !releasing().hasMinimum();
+    var release = releasing().nextCall(effects);
+    send(call, direct, sentNanos -> release.get(), this::onReleased, effects);
+  }
+
+  /** Queues a call that is not part of the request's own sequence. Needs no mutex. */
+  <T> CompletableFuture<T> submit(Priority priority, Supplier<CompletionStage<T>> call) {
+    return flow().calls().submit(priority, call);
   }
 
   /** Whether the release may be left to the end of the session. */
@@ -391,6 +427,7 @@ final class StoreRequest extends RequestDriver {
     }
     units = left;
     state = RequestState.SHRINKING;
+    cancelUnsent();
     advance(effects);
     return releasing().beginPartial(left);
   }

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.engine.flow.Backlog;
 import dev.holdfast.engine.request.Effects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
@@ -53,6 +54,9 @@ public final class Waiter {
 
   // Written under the queue's mutex while it waits; read after. Null if nothing was withdrawn.
   private @Nullable CompletableFuture<?> withdrawal;
+
+  // Guarded by the queue: the backlog in which it counts while it waits.
+  private @Nullable Backlog backlog;
 
   private Waiter(AcquireSpec spec, @Nullable Thread parked, @Nullable Runnable onDone) {
     this.spec = spec;
@@ -147,11 +151,26 @@ public final class Waiter {
     end(State.FAILED, effects);
   }
 
+  /** False if the backlog is full. */
+  boolean joinBacklog(Backlog pending) {
+    backlog = pending.tryAdd() ? pending : null;
+    return backlog != null;
+  }
+
+  private void leaveBacklog() {
+    if (backlog != null) {
+      backlog.remove();
+      backlog = null;
+    }
+  }
+
   void withdraw() {
+    leaveBacklog();
     state = State.WITHDRAWN;
   }
 
   private void end(State ended, Effects effects) {
+    leaveBacklog();
     state = ended;
     if (parked != null && parked != Thread.currentThread()) {
       effects.add(() -> LockSupport.unpark(parked));

@@ -2,6 +2,12 @@ package dev.holdfast.engine.request;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LossReason;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.engine.flow.CallQueue;
+import dev.holdfast.engine.flow.NotSentException;
+import dev.holdfast.engine.flow.Priority;
+import dev.holdfast.engine.flow.QueuedCall;
+import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.Jitter;
@@ -10,35 +16,56 @@ import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.StoreSession;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the calls of one request id, for locks, semaphores and latches alike. At most one call is
  * in flight, so calls cannot overtake each other. Calls are idempotent, so a failed one is retried:
- * after a backoff, or on the next connection.
+ * after a backoff, or on the next connection. A call counts as in flight while it waits in the
+ * shard's {@link CallQueue}.
  *
  * <p>Mutable fields are guarded by the mutex that {@link #step} takes.
  */
 public abstract class RequestDriver {
 
-  private static final long RETRY_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final int RETRY_DOUBLINGS_MAX = 5;
-
-  /** The kinds of call. A refresh repeats a granted request to extend its record. */
+  /** The kinds of call. */
   public enum Call {
-    NONE,
-    OPEN_SESSION,
-    REQUEST,
-    REFRESH,
-    SHRINK,
-    RELEASE
+    NONE(Priority.REQUEST),
+    OPEN_SESSION(Priority.REQUEST),
+    REQUEST(Priority.REQUEST),
+    /** Repeats a granted request to extend its record. */
+    REFRESH(Priority.BACKGROUND),
+    SHRINK(Priority.LEASE),
+    RELEASE(Priority.LEASE),
+    /** Releases a request that no caller was granted. */
+    CANCEL(Priority.BACKGROUND);
+
+    private final Priority priority;
+
+    Call(Priority priority) {
+      this.priority = priority;
+    }
   }
+
+  /** What the store knows of the request in this session. */
+  private enum Reach {
+    NOT_SENT,
+    /** Every call was refused. */
+    REFUSED,
+    IN_DOUBT,
+    ANSWERED
+  }
+
+  /** Failures after which a request that was only ever refused is forgotten. */
+  private static final int REFUSALS_MAX = 10;
 
   protected final SessionServices client;
   private final RequestId id;
@@ -46,6 +73,8 @@ public abstract class RequestDriver {
   // Also read without the mutex, by lease checks.
   private volatile @Nullable ClientSession session;
   private Call inFlight = Call.NONE;
+  private @Nullable QueuedCall<?> queued;
+  private Reach reach = Reach.NOT_SENT;
   // Incremented to discard the response to the call in flight.
   private int generation;
   private int failures;
@@ -88,6 +117,25 @@ public abstract class RequestDriver {
     return failures > 0 || (joined() && !session().attached());
   }
 
+  /** Whether a call that has ended may have left a trace in the store. */
+  protected final boolean reachedStore() {
+    return reach != Reach.NOT_SENT;
+  }
+
+  /** Whether the store refuses even to release a request that it never accepted. */
+  protected final boolean refusedThroughout() {
+    return reach == Reach.REFUSED && failures >= REFUSALS_MAX;
+  }
+
+  /** Whether its first call is still waiting behind others, although the store responds. */
+  public final boolean backlogged() {
+    return queued != null && !reachedStore() && !failing() && flow().calls().isQueued(queued);
+  }
+
+  protected final ShardFlow flow() {
+    return client.flow(resource());
+  }
+
   /** Sends the next call, unless one is in flight. */
   public final void advance(Effects effects) {
     if (idle()) {
@@ -100,7 +148,12 @@ public abstract class RequestDriver {
   }
 
   protected final void openSession(Effects effects) {
-    send(Call.OPEN_SESSION, () -> client.session(resource()), this::join, effects);
+    // Not queued: all requests share one opening.
+    var completion = this.<ClientSession>begin(Call.OPEN_SESSION, this::join);
+    effects.add(
+        () -> {
+          var unused = client.session(resource()).whenComplete(completion);
+        });
   }
 
   private void join(ClientSession opened, Effects effects) {
@@ -116,17 +169,57 @@ public abstract class RequestDriver {
     }
   }
 
-  /** Starts a call outside the mutex, and handles its outcome under it. */
+  /**
+   * Queues a call outside the mutex, and handles its outcome under it.
+   *
+   * @param usesSlot false if {@code start} queues the real call itself
+   * @param start receives the time of sending
+   */
   protected final <T> void send(
       Call call,
-      Supplier<CompletionStage<T>> start,
+      boolean usesSlot,
+      LongFunction<CompletionStage<T>> start,
       BiConsumer<T, Effects> onResponse,
       Effects effects) {
+    ShardFlow flow = flow();
+    StoreSession store = session().store();
+    LongFunction<CompletionStage<T>> checked =
+        reachedStore() ? start : sentNanos -> startFirst(flow, store, start, sentNanos);
+    QueuedCall<T> next =
+        new QueuedCall<>(call.priority, usesSlot, checked, begin(call, onResponse));
+    queued = next;
+    effects.add(() -> flow.calls().submit(next));
+  }
+
+  /** During an outage, a request that is held back needs no release when its caller gives up. */
+  private <T> CompletionStage<T> startFirst(
+      ShardFlow flow, StoreSession store, LongFunction<CompletionStage<T>> start, long sentNanos) {
+    Optional<HoldfastException> failure =
+        store.unavailable(resource().name()).or(flow.inDoubt()::refusal);
+    return failure.isPresent()
+        ? CompletableFuture.failedFuture(new NotSentException(failure.get()))
+        : start.apply(sentNanos);
+  }
+
+  private <T> BiConsumer<@Nullable T, @Nullable Throwable> begin(
+      Call call, BiConsumer<T, Effects> onResponse) {
     inFlight = call;
     int sentIn = generation;
-    BiConsumer<@Nullable T, @Nullable Throwable> completion =
-        (response, failure) -> step(next -> complete(sentIn, response, failure, onResponse, next));
-    effects.add(() -> start.get().whenComplete(completion));
+    return (response, failure) ->
+        step(next -> complete(sentIn, response, failure, onResponse, next));
+  }
+
+  /** Drops the call in flight if it has not been sent, because it is no longer needed. */
+  protected final void cancelUnsent() {
+    if (inFlight == Call.OPEN_SESSION || (queued != null && flow().calls().cancel(queued))) {
+      discardCall();
+    }
+  }
+
+  private void discardCall() {
+    inFlight = Call.NONE;
+    queued = null;
+    generation++;
   }
 
   private <T> void complete(
@@ -140,16 +233,45 @@ public abstract class RequestDriver {
     }
     Call call = inFlight;
     inFlight = Call.NONE;
+    queued = null;
     if (response == null) {
       failures++;
-      onFailure(call, Failures.of(failure, client.store()), effects);
+      onFailure(call, failed(call, failure), effects);
       return;
     }
     if (call != Call.OPEN_SESSION) {
-      resetBackoff();
-      outage().reset();
+      answered();
     }
     onResponse.accept(response, effects);
+  }
+
+  /** Records what a failed call may have done. */
+  private HoldfastException failed(Call call, @Nullable Throwable thrown) {
+    if (thrown instanceof NotSentException) {
+      return Failures.of(thrown.getCause(), client.store());
+    }
+    HoldfastException failure = Failures.of(thrown, client.store());
+    if (call != Call.OPEN_SESSION && (reach == Reach.NOT_SENT || reach == Reach.REFUSED)) {
+      reach = failure instanceof StoreRefusedException ? Reach.REFUSED : Reach.IN_DOUBT;
+      if (reach == Reach.IN_DOUBT) {
+        flow().inDoubt().add(failure);
+      }
+    }
+    return failure;
+  }
+
+  /** The store has responded, or pushed an event about the request. */
+  protected final void answered() {
+    setReach(Reach.ANSWERED);
+    resetBackoff();
+    outage().reset();
+  }
+
+  private void setReach(Reach next) {
+    if (reach == Reach.IN_DOUBT) {
+      flow().inDoubt().remove();
+    }
+    reach = next;
   }
 
   protected final void resetBackoff() {
@@ -159,9 +281,12 @@ public abstract class RequestDriver {
   /** Advances after a jittered exponential backoff. While disconnected, the reconnect does. */
   protected final void retry() {
     if (!joined() || session().attached()) {
-      long half = (RETRY_NANOS_MIN << Math.min(RETRY_DOUBLINGS_MAX, failures)) / 2;
-      long delay = half + Jitter.below(half + 1, client.nanos(), id);
-      var unused = client.context().scheduler().schedule(() -> step(this::advance), delay);
+      flow()
+          .retries()
+          .add(
+              failures,
+              bound -> Jitter.below(bound, client.nanos(), id),
+              () -> step(this::advance));
     }
   }
 
@@ -179,8 +304,9 @@ public abstract class RequestDriver {
 
   /** Stops receiving session events, and discards the response to any call in flight. */
   protected final void leaveSession() {
-    inFlight = Call.NONE;
-    generation++;
+    cancelUnsent();
+    discardCall();
+    setReach(Reach.NOT_SENT);
     if (joined()) {
       session().leave(id);
     }

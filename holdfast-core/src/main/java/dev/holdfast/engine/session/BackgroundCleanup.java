@@ -1,5 +1,7 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.engine.flow.CallQueue;
+import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener.Known;
@@ -10,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Best-effort calls. After a failure the store repeats its notification, or the session expires.
@@ -20,11 +23,13 @@ final class BackgroundCleanup {
   private static final Logger LOGGER = System.getLogger(BackgroundCleanup.class.getName());
 
   private final StoreSession store;
+  private final CallQueue calls;
   // The finished requests that are being released: one call about a request at a time.
   private final Set<RequestId> returning = ConcurrentHashMap.newKeySet();
 
-  BackgroundCleanup(StoreSession store) {
+  BackgroundCleanup(StoreSession store, CallQueue calls) {
     this.store = store;
+    this.calls = calls;
   }
 
   /** Releases what was granted to a request that is finished, unless that is under way. */
@@ -41,38 +46,53 @@ final class BackgroundCleanup {
     if (!returning.add(id)) {
       return;
     }
-    store
-        .release(resource, id)
-        .whenComplete(
-            (answer, failure) -> {
-              returning.remove(id);
-              if (failure == null) {
-                afterwards.run();
-              } else {
-                LOGGER.log(Level.DEBUG, "Releasing the orphaned grant " + id + " failed", failure);
-              }
-            });
+    var unused =
+        calls
+            .submit(Priority.BACKGROUND, () -> store.release(resource, id))
+            .whenComplete(
+                (answer, failure) -> {
+                  returning.remove(id);
+                  if (failure == null) {
+                    afterwards.run();
+                  } else {
+                    LOGGER.log(
+                        Level.DEBUG, "Releasing the orphaned grant " + id + " failed", failure);
+                  }
+                });
   }
 
   /** Says that what was revoked is given up. */
   void acknowledge(RequestId id) {
-    store
-        .acknowledge(id)
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Acknowledging that " + id + " is over failed", failure);
-              }
-            });
+    var unused =
+        calls
+            .submit(Priority.BACKGROUND, () -> store.acknowledge(id))
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure != null) {
+                    LOGGER.log(
+                        Level.DEBUG, "Acknowledging that " + id + " is over failed", failure);
+                  }
+                });
   }
 
-  /** Ends the session; completes with whether the store has confirmed. */
+  /** Ends a lost session at once. */
+  void discard() {
+    var unused = confirmed(store.close());
+  }
+
+  /** Ends a closing client's session; completes with whether the store has confirmed. */
   CompletableFuture<Boolean> close() {
-    return confirmed(store.close());
+    return afterReleases(store::close);
   }
 
   CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
-    return confirmed(store.closeHolding(unreleased));
+    return afterReleases(() -> store.closeHolding(unreleased));
+  }
+
+  /** The queued releases go first, so that their waiters are notified. */
+  private CompletableFuture<Boolean> afterReleases(Supplier<CompletionStage<Void>> close) {
+    calls.removeBound();
+    return confirmed(calls.submit(Priority.BACKGROUND, close));
   }
 
   private CompletableFuture<Boolean> confirmed(CompletionStage<Void> closing) {

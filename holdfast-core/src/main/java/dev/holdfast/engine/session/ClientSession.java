@@ -2,6 +2,7 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.ClientStatus;
 import dev.holdfast.LossReason;
+import dev.holdfast.engine.flow.CallQueue;
 import dev.holdfast.engine.session.SessionMember.DetectedBy;
 import dev.holdfast.engine.session.SessionMember.Phase;
 import dev.holdfast.engine.time.TimerSlot;
@@ -59,6 +60,7 @@ public final class ClientSession implements SessionListener {
 
   private final EngineContext context;
   private final StoreSession store;
+  private final CallQueue calls;
   private final BackgroundCleanup cleanup;
   private final LeaseClock clock;
   private final Renewal renewal;
@@ -77,12 +79,14 @@ public final class ClientSession implements SessionListener {
   private ClientSession(
       EngineContext context,
       StoreSession store,
+      CallQueue calls,
       long sentNanos,
       long sentWallMillis,
       Consumer<ClientSession> onEnd) {
     this.context = context;
     this.store = store;
-    this.cleanup = new BackgroundCleanup(store);
+    this.calls = calls;
+    this.cleanup = new BackgroundCleanup(store, calls);
     this.onEnd = onEnd;
     this.clock = new LeaseClock(context.time(), store.ttl(), sentNanos, sentWallMillis);
     this.poller = new WaiterPoller(context, store.ttl());
@@ -112,7 +116,11 @@ public final class ClientSession implements SessionListener {
    * @param onEnd called once when the session has ended, before its members are told
    */
   static CompletableFuture<ClientSession> open(
-      EngineContext context, int shard, Duration ttl, Consumer<ClientSession> onEnd) {
+      EngineContext context,
+      int shard,
+      Duration ttl,
+      CallQueue calls,
+      Consumer<ClientSession> onEnd) {
     long sentNanos = context.time().nanos();
     long sentWallMillis = context.time().wallMillis();
     EarlyEvents events = new EarlyEvents();
@@ -122,7 +130,7 @@ public final class ClientSession implements SessionListener {
         .thenApply(
             opened -> {
               ClientSession session =
-                  new ClientSession(context, opened, sentNanos, sentWallMillis, onEnd);
+                  new ClientSession(context, opened, calls, sentNanos, sentWallMillis, onEnd);
               session.renewal.start();
               session.watchExpiry();
               events.deliverTo(session);
@@ -134,6 +142,11 @@ public final class ClientSession implements SessionListener {
   /** The store's side of the session. */
   public StoreSession store() {
     return store;
+  }
+
+  /** The queue through which calls reach {@link #store}. */
+  public CallQueue calls() {
+    return calls;
   }
 
   /** The time to live that the store granted. */
@@ -222,6 +235,15 @@ public final class ClientSession implements SessionListener {
     poller.watch(member, checkAgainIn);
   }
 
+  /** Polls the longest waiter for a resource now, if there is one. */
+  public void pollOldest(ResourceId resource) {
+    SessionMember oldest = poller.oldest(resource);
+    if (oldest != null) {
+      // On the timer, because a store that responds at once would make this recursive.
+      var unused = context.scheduler().schedule(oldest::poll, 0);
+    }
+  }
+
   /** A member waits no more. */
   public void unwatch(RequestId id) {
     poller.forget(id);
@@ -243,7 +265,7 @@ public final class ClientSession implements SessionListener {
     context.callbacks().tell(listener -> listener.onSessionLost(reason));
     members.notifyLost(reason);
     // If it still lives in the store, nobody must wait for its TTL. A failure is logged there.
-    var unused = cleanup.close();
+    cleanup.discard();
   }
 
   /**

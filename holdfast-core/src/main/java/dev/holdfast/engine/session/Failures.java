@@ -2,6 +2,7 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.CapacityExceededException;
 import dev.holdfast.ClientClosedException;
+import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.CountDownUnknownException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LatchLostException;
@@ -45,6 +46,9 @@ public final class Failures {
     String store = failure.store();
     if (failure instanceof StoreRefusedException) {
       return new StoreRefusedException(message, name, store, failure);
+    }
+    if (failure instanceof ClientOverloadedException) {
+      return new ClientOverloadedException(message, name, store, failure);
     }
     if (failure instanceof ClientClosedException) {
       return new ClientClosedException(message, name, store, failure);

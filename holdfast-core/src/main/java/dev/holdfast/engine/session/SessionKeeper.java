@@ -2,6 +2,7 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.ClientStatus;
+import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,6 +20,7 @@ public final class SessionKeeper {
   private final EngineContext context;
   private final int shard;
   private final Duration ttl;
+  private final ShardFlow flow;
 
   private final ReentrantLock mutex = new ReentrantLock();
   // Written under mutex; read without it on the fast path.
@@ -31,6 +33,12 @@ public final class SessionKeeper {
     this.context = context;
     this.shard = shard;
     this.ttl = ttl;
+    this.flow =
+        new ShardFlow(context.time(), context.scheduler(), context.store().commandTimeout(), ttl);
+  }
+
+  public ShardFlow flow() {
+    return flow;
   }
 
   /**
@@ -62,7 +70,7 @@ public final class SessionKeeper {
       mutex.unlock();
     }
     var unused =
-        ClientSession.open(context, shard, ttl, ended -> forget(opening))
+        ClientSession.open(context, shard, ttl, flow.calls(), ended -> forget(opening))
             .whenComplete(
                 (session, failure) -> {
                   if (failure != null) {

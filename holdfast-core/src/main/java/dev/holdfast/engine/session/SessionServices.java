@@ -2,6 +2,8 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.HoldfastException;
+import dev.holdfast.engine.flow.Backlog;
+import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
@@ -16,6 +18,12 @@ public interface SessionServices {
 
   /** The live session of the resource's shard, opened on demand. */
   CompletableFuture<ClientSession> session(ResourceId resource);
+
+  /** The flow control of the resource's shard. */
+  ShardFlow flow(ResourceId resource);
+
+  /** The pending acquisitions and latch waits. */
+  Backlog backlog();
 
   /** The requested TTL; a store may grant a different one. */
   Duration sessionTtl();

@@ -1,22 +1,27 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.engine.flow.Slices;
 import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Polls queued requests, because a notification can be lost and a dead holder is only detected by
- * the next request.
+ * Polls the queues in which a session waits, because a notification can be lost and a dead holder
+ * is only detected by the next request.
  *
- * <p>A request is due when the first holder could expire, or after a third of the TTL less up to 20
- * % jitter. Requests due within a thirtieth of the TTL are polled together, on one timer.
- * Thread-safe.
+ * <p>The cost does not grow with the number of waiters: a poll repeats the oldest request, and one
+ * of the others in turn, because after a retry the store may have them in another order. A queue is
+ * due when the first holder could expire, or after a third of the TTL less up to 20 % jitter.
+ * Queues due within a thirtieth of the TTL are polled together, on one timer. Thread-safe.
  */
 final class WaiterPoller {
 
@@ -24,16 +29,44 @@ final class WaiterPoller {
 
   private final EngineContext context;
   private final long intervalNanosMax;
-  private final Map<RequestId, Due> due = new ConcurrentHashMap<>();
-
   private final ReentrantLock mutex = new ReentrantLock();
   private final TimerSlot timer;
 
+  // Guarded by mutex, as are the fields of their elements.
+  private final Map<RequestId, Entry> entries = new HashMap<>();
+  private final Map<ResourceId, Queue> queues = new HashMap<>();
+  private final TreeSet<Queue> schedule = new TreeSet<>(WaiterPoller::byDueTime);
+  private long queuesCreated;
   // Guarded by mutex: whether the timer is set, and for when.
   private boolean armed;
   private long timerNanos;
 
-  private record Due(SessionMember member, long atNanos) {}
+  /** A waiter, in a ring with the others of its queue. Guarded by the poller's mutex. */
+  private static final class Entry {
+    final SessionMember member;
+    Entry previous = this;
+    Entry next = this;
+
+    Entry(SessionMember member) {
+      this.member = member;
+    }
+  }
+
+  /** The session's waiters for one resource. Guarded by the poller's mutex. */
+  private static final class Queue {
+    final long number;
+    Entry oldest;
+    Entry lastPolled;
+    long dueNanos;
+    // Whether the due time only covers a poll that gets no response.
+    boolean provisional = true;
+
+    Queue(long number, Entry first) {
+      this.number = number;
+      this.oldest = first;
+      this.lastPolled = first;
+    }
+  }
 
   WaiterPoller(EngineContext context, Duration ttl) {
     this.context = context;
@@ -41,67 +74,139 @@ final class WaiterPoller {
     this.intervalNanosMax = ttl.toNanos() / 3;
   }
 
+  private static int byDueTime(Queue a, Queue b) {
+    return a.dueNanos == b.dueNanos
+        ? Long.compare(a.number, b.number)
+        : Long.signum(a.dueNanos - b.dueNanos);
+  }
+
   /** Schedules a poll, using the delay that the store suggests. */
   void watch(SessionMember member, Duration checkAgainIn) {
     long wanted =
         checkAgainIn.compareTo(Duration.ofDays(1)) > 0 ? Long.MAX_VALUE : checkAgainIn.toNanos();
     long interval = Math.max(INTERVAL_NANOS_MIN, Math.min(intervalNanosMax, wanted));
-    long jittered = interval;
+    long nowNanos = context.time().nanos();
     if (interval == intervalNanosMax) {
       // A holder's own end is worth waiting for exactly; only the idle interval is spread.
-      jittered = interval - Jitter.below(interval / 5 + 1, context.time().nanos(), member.id());
+      interval -= Jitter.below(interval / 5 + 1, nowNanos, member.id());
     }
-    long atNanos = context.time().nanos() + jittered;
-    due.put(member.id(), new Due(member, atNanos));
-    arm(atNanos);
+    long dueNanos = nowNanos + interval;
+    mutex.lock();
+    try {
+      Queue queue = add(member);
+      if (queue.provisional || dueNanos - queue.dueNanos < 0) {
+        reschedule(queue, dueNanos, false);
+        arm(nowNanos);
+      }
+    } finally {
+      mutex.unlock();
+    }
   }
 
-  /** The member waits no more. */
+  private Queue add(SessionMember member) {
+    Queue queue = queues.get(member.resource());
+    if (queue != null && entries.containsKey(member.id())) {
+      return queue;
+    }
+    Entry entry = new Entry(member);
+    entries.put(member.id(), entry);
+    if (queue == null) {
+      queue = new Queue(queuesCreated++, entry);
+      queues.put(member.resource(), queue);
+    } else {
+      entry.next = queue.oldest;
+      entry.previous = queue.oldest.previous;
+      entry.previous.next = entry;
+      entry.next.previous = entry;
+    }
+    return queue;
+  }
+
+  /** The member no longer waits. */
   void forget(RequestId id) {
-    due.remove(id);
+    mutex.lock();
+    try {
+      Entry entry = entries.remove(id);
+      Queue queue = entry == null ? null : queues.get(entry.member.resource());
+      if (entry == null || queue == null) {
+        return;
+      }
+      if (entry.next == entry) {
+        queues.remove(entry.member.resource());
+        schedule.remove(queue);
+      }
+      entry.previous.next = entry.next;
+      entry.next.previous = entry.previous;
+      if (queue.oldest == entry) {
+        queue.oldest = entry.next;
+      }
+      if (queue.lastPolled == entry) {
+        queue.lastPolled = entry.previous;
+      }
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** The waiter to poll after another one has learned of its outcome by a poll. */
+  @Nullable SessionMember oldest(ResourceId resource) {
+    mutex.lock();
+    try {
+      Queue queue = queues.get(resource);
+      return queue == null ? null : queue.oldest.member;
+    } finally {
+      mutex.unlock();
+    }
   }
 
   void end() {
     timer.close();
-    due.clear();
-  }
-
-  private void arm(long atNanos) {
     mutex.lock();
     try {
-      if (!armed || atNanos - timerNanos < 0) {
-        armed = true;
-        timerNanos = atNanos;
-        timer.schedule(this::tick, atNanos - context.time().nanos());
-      }
+      entries.clear();
+      queues.clear();
+      schedule.clear();
     } finally {
       mutex.unlock();
+    }
+  }
+
+  private void reschedule(Queue queue, long dueNanos, boolean provisional) {
+    schedule.remove(queue);
+    queue.dueNanos = dueNanos;
+    queue.provisional = provisional;
+    schedule.add(queue);
+  }
+
+  private void arm(long nowNanos) {
+    if (!schedule.isEmpty() && (!armed || schedule.first().dueNanos - timerNanos < 0)) {
+      armed = true;
+      timerNanos = schedule.first().dueNanos;
+      timer.schedule(this::tick, timerNanos - nowNanos);
     }
   }
 
   private void tick() {
+    List<Runnable> polls = new ArrayList<>();
     mutex.lock();
     try {
       armed = false;
+      long nowNanos = context.time().nanos();
+      long horizonNanos = nowNanos + intervalNanosMax / 10;
+      while (!schedule.isEmpty() && schedule.first().dueNanos - horizonNanos <= 0) {
+        Queue queue = schedule.first();
+        polls.add(queue.oldest.member::poll);
+        Entry other = queue.lastPolled.next == queue.oldest ? queue.oldest : queue.lastPolled;
+        queue.lastPolled = other.next;
+        if (queue.lastPolled != queue.oldest) {
+          polls.add(queue.lastPolled.member::poll);
+        }
+        reschedule(queue, nowNanos + intervalNanosMax, true);
+      }
+      arm(nowNanos);
     } finally {
       mutex.unlock();
     }
-    long horizonNanos = context.time().nanos() + intervalNanosMax / 10;
-    List<SessionMember> members = new ArrayList<>();
-    Due next = null;
-    for (Due entry : due.values()) {
-      if (entry.atNanos() - horizonNanos <= 0) {
-        members.add(entry.member());
-      } else if (next == null || entry.atNanos() - next.atNanos() < 0) {
-        next = entry;
-      }
-    }
-    if (next != null) {
-      arm(next.atNanos());
-    }
-    for (SessionMember member : members) {
-      due.remove(member.id());
-      member.poll();
-    }
+    Slices.run(polls, context.scheduler());
   }
 }

@@ -2,9 +2,13 @@ package dev.holdfast.engine.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.flow.Backlog;
+import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.ClientSession;
@@ -248,6 +252,10 @@ class StoreRequestTest {
           fail backoff ok                     | IN_DOUBT   | open request
           cancel ok                           | DONE       | ''
           cancel fail backoff                 | DONE       | ''
+          cancel                              | DONE       | ''
+          down ok cancel                      | DONE       | ''
+          down ok up backoff                  | IN_DOUBT   | request
+          ok fail down backoff                | IN_DOUBT   | request request
           ok ok                               | GRANTED    | request
           ok refused                          | DONE       | request
           ok gone                             | DONE       | request open
@@ -316,6 +324,8 @@ class StoreRequestTest {
       case "suspend" -> time.suspend(TTL);
       case "push" -> store.listener.onGrant(request.id(), lock, new Grant(7, false));
       case "poll" -> store.listener.onRefused(request.id());
+      case "down" -> store.down = true;
+      case "up" -> store.down = false;
       case "detach" -> store.listener.onDetached();
       case "attach" -> store.listener.onAttached(time.nanos(), false, Set.of());
       case "missing" -> store.listener.onMissing(Set.of(request.id()));
@@ -332,6 +342,7 @@ class StoreRequestTest {
 
   private final class Home implements QueueServices {
 
+    private final Backlog backlog = new Backlog(100, "");
     private final AtomicLong ids = new AtomicLong();
 
     @Override
@@ -342,6 +353,16 @@ class StoreRequestTest {
     @Override
     public CompletableFuture<ClientSession> session(ResourceId resource) {
       return keeper.session();
+    }
+
+    @Override
+    public ShardFlow flow(ResourceId resource) {
+      return keeper.flow();
+    }
+
+    @Override
+    public Backlog backlog() {
+      return backlog;
     }
 
     @Override
@@ -397,6 +418,7 @@ class StoreRequestTest {
     private volatile RequestAnswer answer = GRANT;
     private final List<String> calls = new ArrayList<>();
     private boolean manual;
+    private boolean down;
     private CompletableFuture<RenewAnswer> renewal = done(RenewAnswer.RENEWED);
     private Duration renewalLag = Duration.ZERO;
     private SessionListener listener;
@@ -412,6 +434,12 @@ class StoreRequestTest {
       usual = response;
       inFlight = new CompletableFuture<>();
       return (CompletionStage<T>) inFlight;
+    }
+
+    @Override
+    public Optional<HoldfastException> unavailable(String name) {
+      return Optional.<HoldfastException>of(new StoreUnavailableException("down", name, "", null))
+          .filter(failure -> down);
     }
 
     private static <T> CompletableFuture<T> done(T value) {

@@ -3,6 +3,8 @@ package dev.holdfast.engine.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,6 +70,20 @@ class WaiterPollerTest {
   }
 
   @Test
+  void waitersOfOneQueue_costTwoPolls_theOldestAndTheOthersInTurn() {
+    List.of("k:a", "k:b", "k:c", "k:d").forEach(name -> check.watch(new Waiting(name), TTL));
+    time.pass(Duration.ofSeconds(40));
+    assertThat(asked).containsExactly("k:a", "k:b", "k:a", "k:c", "k:a", "k:d", "k:a", "k:b");
+    asked.clear();
+
+    check.forget(new RequestId("k:a"));
+    check.forget(new RequestId("k:c"));
+    time.pass(Duration.ofSeconds(10));
+
+    assertThat(asked).containsExactly("k:b", "k:d");
+  }
+
+  @Test
   void forgotten_isNotAskedAbout() {
     check.watch(new Waiting("a"), Duration.ofSeconds(1));
     check.forget(new RequestId("a"));
@@ -94,6 +110,11 @@ class WaiterPollerTest {
     Waiting(String name) {
       super(name);
       this.name = name;
+    }
+
+    @Override
+    public ResourceId resource() {
+      return new ResourceId(ResourceKind.LOCK, name.split(":", -1)[0]);
     }
 
     @Override

@@ -120,6 +120,11 @@ final class Lane {
     return why == null || failure instanceof RedisCommandExecutionException ? failure : why;
   }
 
+  /** The number of replies so far. */
+  long replies() {
+    return watch.replies();
+  }
+
   /** Whether it was ended. */
   boolean isDown() {
     return down.get() != null;

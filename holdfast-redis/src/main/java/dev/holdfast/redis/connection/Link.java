@@ -437,6 +437,11 @@ public final class Link implements ScriptRunner {
     detours.forEach(other -> other.fail(why));
   }
 
+  /** The number of replies on its connection so far. While it grows, the server is alive. */
+  public long replies() {
+    return wire.replies();
+  }
+
   @Override
   public String toString() {
     return "link " + epoch + " to " + wire.server();

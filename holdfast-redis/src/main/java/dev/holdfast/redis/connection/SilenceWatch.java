@@ -3,26 +3,24 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Notices that a server has stopped answering, without a timer for every command.
  *
- * <p>A server answers in the order of the commands. So it is enough to count: nine times per
- * time-out the number of commands sent so far is noted, and when the number of answers has not
- * reached the note before the last eight, a command has waited for at least eight ninths of the
- * time-out, and not longer than the whole. An idle connection has no timer.
+ * <p>A server replies in the order of the commands, so a connection that delivers any reply is
+ * alive, however long its backlog is. Nine times per timeout the counts are compared. The server is
+ * silent when eight checks in a row find a command pending and no new reply. An idle connection has
+ * no timer.
  *
- * <p>When a look comes late, this process was paused, and the answers may lie here unread: then the
- * notes are begun anew.
+ * <p>When a check is late, this process was paused and replies may be unread, so counting restarts.
  *
- * <p>The notes belong to the scheduler's thread; the counters are atomic.
+ * <p>The counters are atomic; the other fields are confined to the scheduler's thread.
  */
 final class SilenceWatch {
 
-  private static final int NOTES = 8;
+  private static final int SILENT_CHECKS_MAX = 8;
 
   private final Scheduler scheduler;
   private final TimeSource time;
@@ -32,16 +30,17 @@ final class SilenceWatch {
   private final AtomicLong answered = new AtomicLong();
   private final AtomicBoolean running = new AtomicBoolean();
 
-  /** How many had been sent at each of the last looks, the oldest first. */
-  private final long[] notes = new long[NOTES];
-
-  private long lookedNanos;
+  // As of the last check.
+  private long sentBefore;
+  private long answeredBefore;
+  private long checkedNanos;
+  private int silentChecks;
   private volatile boolean ended;
 
   SilenceWatch(Scheduler scheduler, TimeSource time, Duration timeout, Runnable onSilence) {
     this.scheduler = scheduler;
     this.time = time;
-    this.intervalNanos = timeout.toNanos() / (NOTES + 1);
+    this.intervalNanos = timeout.toNanos() / (SILENT_CHECKS_MAX + 1);
     this.onSilence = onSilence;
   }
 
@@ -56,6 +55,11 @@ final class SilenceWatch {
     answered.incrementAndGet();
   }
 
+  /** The number of replies so far. */
+  long replies() {
+    return answered.get();
+  }
+
   /** Nothing is watched any more. */
   void end() {
     ended = true;
@@ -68,30 +72,31 @@ final class SilenceWatch {
   }
 
   private void begin() {
-    Arrays.fill(notes, 0);
-    lookedNanos = time.nanos();
-    look();
+    checkedNanos = time.nanos();
+    check();
   }
 
-  private void look() {
+  private void check() {
     if (ended) {
       return;
     }
     long nowNanos = time.nanos();
-    if (nowNanos - lookedNanos > 2 * intervalNanos) {
-      Arrays.fill(notes, 0);
-    }
-    lookedNanos = nowNanos;
     long answers = answered.get();
-    if (answers < notes[0]) {
+    long commands = sent.get();
+    boolean paused = nowNanos - checkedNanos > 2 * intervalNanos;
+    boolean silent = !paused && answers == answeredBefore && answers < sentBefore;
+    silentChecks = silent ? silentChecks + 1 : 0;
+    if (silentChecks == SILENT_CHECKS_MAX) {
       ended = true;
       onSilence.run();
       return;
     }
-    System.arraycopy(notes, 1, notes, 0, NOTES - 1);
-    notes[NOTES - 1] = sent.get();
     // Stopping between two commands would make each of them wake the scheduler's thread.
-    if (answers == notes[NOTES - 1] && answers == notes[NOTES - 2]) {
+    boolean idle = answers == commands && commands == sentBefore;
+    checkedNanos = nowNanos;
+    answeredBefore = answers;
+    sentBefore = commands;
+    if (idle) {
       running.set(false);
       // A command that was sent since, and saw us running, must not go unwatched.
       if (sent.get() != answered.get()) {
@@ -99,6 +104,6 @@ final class SilenceWatch {
       }
       return;
     }
-    Scheduler.Timer unused = scheduler.schedule(this::look, intervalNanos);
+    Scheduler.Timer unused = scheduler.schedule(this::check, intervalNanos);
   }
 }

@@ -179,6 +179,11 @@ final class Wire {
     return messageLane == commandLane;
   }
 
+  /** The number of replies to commands so far. */
+  long replies() {
+    return commandLane.replies();
+  }
+
   /** Whether links can still join. */
   boolean isOpen() {
     return links.get() != null && down.get() == null;

@@ -3,6 +3,7 @@ package dev.holdfast.redis.redisson;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -24,6 +25,7 @@ import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -81,6 +83,11 @@ public final class RedissonSession implements StoreSession {
                           ? completedFuture(answer)
                           : onEachClaim(Claim::renew).thenApply(renewed -> answer));
         });
+  }
+
+  @Override
+  public Optional<HoldfastException> unavailable(String name) {
+    return inner.unavailable(name);
   }
 
   @Override

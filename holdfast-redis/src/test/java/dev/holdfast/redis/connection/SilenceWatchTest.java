@@ -85,6 +85,22 @@ class SilenceWatchTest {
   }
 
   @Test
+  void backlogOfManyTimeouts_isNotSilence_untilTheRepliesStop() {
+    for (int i = 0; i < 1_000; i++) {
+      watch.sending();
+    }
+    for (int i = 0; i < 900; i++) {
+      pass(10);
+      watch.answered();
+    }
+    assertThat(silences).hasValue(0);
+
+    pass(900);
+
+    assertThat(silences).hasValue(1);
+  }
+
+  @Test
   void quickAnswers_keepOneTimer_insteadOfStartingOneEach() {
     for (int i = 0; i < 50; i++) {
       watch.sending();

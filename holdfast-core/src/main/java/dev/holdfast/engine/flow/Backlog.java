@@ -1,0 +1,60 @@
+package dev.holdfast.engine.flow;
+
+import dev.holdfast.ClientOverloadedException;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Counts a client's pending acquisitions and latch calls against its limit. Thread-safe. */
+public final class Backlog {
+
+  private static final int HEAP_BYTES_PER_ENTRY = 8 * 1024;
+
+  private final int max;
+  private final String store;
+  private final AtomicInteger size = new AtomicInteger();
+
+  public Backlog(int max, String store) {
+    this.max = max;
+    this.store = store;
+  }
+
+  /** A limit that leaves most of the heap to the application. */
+  public static int defaultMax() {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    return (int) Math.min(Integer.MAX_VALUE / 2, heapBytes / HEAP_BYTES_PER_ENTRY);
+  }
+
+  /** Adds an entry, which must be removed once. False if the backlog is full. */
+  public boolean tryAdd() {
+    int before;
+    do {
+      before = size.get();
+    } while (before < max && !size.compareAndSet(before, before + 1));
+    return before < max;
+  }
+
+  public void remove() {
+    size.decrementAndGet();
+  }
+
+  /** Why a call's wait ended before it was sent. */
+  public ClientOverloadedException late(String name) {
+    return new ClientOverloadedException(
+        "The lock client is overloaded: the store responds, but the wait ended behind earlier"
+            + " calls. Nothing was sent. Retry later, wait longer, or start fewer calls at once.",
+        name,
+        store,
+        null);
+  }
+
+  /** Why a call was not added. */
+  public ClientOverloadedException full(String name) {
+    return new ClientOverloadedException(
+        "The lock client is overloaded: its backlog has reached the limit of "
+            + max
+            + " pending calls. Nothing was sent. Retry later, start fewer calls at once, or raise"
+            + " maxBacklog.",
+        name,
+        store,
+        null);
+  }
+}

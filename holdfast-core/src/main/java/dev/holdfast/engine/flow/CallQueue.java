@@ -1,0 +1,281 @@
+package dev.holdfast.engine.flow;
+
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.flow.QueuedCall.State;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the calls in flight to one shard. The others wait here, by priority and then in FIFO
+ * order, where no timeout runs and cancelling costs the store nothing.
+ *
+ * <p>A call is sent by the thread that submits it, or by the one that frees a slot. One thread at a
+ * time drains the queue, which keeps the order. The mutex is a leaf.
+ */
+public final class CallQueue {
+
+  private static final Logger LOGGER = System.getLogger(CallQueue.class.getName());
+
+  /** Slots beyond the window, so that slow acquisitions cannot keep a release waiting. */
+  static final int LEASE_RESERVE = 16;
+
+  /** Calls that fail at once free their slots at once. The timer continues after this many. */
+  private static final int DRAINED_MAX = 1024;
+
+  private final TimeSource time;
+  private final Scheduler scheduler;
+  private final long silenceNanos;
+  private final ReentrantLock mutex = new ReentrantLock();
+
+  // Guarded by mutex. Iterates in the order of the priorities.
+  private final Map<Priority, Set<QueuedCall<?>>> queues = new EnumMap<>(Priority.class);
+  // Guarded by mutex.
+  private final CallWindow window;
+  private int queued;
+  private int inFlight;
+  private boolean draining;
+  private boolean unbounded;
+  private long answeredNanos;
+
+  public CallQueue(TimeSource time, Scheduler scheduler, Duration commandTimeout, Duration ttl) {
+    this.time = time;
+    this.scheduler = scheduler;
+    this.silenceNanos = commandTimeout.toNanos() / 2;
+    this.window = new CallWindow(commandTimeout, ttl);
+    this.answeredNanos = time.nanos();
+  }
+
+  /** Queues a call. Completing or cancelling the result withdraws it, unless it has been sent. */
+  public <T> CompletableFuture<T> submit(Priority priority, Supplier<CompletionStage<T>> start) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    QueuedCall<T> call =
+        new QueuedCall<>(
+            priority,
+            true,
+            sentNanos -> start.get(),
+            (value, failure) -> {
+              if (failure == null) {
+                result.complete(value);
+              } else {
+                result.completeExceptionally(
+                    failure instanceof NotSentException ? failure.getCause() : failure);
+              }
+            });
+    var unused = result.exceptionally(failure -> cancelled(call));
+    submit(call);
+    return result;
+  }
+
+  private <T> @Nullable T cancelled(QueuedCall<T> call) {
+    cancel(call);
+    return null;
+  }
+
+  /** Sends a call now or queues it. It fails with {@link NotSentException} if it is dropped. */
+  public void submit(QueuedCall<?> call) {
+    boolean direct;
+    mutex.lock();
+    try {
+      if (call.state != State.NEW) {
+        return;
+      }
+      direct = queued == 0 && !draining && hasSlot(call.priority);
+      if (direct) {
+        take(call);
+      } else {
+        call.state = State.QUEUED;
+        queueOf(call).add(call);
+        queued++;
+      }
+    } finally {
+      mutex.unlock();
+    }
+    if (direct) {
+      send(call);
+    } else {
+      drain();
+    }
+  }
+
+  /** Withdraws a call in constant time. False if it has been sent or has failed. */
+  public boolean cancel(QueuedCall<?> call) {
+    mutex.lock();
+    try {
+      if (call.state == State.TAKEN) {
+        return false;
+      }
+      if (call.state == State.QUEUED) {
+        queueOf(call).remove(call);
+        queued--;
+      }
+      call.state = State.TAKEN;
+      return true;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** Whether a call waits for a slot. */
+  public boolean isQueued(QueuedCall<?> call) {
+    mutex.lock();
+    try {
+      return call.state == State.QUEUED;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** For a closing client, which has no lease left to protect: nothing waits from now on. */
+  public void removeBound() {
+    mutex.lock();
+    try {
+      unbounded = true;
+    } finally {
+      mutex.unlock();
+    }
+    drain();
+  }
+
+  private Set<QueuedCall<?>> queueOf(QueuedCall<?> call) {
+    return queues.computeIfAbsent(call.priority, priority -> new LinkedHashSet<>());
+  }
+
+  private boolean hasSlot(Priority priority) {
+    return unbounded || inFlight < window.size() + (priority == Priority.LEASE ? LEASE_RESERVE : 0);
+  }
+
+  private void take(QueuedCall<?> call) {
+    call.state = State.TAKEN;
+    if (call.usesSlot) {
+      call.inFlight = ++inFlight;
+    }
+  }
+
+  private void drain() {
+    for (int sent = 0; ; sent++) {
+      QueuedCall<?> call;
+      mutex.lock();
+      try {
+        if (sent == 0 && draining) {
+          return;
+        }
+        if (sent >= DRAINED_MAX && !unbounded) {
+          draining = false;
+          break;
+        }
+        call = takeNext();
+        draining = call != null;
+      } finally {
+        mutex.unlock();
+      }
+      if (call == null) {
+        return;
+      }
+      send(call);
+    }
+    var unused = scheduler.schedule(this::drain, 0);
+  }
+
+  private @Nullable QueuedCall<?> takeNext() {
+    for (Set<QueuedCall<?>> queue : queues.values()) {
+      if (!queue.isEmpty()) {
+        Iterator<QueuedCall<?>> oldest = queue.iterator();
+        QueuedCall<?> call = oldest.next();
+        if (!hasSlot(call.priority)) {
+          return null;
+        }
+        oldest.remove();
+        queued--;
+        take(call);
+        return call;
+      }
+    }
+    return null;
+  }
+
+  private <T> void send(QueuedCall<T> call) {
+    long sentNanos = time.nanos();
+    CompletionStage<T> stage;
+    try {
+      stage = call.start.apply(sentNanos);
+    } catch (RuntimeException | Error failure) {
+      // The slot must be freed, and the queue drained, whatever a store does.
+      stage = CompletableFuture.failedFuture(failure);
+    }
+    stage.whenComplete((value, failure) -> ended(call, sentNanos, value, failure));
+  }
+
+  private <T> void ended(
+      QueuedCall<T> call, long sentNanos, @Nullable T value, @Nullable Throwable failure) {
+    Throwable cause = failure == null ? null : Futures.cause(failure);
+    if (!call.usesSlot) {
+      complete(call, value, cause);
+      return;
+    }
+    long nowNanos = time.nanos();
+    boolean answered =
+        !(cause instanceof StoreUnavailableException || cause instanceof NotSentException);
+    List<QueuedCall<?>> dropped = List.of();
+    boolean more;
+    mutex.lock();
+    try {
+      inFlight--;
+      window.adapt(call.inFlight, nowNanos - sentNanos, answered);
+      if (answered) {
+        answeredNanos = nowNanos;
+      } else if (Math.min(nowNanos - sentNanos, nowNanos - answeredNanos) >= silenceNanos) {
+        // The store is silent. Each queued call would wait out a timeout of its own.
+        dropped = takeAll();
+      }
+      more = queued > 0;
+    } finally {
+      mutex.unlock();
+    }
+    complete(call, value, cause);
+    if (cause != null && !dropped.isEmpty()) {
+      NotSentException notSent = new NotSentException(cause);
+      dropped.forEach(other -> complete(other, null, notSent));
+    }
+    if (more) {
+      drain();
+    }
+  }
+
+  private List<QueuedCall<?>> takeAll() {
+    List<QueuedCall<?>> all = new ArrayList<>(queued);
+    for (Set<QueuedCall<?>> queue : queues.values()) {
+      if (!queue.isEmpty()) {
+        all.addAll(queue);
+        queue.clear();
+      }
+    }
+    all.forEach(call -> call.state = State.TAKEN);
+    queued = 0;
+    return all;
+  }
+
+  private static <T> void complete(
+      QueuedCall<T> call, @Nullable T value, @Nullable Throwable failure) {
+    try {
+      call.completion.accept(value, failure);
+    } catch (RuntimeException | Error bug) {
+      LOGGER.log(Level.ERROR, "Handling the outcome of a call failed", bug);
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package dev.holdfast.engine.flow;
+
+import java.time.Duration;
+
+/**
+ * How many calls may be in flight. A renewal waits behind them in the connection and in the store,
+ * so the window adapts to keep their latency well below the renewal's timeout. Guarded by its
+ * queue.
+ */
+final class CallWindow {
+
+  static final int SIZE_MIN = 16;
+  static final int SIZE_INITIAL = 64;
+  static final int SIZE_MAX = 512;
+
+  private final long targetNanos;
+  private int size = SIZE_INITIAL;
+
+  CallWindow(Duration commandTimeout, Duration ttl) {
+    this.targetNanos = Math.min(commandTimeout.toNanos(), ttl.toNanos() / 6) / 4;
+  }
+
+  int size() {
+    return size;
+  }
+
+  /**
+   * Adapts to a call that has ended.
+   *
+   * @param inFlight the calls in flight when it was sent, itself included
+   */
+  void adapt(int inFlight, long latencyNanos, boolean answered) {
+    if (latencyNanos > targetNanos) {
+      // Little's law: this many calls would have taken the target time.
+      double fitting = (double) inFlight * targetNanos / latencyNanos;
+      size = Math.max(SIZE_MIN, Math.min(size, (int) fitting));
+    } else if (answered && latencyNanos <= targetNanos / 2 && 2 * inFlight >= size) {
+      size = Math.min(SIZE_MAX, size + 1);
+    }
+  }
+}

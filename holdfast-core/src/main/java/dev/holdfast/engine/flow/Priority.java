@@ -1,0 +1,11 @@
+package dev.holdfast.engine.flow;
+
+/** The order in which queued calls are sent. Renewals are never queued. */
+public enum Priority {
+  /** Calls about a lease that somebody waits for: a release, a lease time or a minimum hold. */
+  LEASE,
+  /** Cancellations and other clean-up. */
+  BACKGROUND,
+  /** Acquisitions, polls and queries. */
+  REQUEST
+}

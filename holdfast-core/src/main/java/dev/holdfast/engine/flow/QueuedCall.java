@@ -1,0 +1,44 @@
+package dev.holdfast.engine.flow;
+
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** One call on its way through a {@link CallQueue}, whose mutex guards the mutable fields. */
+public final class QueuedCall<T> {
+
+  enum State {
+    NEW,
+    QUEUED,
+    /** Sent, cancelled or failed. */
+    TAKEN
+  }
+
+  final Priority priority;
+  final boolean usesSlot;
+  final LongFunction<? extends CompletionStage<T>> start;
+  final BiConsumer<@Nullable T, @Nullable Throwable> completion;
+
+  State state = State.NEW;
+  // The calls in flight when it was sent, itself included.
+  int inFlight;
+
+  /**
+   * Describes a call. Neither function runs under a mutex of the queue, and neither may block.
+   *
+   * @param usesSlot false for a step that only waits for its turn, and then queues the real call
+   * @param start sends it, given the monotonic time
+   * @param completion receives the outcome, unless the call is cancelled
+   */
+  public QueuedCall(
+      Priority priority,
+      boolean usesSlot,
+      LongFunction<? extends CompletionStage<T>> start,
+      BiConsumer<@Nullable T, @Nullable Throwable> completion) {
+    this.priority = priority;
+    this.usesSlot = usesSlot;
+    this.start = start;
+    this.completion = completion;
+  }
+}

@@ -1,0 +1,33 @@
+package dev.holdfast.engine.flow;
+
+import dev.holdfast.HoldfastException;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts a shard's requests that were sent and never answered. Each must be kept until the store is
+ * back, even if its caller has given up, so no new request is sent beyond a limit. Thread-safe.
+ */
+public final class RequestsInDoubt {
+
+  static final int MAX = 1000;
+
+  private final AtomicInteger count = new AtomicInteger();
+  // Written by any thread: why the latest one is in doubt.
+  private volatile @Nullable HoldfastException reason;
+
+  public void add(HoldfastException failure) {
+    reason = failure;
+    count.incrementAndGet();
+  }
+
+  public void remove() {
+    count.decrementAndGet();
+  }
+
+  /** The failure of a new request, if the limit is reached. */
+  public Optional<HoldfastException> refusal() {
+    return count.get() < MAX ? Optional.empty() : Optional.ofNullable(reason);
+  }
+}

@@ -1,0 +1,156 @@
+package dev.holdfast.engine.flow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.session.ManualTime;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class CallQueueTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private final StoreUnavailableException timedOut =
+      new StoreUnavailableException("timed out", "", "", null);
+  private final ManualTime time = new ManualTime();
+  private final CallQueue queue = new CallQueue(time, time, TIMEOUT, Duration.ofSeconds(30));
+  private final List<String> sent = new ArrayList<>();
+  private final Deque<CompletableFuture<String>> inFlight = new ArrayDeque<>();
+
+  private CompletableFuture<String> submit(Priority priority, String name) {
+    return queue.submit(
+        priority,
+        () -> {
+          sent.add(name);
+          inFlight.add(new CompletableFuture<>());
+          return inFlight.getLast();
+        });
+  }
+
+  private List<CompletableFuture<String>> request(int count) {
+    return IntStream.range(0, count).mapToObj(i -> submit(Priority.REQUEST, "r" + i)).toList();
+  }
+
+  private void respond(int count, Duration apart) {
+    for (int i = 0; i < count; i++) {
+      time.pass(apart);
+      inFlight.remove().complete("ok");
+    }
+  }
+
+  @Test
+  void burst_isSentInOrder_withinTheWindow() {
+    List<CompletableFuture<String>> calls = request(5_000);
+    assertThat(inFlight).hasSize(CallWindow.SIZE_INITIAL);
+
+    int most = 0;
+    while (!inFlight.isEmpty()) {
+      respond(1, Duration.ZERO);
+      most = Math.max(most, inFlight.size());
+    }
+
+    assertThat(most).isEqualTo(CallWindow.SIZE_MAX);
+    assertThat(sent).isEqualTo(IntStream.range(0, 5_000).mapToObj(i -> "r" + i).toList());
+    assertThat(calls).allMatch(call -> call.getNow("").equals("ok"));
+  }
+
+  @Test
+  void slowLink_shrinksTheWindow_andAFastOneRestoresIt() {
+    request(10_000);
+    respond(1_000, Duration.ZERO);
+    assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
+
+    respond(1_500, Duration.ofMillis(10));
+    assertThat(inFlight.size()).as("half a second of calls").isBetween(25, 50);
+    respond(200, Duration.ofMillis(100));
+    assertThat(inFlight).hasSize(CallWindow.SIZE_MIN);
+
+    respond(1_000, Duration.ZERO);
+    assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
+  }
+
+  @Test
+  void releases_haveSlotsOfTheirOwn_andThenGoFirst() {
+    request(1_000);
+    var unused = submit(Priority.BACKGROUND, "cancel");
+    sent.clear();
+
+    for (int i = 0; i <= CallQueue.LEASE_RESERVE; i++) {
+      unused = submit(Priority.LEASE, "release");
+    }
+    assertThat(sent).hasSize(CallQueue.LEASE_RESERVE).containsOnly("release");
+    sent.clear();
+    respond(20, Duration.ZERO);
+
+    assertThat(sent).startsWith("release", "cancel", "r64");
+  }
+
+  @Test
+  void cancelledCalls_areNeverSent() {
+    request(1_000).subList(100, 1_000).forEach(call -> call.cancel(false));
+
+    respond(100, Duration.ZERO);
+
+    assertThat(sent).hasSize(100);
+  }
+
+  @Test
+  void silentStore_failsTheQueuedCalls_withoutSendingThem() {
+    List<CompletableFuture<String>> calls = request(1_000);
+    time.pass(TIMEOUT);
+
+    inFlight.remove().completeExceptionally(timedOut);
+
+    assertThat(sent).hasSize(CallWindow.SIZE_INITIAL);
+    assertThat(calls.subList(sent.size(), 1_000))
+        .allSatisfy(
+            call -> assertThat(call.handle((value, why) -> why)).isCompletedWithValue(timedOut));
+  }
+
+  @Test
+  void timeoutAmongResponses_failsOnlyItsOwnCall() {
+    List<CompletableFuture<String>> calls = request(1_000);
+    CompletableFuture<String> stuck = inFlight.remove();
+    respond(20, Duration.ofMillis(100));
+
+    stuck.completeExceptionally(timedOut);
+
+    assertThat(calls).filteredOn(CompletableFuture::isCompletedExceptionally).hasSize(1);
+  }
+
+  @Test
+  void callsThatFailAtOnce_neitherRecurse_norKeepOneThreadBusy() {
+    request(CallWindow.SIZE_INITIAL);
+    List<CompletableFuture<Object>> calls = new ArrayList<>();
+    for (int i = 0; i < 100_000; i++) {
+      calls.add(
+          queue.submit(
+              Priority.REQUEST,
+              () -> {
+                throw timedOut;
+              }));
+    }
+
+    respond(1, Duration.ZERO);
+    assertThat(calls.stream().filter(CompletableFuture::isDone).count()).isBetween(1L, 2_000L);
+
+    time.pass(Duration.ofMillis(1));
+    assertThat(calls).allMatch(CompletableFuture::isCompletedExceptionally);
+  }
+
+  @Test
+  void closingClient_sendsEverything() {
+    request(3_000);
+
+    queue.removeBound();
+
+    assertThat(sent).hasSize(3_000);
+  }
+}

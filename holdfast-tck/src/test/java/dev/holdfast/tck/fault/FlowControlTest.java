@@ -1,0 +1,242 @@
+package dev.holdfast.tck.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.holdfast.ClientOverloadedException;
+import dev.holdfast.DistributedCountDownLatch;
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.tck.time.VirtualTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What the engine sends under load, counted in virtual time. */
+class FlowControlTest {
+
+  private static final Duration LONG = Duration.ofHours(1);
+  private static final Duration SHORT = Duration.ofSeconds(1);
+
+  private final VirtualTime time = new VirtualTime();
+  private final String uri = "memory://flow-" + UUID.randomUUID();
+  private final Faults faults = Faults.onlyOrdered();
+  private final BadNetwork network = BadNetwork.before(uri, faults);
+  private final LockClient other = client(uri, 100_000);
+
+  private LockClient client(String address, int maxBacklog) {
+    return LockClient.builder(address)
+        .sessionTtl(Duration.ofMinutes(5))
+        .maxBacklog(maxBacklog)
+        .time(time, time)
+        .shutdownHook(false)
+        .callbackExecutor(time)
+        .lazyConnect(true)
+        .connect();
+  }
+
+  private LockClient client(int maxBacklog) {
+    LockClient client = client(network.uri(), maxBacklog);
+    get(client.lock("bystander").acquireAsync());
+    return client;
+  }
+
+  @AfterEach
+  void close() {
+    assertThat(network.store().complaints()).isEmpty();
+    network.close();
+  }
+
+  private <T> T get(CompletableFuture<T> call) {
+    assertThat(time.runUntil(call::isDone, Duration.ofSeconds(5))).isTrue();
+    return call.join();
+  }
+
+  private static <T> List<CompletableFuture<T>> start(
+      int count, IntFunction<CompletableFuture<T>> call) {
+    return IntStream.range(0, count).mapToObj(call).toList();
+  }
+
+  private static Throwable failure(CompletableFuture<?> call) {
+    return call.handle((value, failure) -> failure).getNow(null);
+  }
+
+  private Throwable awaitFailure(CompletableFuture<?> call) {
+    return get(call.handle((value, failure) -> failure));
+  }
+
+  @Test
+  void fullBacklog_refusesAtOnce_andAcceptsAgainWhenAWaiterLeaves() {
+    LockClient client = client(3);
+    get(other.lock("k").acquireAsync());
+    List<CompletableFuture<Lease>> waiting = start(3, i -> client.lock("k").acquireAsync(LONG));
+    time.advance(SHORT);
+    int requests = faults.count(Call.REQUEST);
+
+    CompletableFuture<Lease> refused = client.lock("free").acquireAsync(LONG);
+    CompletableFuture<Void> refusedAwait = client.countDownLatch("l").awaitAsync();
+    time.settle();
+
+    assertThat(failure(refused))
+        .isInstanceOf(ClientOverloadedException.class)
+        .hasMessageContainingAll("'free'", "limit of 3", "maxBacklog");
+    assertThat(failure(refusedAwait)).isInstanceOf(ClientOverloadedException.class);
+    assertThat(faults.count(Call.REQUEST)).isEqualTo(requests);
+    waiting.get(1).cancel(false);
+    time.settle();
+    assertThat(get(client.lock("free").acquireAsync()).isHeld()).isTrue();
+  }
+
+  @Test
+  void everyWayToEndAWait_freesItsPlaceInTheBacklog() {
+    LockClient client = client(1);
+    DistributedLock busy = client.lock("busy");
+    get(other.lock("busy").acquireAsync());
+    DistributedCountDownLatch latch = client.countDownLatch("l");
+
+    for (int i = 0; i < 3; i++) {
+      assertThat(awaitFailure(busy.acquireAsync(Duration.ZERO)))
+          .isInstanceOf(LockNotAcquiredException.class);
+      assertThat(awaitFailure(busy.acquireAsync(SHORT)))
+          .isInstanceOf(LockNotAcquiredException.class);
+      busy.acquireAsync(LONG).cancel(false);
+      latch.awaitAsync().cancel(false);
+      time.settle();
+      assertThat(get(latch.awaitAsync(SHORT))).isTrue();
+      get(latch.countDownAsync());
+      time.settle();
+      assertThat(get(client.lock("k" + i).acquireAsync()).isHeld()).isTrue();
+    }
+  }
+
+  @Test
+  void countdowns_haveABacklogOfTheirOwn() {
+    LockClient client = client(2);
+    get(other.lock("k").acquireAsync());
+    start(2, i -> client.lock("k").acquireAsync(LONG));
+    network.store().disconnect();
+
+    List<CompletableFuture<Void>> calls =
+        start(3, i -> client.countDownLatch("l").countDownAsync());
+    time.advance(SHORT);
+    network.store().reconnect();
+    time.advance(SHORT);
+
+    assertThat(calls.subList(0, 2)).allSatisfy(call -> assertThat(call).isCompleted());
+    assertThat(failure(calls.get(2))).isInstanceOf(ClientOverloadedException.class);
+  }
+
+  @Test
+  void backlogBelowOne_isRejected() {
+    client(1);
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> LockClient.builder(uri).maxBacklog(0))
+        .withMessageContaining("at least 1");
+  }
+
+  @Test
+  void waitThatEndsBehindOtherCalls_isOverload_andSendsNothing() {
+    LockClient client = client(100_000);
+    faults.delay(Duration.ofMillis(400));
+    List<CompletableFuture<Lease>> burst =
+        start(2_000, i -> client.lock("k" + i).acquireAsync(LONG));
+
+    CompletableFuture<Lease> late = client.lock("late").acquireAsync(SHORT);
+
+    assertThat(time.runUntil(late::isDone, Duration.ofSeconds(10))).isTrue();
+    assertThat(failure(late)).isInstanceOf(ClientOverloadedException.class);
+    time.advance(Duration.ofMinutes(5));
+    assertThat(burst).allMatch(call -> call.join().isHeld());
+    assertThat(faults.count(Call.REQUEST)).isEqualTo(1 + 2_000);
+    assertThat(faults.count(Call.RELEASE)).isZero();
+  }
+
+  @Test
+  void cancelledBurst_costsOnlyTheCallsThatWereInFlight() {
+    LockClient client = client(100_000);
+
+    start(10_000, i -> client.lock("k" + i).acquireAsync(LONG)).forEach(call -> call.cancel(false));
+    time.advance(SHORT);
+
+    assertThat(faults.count(Call.REQUEST)).isLessThan(600);
+    assertThat(faults.count(Call.RELEASE)).isEqualTo(faults.count(Call.REQUEST) - 1);
+    assertThat(client.status().waiting()).isEmpty();
+  }
+
+  @Test
+  void outage_keepsAtMostAThousandRequestsInDoubt_onAFewTimers() {
+    LockClient client = client(100_000);
+    faults.swallow(call -> call == Call.REQUEST || call == Call.RELEASE);
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+
+    for (int i = 0; i < 2_000; i++) {
+      calls.addAll(start(5, n -> client.lock("k").acquireAsync(Duration.ZERO)));
+      time.advance(Duration.ofMillis(100));
+    }
+    time.advance(Duration.ofSeconds(10));
+
+    assertThat(calls).allMatch(call -> failure(call) instanceof StoreUnavailableException);
+    assertThat(faults.count(Call.REQUEST)).isLessThanOrEqualTo(1 + 1_000 + 64);
+    assertThat(time.pending()).isLessThan(100);
+    faults.calm();
+    time.advance(Duration.ofSeconds(5));
+    assertThat(get(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
+  }
+
+  @Test
+  void callsThatFailAtOnce_stopBeingSentAtAThousandInDoubt() {
+    LockClient client = client(100_000);
+    network.store().disconnect();
+    time.settle();
+
+    for (int i = 0; i < 5_000; i++) {
+      CompletableFuture<?> call = client.lock("k" + i).acquireAsync(Duration.ZERO);
+      time.settle();
+      assertThat(failure(call)).isInstanceOf(StoreUnavailableException.class);
+    }
+    network.store().reconnect();
+    time.advance(SHORT);
+
+    assertThat(faults.count(Call.RELEASE)).isEqualTo(1_000);
+    assertThat(get(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
+  }
+
+  @Test
+  void waitersOfOneQueue_shareTheirPolls() {
+    LockClient client = client(100_000);
+    get(other.fairLock("k").acquireAsync());
+    start(2_000, i -> client.fairLock("k").acquireAsync(LONG));
+    time.advance(SHORT);
+    int enqueued = faults.count(Call.REQUEST);
+
+    time.advance(Duration.ofMinutes(10));
+
+    assertThat(enqueued).isEqualTo(1 + 2_000);
+    assertThat(faults.count(Call.REQUEST) - enqueued)
+        .as("two per third of a TTL")
+        .isBetween(12, 16);
+  }
+
+  @Test
+  void lostNotifications_areMadeUpForByOnePoll() {
+    LockClient client = client(100_000);
+    get(other.readWriteLock("k").writeLock().leaseTime(Duration.ofSeconds(10)).acquireAsync());
+    List<CompletableFuture<Lease>> readers =
+        start(500, i -> client.readWriteLock("k").readLock().acquireAsync(LONG));
+    time.advance(SHORT);
+    faults.spoilMessages(1, 0);
+
+    time.advance(Duration.ofSeconds(15));
+
+    assertThat(readers).allMatch(CompletableFuture::isDone).allMatch(it -> it.join().isHeld());
+  }
+}
