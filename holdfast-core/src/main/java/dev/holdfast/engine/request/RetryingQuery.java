@@ -1,12 +1,15 @@
 package dev.holdfast.engine.request;
 
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +42,35 @@ public final class RetryingQuery<T> {
     RetryingQuery<T> query = new RetryingQuery<>(client, call);
     query.send();
     return query.answer;
+  }
+
+  /** As {@link #run}, for a read that waits its turn for at most one command timeout. */
+  static <T> CompletableFuture<T> read(
+      SessionServices client, ResourceId resource, Supplier<CompletionStage<T>> call) {
+    return run(client, () -> queue(client, resource, call));
+  }
+
+  private static <T> CompletableFuture<T> queue(
+      SessionServices client, ResourceId resource, Supplier<CompletionStage<T>> call) {
+    AtomicBoolean sent = new AtomicBoolean();
+    Supplier<CompletionStage<T>> start =
+        () -> {
+          sent.set(true);
+          return call.get();
+        };
+    CompletableFuture<T> result = client.flow(resource).calls().submit(Priority.REQUEST, start);
+    if (!sent.get()) {
+      Runnable drop =
+          () -> {
+            if (!sent.get()) {
+              result.completeExceptionally(client.backlog().late(resource.name()));
+            }
+          };
+      long limitNanos = client.context().store().commandTimeout().toNanos();
+      Scheduler.Timer limit = client.context().scheduler().schedule(drop, limitNanos);
+      var unused = result.whenComplete((value, failure) -> limit.cancel());
+    }
+    return result;
   }
 
   private void send() {

@@ -32,7 +32,7 @@ public final class StoreQueries {
     return answer(
         client,
         semaphore,
-        RetryingQuery.run(client, () -> client.context().store().permits(semaphore)));
+        RetryingQuery.read(client, semaphore, () -> client.context().store().permits(semaphore)));
   }
 
   private static <T> T answer(
@@ -86,7 +86,7 @@ public final class StoreQueries {
 
   private static CompletableFuture<LockView> headOrAll(
       SessionServices client, ResourceId resource, Predicate<QueueHead> suffices) {
-    return RetryingQuery.run(client, () -> client.context().store().inspectHead(resource))
+    return RetryingQuery.read(client, resource, () -> client.context().store().inspectHead(resource))
         .thenCompose(
             head ->
                 suffices.test(head)
@@ -96,6 +96,6 @@ public final class StoreQueries {
 
   private static CompletableFuture<LockView> inspectAsync(
       SessionServices client, ResourceId resource) {
-    return RetryingQuery.run(client, () -> client.context().store().inspect(resource));
+    return RetryingQuery.read(client, resource, () -> client.context().store().inspect(resource));
   }
 }

@@ -29,6 +29,7 @@ import org.springframework.core.env.Environment;
 @ConditionalOnProperty(prefix = "holdfast", name = "enabled", matchIfMissing = true)
 @EnableConfigurationProperties({
   HoldfastProperties.class,
+  HoldfastBacklogProperties.class,
   HoldfastJdbcProperties.class,
   HoldfastFencingProperties.class
 })
@@ -108,6 +109,7 @@ public class HoldfastAutoConfiguration {
     @Bean(destroyMethod = "close")
     LockClient holdfastLockClient(
         HoldfastProperties properties,
+        HoldfastBacklogProperties backlog,
         StoreChoice choice,
         ObjectProvider<CredentialsSupplier> credentials,
         ObjectProvider<SslBundles> bundles,
@@ -128,6 +130,10 @@ public class HoldfastAutoConfiguration {
         Duration ttl = properties.session().ttl();
         if (ttl != null) {
           builder.sessionTtl(ttl);
+        }
+        Integer maxBacklog = backlog.maxBacklog();
+        if (maxBacklog != null) {
+          builder.maxBacklog(maxBacklog);
         }
         if (store.ssl() != null) {
           ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), builder);

@@ -3,6 +3,7 @@ package dev.holdfast.spring.boot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
@@ -89,6 +90,29 @@ class PropertiesTest {
         .withPropertyValues("holdfast.session.ttl=5ms")
         .run(
             context -> assertThat(TestContexts.analysis(context).getDescription()).contains("TTL"));
+  }
+
+  @Test
+  void maxBacklog_refusesGuardedMethods_andMustBePositive() {
+    RUNNER
+        .withBean(TestContexts.Guarded.class)
+        .withPropertyValues("holdfast.max-backlog=1")
+        .run(
+            context -> {
+              var lock = TestContexts.client(context).lock("crowded");
+              try (Lease busy = lock.acquire(LONG)) {
+                var waiting = lock.acquireAsync(LONG);
+                assertThatThrownBy(() -> context.getBean(TestContexts.Guarded.class).run())
+                    .isInstanceOf(ClientOverloadedException.class);
+                waiting.cancel(false);
+              }
+            });
+    RUNNER
+        .withPropertyValues("holdfast.max-backlog=0")
+        .run(
+            context ->
+                assertThat(TestContexts.analysis(context).getDescription())
+                    .contains("backlog must be at least 1"));
   }
 
   @Test
