@@ -86,7 +86,8 @@ public final class StoreQueries {
 
   private static CompletableFuture<LockView> headOrAll(
       SessionServices client, ResourceId resource, Predicate<QueueHead> suffices) {
-    return RetryingQuery.read(client, resource, () -> client.context().store().inspectHead(resource))
+    return RetryingQuery.read(
+            client, resource, () -> client.context().store().inspectHead(resource))
         .thenCompose(
             head ->
                 suffices.test(head)

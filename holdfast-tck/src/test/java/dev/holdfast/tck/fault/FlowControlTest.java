@@ -10,6 +10,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.tck.arena.Patience;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -158,6 +159,23 @@ class FlowControlTest {
     assertThat(burst).allMatch(call -> call.join().isHeld());
     assertThat(faults.count(Call.REQUEST)).isEqualTo(1 + 2_000);
     assertThat(faults.count(Call.RELEASE)).isZero();
+  }
+
+  @Test
+  void queryBehindOtherCalls_isOverload_andIsNeverSent() {
+    LockClient client = client(100_000);
+    faults.delay(Duration.ofMillis(400));
+    start(20_000, i -> client.lock("k" + i).acquireAsync(LONG));
+    int timers = time.pending();
+
+    CompletableFuture<Boolean> query =
+        CompletableFuture.supplyAsync(client.lock("k")::isLocked, task -> new Thread(task).start());
+    Patience.await("the query is queued").until(() -> time.pending() > timers);
+    time.advance(Duration.ofSeconds(3));
+
+    assertThat(query.handle((value, failure) -> failure).join())
+        .hasCauseInstanceOf(ClientOverloadedException.class);
+    assertThat(faults.count(Call.INSPECT)).isZero();
   }
 
   @Test

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 class EngineSimulationTest {
 
   private static final int SEEDS = Integer.getInteger("seeds", 300);
+  private static final int SEEDS_PER_OVERLOAD = 15;
 
   private final Logger logger = Logger.getLogger("dev.holdfast");
   private final List<LogRecord> errors = Collections.synchronizedList(new ArrayList<>());
@@ -95,6 +96,9 @@ class EngineSimulationTest {
 
   private int play(long seed, boolean ordered, boolean talkative) {
     World world = new World(seed, ordered, talkative);
+    if (seed % SEEDS_PER_OVERLOAD == 0) {
+      world.addBursts();
+    }
     try {
       world.run();
       assertThat(errors).isEmpty();

@@ -2,6 +2,7 @@ package dev.holdfast.tck.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.LockClient;
 import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
@@ -34,6 +35,8 @@ final class World {
   static final ResourceId SEMAPHORE = new ResourceId(ResourceKind.SEMAPHORE, "semaphore");
   static final int PERMITS_MAX = 4;
 
+  private static final int BURSTS = 8;
+  private static final int BURST_SIZE = 100;
   private static final Duration WAR = Duration.ofSeconds(40);
   private static final Duration PEACE = Duration.ofSeconds(60);
 
@@ -131,6 +134,26 @@ final class World {
     }
     step(PEACE);
     judgeTheEnd();
+  }
+
+  /** Adds bursts that fill the call window, so that the other calls wait in its queue. */
+  void addBursts() {
+    for (int i = 0; i < BURSTS && !quiet; i++) {
+      String prefix = "burst-" + i + "-";
+      later(WAR.multipliedBy(i).dividedBy(BURSTS), () -> burst(anyone().client(), prefix));
+    }
+  }
+
+  private void burst(LockClient client, String prefix) {
+    for (int i = 0; i < BURST_SIZE; i++) {
+      // The lease time releases them, since closing would block the only thread.
+      CompletableFuture<?> call =
+          client.lock(prefix + i).leaseTime(Duration.ofSeconds(1)).acquireAsync(upTo(WAR));
+      watch(call, prefix + i);
+      if (happens(0.3)) {
+        later(upTo(Duration.ofSeconds(2)), () -> call.cancel(false));
+      }
+    }
   }
 
   private Duration pause() {
