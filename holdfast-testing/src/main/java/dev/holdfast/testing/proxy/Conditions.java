@@ -3,6 +3,7 @@ package dev.holdfast.testing.proxy;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** The present state of the simulated network. Safe for use by many threads. */
 final class Conditions {
@@ -15,6 +16,9 @@ final class Conditions {
   private final Map<Direction, Way> ways = new EnumMap<>(Direction.class);
   private volatile long pushDelayNanos;
 
+  /** Zero for no limit. */
+  private volatile long bytesPerSecond;
+
   Conditions() {
     clear();
   }
@@ -24,6 +28,7 @@ final class Conditions {
       ways.put(direction, CLEAR);
     }
     pushDelayNanos = 0;
+    bytesPerSecond = 0;
   }
 
   synchronized void delay(Direction direction, Duration delay) {
@@ -36,6 +41,16 @@ final class Conditions {
 
   void delayPushes(Duration delay) {
     pushDelayNanos = delay.toNanos();
+  }
+
+  void limitBandwidth(long bytesPerSecond) {
+    this.bytesPerSecond = bytesPerSecond;
+  }
+
+  /** How long the link needs to send that many bytes; zero without a limit. */
+  long transmissionNanos(int bytes) {
+    long limit = bytesPerSecond;
+    return limit == 0 ? 0 : TimeUnit.SECONDS.toNanos(bytes) / limit;
   }
 
   synchronized boolean isOpen(Direction direction) {

@@ -64,8 +64,8 @@ final class Connection {
     this.fromServer = answers(server.getInputStream());
     this.intoServer = new RequestSink(this, faults, replies, new Outlet(server));
     this.intoClient = new ReplySink(this, faults, replies, new Outlet(client));
-    this.toServer = new Lane(Direction.TO_SERVER, faults.conditions(), () -> cut);
-    this.toClient = new Lane(Direction.TO_CLIENT, faults.conditions(), () -> cut);
+    this.toServer = new Lane(Direction.TO_SERVER, faults, () -> cut);
+    this.toClient = new Lane(Direction.TO_CLIENT, faults, () -> cut);
     this.threads =
         Stream.of(
                 thread("requests-in", this::readClient),

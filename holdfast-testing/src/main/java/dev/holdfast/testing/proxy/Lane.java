@@ -1,6 +1,7 @@
 package dev.holdfast.testing.proxy;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,18 +27,24 @@ final class Lane {
     void accept(Packet packet) throws InterruptedException;
   }
 
+  /** A limited link delivers raw bytes in pieces of this size, so that they arrive steadily. */
+  private static final int SEGMENT_BYTES = 1460;
+
   private final Direction direction;
   private final Conditions conditions;
+  private final Traffic traffic;
   private final PacketQueue queue;
 
   // Used by the reading thread alone. Later packets never overtake earlier ones of their kind, even
   // when the delay has become shorter between them.
   private long lastDueNanos = System.nanoTime();
   private long lastPushDueNanos = lastDueNanos;
+  private long linkFreeNanos = lastDueNanos;
 
-  Lane(Direction direction, Conditions conditions, BooleanSupplier bypass) {
+  Lane(Direction direction, Faults faults, BooleanSupplier bypass) {
     this.direction = direction;
-    this.conditions = conditions;
+    this.conditions = faults.conditions();
+    this.traffic = faults.traffic();
     this.queue = new PacketQueue(() -> bypass.getAsBoolean() || conditions.isOpen(direction));
   }
 
@@ -46,7 +53,8 @@ final class Lane {
     try {
       Packet packet = source.next();
       while (packet != null) {
-        queue.put(packet, dueNanos(packet.kind()));
+        traffic.received(packet.bytes().length);
+        enqueue(packet);
         packet = source.next();
       }
       return null;
@@ -55,9 +63,22 @@ final class Lane {
     }
   }
 
+  private void enqueue(Packet packet) throws InterruptedException {
+    byte[] bytes = packet.bytes();
+    if (packet.kind() != Packet.Kind.BYTES || conditions.transmissionNanos(bytes.length) == 0) {
+      queue.put(packet, dueNanos(packet));
+      return;
+    }
+    for (int from = 0; from < bytes.length; from += SEGMENT_BYTES) {
+      int to = Math.min(from + SEGMENT_BYTES, bytes.length);
+      Packet segment = Packet.of(Arrays.copyOfRange(bytes, from, to));
+      queue.put(segment, dueNanos(segment));
+    }
+  }
+
   /** Puts the end of the stream behind all that was read. Called by the reading thread. */
   void end() throws InterruptedException {
-    queue.put(Packet.LAST, later(dueNanos(Packet.Kind.END), lastPushDueNanos));
+    queue.put(Packet.LAST, later(dueNanos(Packet.LAST), lastPushDueNanos));
   }
 
   /** Body of the writing thread. */
@@ -69,9 +90,12 @@ final class Lane {
     } while (packet.kind() != Packet.Kind.END);
   }
 
-  private long dueNanos(Packet.Kind kind) {
-    long due = System.nanoTime() + conditions.delayNanos(direction);
-    long pushDelay = kind == Packet.Kind.PUSH ? conditions.pushDelayNanos() : 0;
+  private long dueNanos(Packet packet) {
+    linkFreeNanos =
+        later(System.nanoTime(), linkFreeNanos)
+            + conditions.transmissionNanos(packet.bytes().length);
+    long due = linkFreeNanos + conditions.delayNanos(direction);
+    long pushDelay = packet.kind() == Packet.Kind.PUSH ? conditions.pushDelayNanos() : 0;
     if (pushDelay > 0) {
       lastPushDueNanos = later(due + pushDelay, lastPushDueNanos);
       return lastPushDueNanos;

@@ -185,6 +185,18 @@ public final class TcpProxy implements AutoCloseable {
     faults.conditions().delayPushes(delay);
   }
 
+  /**
+   * Limits the throughput of each direction of each connection. Excess bytes queue up in order.
+   *
+   * @param bytesPerSecond zero for no limit; packets already queued keep their due times
+   */
+  public void limitBandwidth(long bytesPerSecond) {
+    if (bytesPerSecond < 0) {
+      throw new IllegalArgumentException("Negative bandwidth: " + bytesPerSecond);
+    }
+    faults.conditions().limitBandwidth(bytesPerSecond);
+  }
+
   /** Lets nothing through in either direction, and nobody is told. */
   public void blackHole() {
     blackHole(Direction.TO_SERVER);
@@ -252,8 +264,8 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /**
-   * Lets everything through again: no delays, no black hole, no refusal, no trap that has not
-   * struck. Held requests stay held, and cut connections cut.
+   * Lets everything through again: no delays, no bandwidth limit, no black hole, no refusal, no
+   * trap that has not struck. Held requests stay held, and cut connections cut.
    */
   public void restore() {
     faults.conditions().clear();
@@ -369,6 +381,15 @@ public final class TcpProxy implements AutoCloseable {
    */
   public long pushes() {
     return faults.traffic().pushes();
+  }
+
+  /**
+   * Bytes received from both sides, including those not delivered.
+   *
+   * @return how many
+   */
+  public long bytes() {
+    return faults.traffic().bytes();
   }
 
   /**

@@ -12,6 +12,7 @@ final class Traffic {
   private final Map<String, LongAdder> requests = new ConcurrentHashMap<>();
   private final LongAdder replies = new LongAdder();
   private final LongAdder pushes = new LongAdder();
+  private final LongAdder bytes = new LongAdder();
   private final AtomicLong connections = new AtomicLong();
 
   void request(Request request) {
@@ -24,6 +25,14 @@ final class Traffic {
 
   void push() {
     pushes.increment();
+  }
+
+  void received(int length) {
+    bytes.add(length);
+  }
+
+  long bytes() {
+    return bytes.sum();
   }
 
   long connection() {

@@ -58,6 +58,24 @@ class TcpProxyTest {
   }
 
   @Test
+  void bandwidthLimit_slowsBothDirections_andBytesAreCounted() throws IOException {
+    String value = "x".repeat(20_000);
+    try (TcpProxy unframed = TcpProxy.ofBytes(server.host(), server.port())) {
+      for (TcpProxy limited : List.of(proxy, unframed)) {
+        limited.limitBandwidth(200_000);
+        try (RawRedis redis = RawRedis.connect(limited.host(), limited.port())) {
+          long start = System.nanoTime();
+
+          assertThat(redis.command("ECHO", value)).isEqualTo(value);
+
+          assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(SHORT);
+          assertThat(limited.bytes()).isEqualTo(20_024 + 20_010);
+        }
+      }
+    }
+  }
+
+  @Test
   void undisturbed_passesEverything() throws IOException {
     String big = "x".repeat(3_000_000);
     try (RawRedis redis = connect()) {
