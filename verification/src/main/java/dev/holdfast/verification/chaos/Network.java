@@ -17,24 +17,24 @@ import java.util.stream.Stream;
  *
  * @param ways the proxies, by the port of their server
  */
-record Network(Map<Integer, TcpProxy> ways) implements AutoCloseable {
+public record Network(Map<Integer, TcpProxy> ways) implements AutoCloseable {
 
   /** A server in a URI or redirect, in {@code CLUSTER SLOTS}, or in a sentinel's reply. */
   private static final Pattern ADDRESS =
       Pattern.compile("(127\\.0\\.0\\.1(?::|\r\n:|\r\n\\$5\r\n))(\\d{5})");
 
-  Network {
+  public Network {
     ways = Map.copyOf(ways);
   }
 
   /** For servers of any protocol. */
-  static Network ofBytes(Stream<Integer> ports) {
+  public static Network ofBytes(Stream<Integer> ports) {
     return new Network(
         ports.collect(Collectors.toMap(port -> port, port -> TcpProxy.ofBytes("127.0.0.1", port))));
   }
 
   /** Rewrites addresses in replies, so that discovered servers are also reached by proxy. */
-  static Network ofRedis(List<RedisServer> servers) {
+  public static Network ofRedis(List<RedisServer> servers) {
     Map<Integer, TcpProxy> ways = new HashMap<>();
     servers.forEach(server -> ways.put(server.port(), TcpProxy.to(server.host(), server.port())));
     Network network = new Network(ways);
@@ -48,7 +48,7 @@ record Network(Map<Integer, TcpProxy> ways) implements AutoCloseable {
   }
 
   /** Replaces servers by their proxies. All ports have five digits, so lengths stay correct. */
-  String translate(String text) {
+  public String translate(String text) {
     return ADDRESS
         .matcher(text)
         .replaceAll(
@@ -68,7 +68,7 @@ record Network(Map<Integer, TcpProxy> ways) implements AutoCloseable {
   }
 
   /** Does the same to all ways. */
-  void each(Consumer<TcpProxy> fault) {
+  public void each(Consumer<TcpProxy> fault) {
     ways.values().forEach(fault);
   }
 

@@ -1,0 +1,86 @@
+package dev.holdfast.verification.load;
+
+import java.util.Locale;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The stores of the overload contract and of {@code dev/soak}. Each constant adds one to both. */
+public enum LoadStore {
+  REDIS(() -> RedisDeployment.independent("redis", 1), "", Features.ALL, 4_000, 100),
+  SENTINEL(RedisDeployment::sentinel, "minReplicas=1", Features.ALL, 1_200, 50),
+  CLUSTER(RedisDeployment::cluster, "", Features.ALL, 1_200, 25),
+  REDISSON(
+      () -> RedisDeployment.independent("redis", 1), "layout=redisson", Features.FAIR, 1_200, 60),
+  PLAIN(() -> RedisDeployment.independent("redis-plain", 1), "", Features.LOCKS, 2_000, 60),
+  // With the default of longestTtl, new servers would have no vote for a minute.
+  REDLOCK(
+      () -> RedisDeployment.independent("redlock", 3), "longestTtl=0s", Features.LOCKS, 1_200, 40),
+  ETCD(EtcdDeployment::new, "", Features.ALL, 2_000, 300),
+  ZOOKEEPER(ZooKeeperDeployment::new, "", Features.ALL, 2_000, 300);
+
+  /** The primitives of a store. Each level includes those before it. */
+  public enum Features {
+    /** Locks, multi-locks and elections. */
+    LOCKS,
+    /** Also fair locks. */
+    FAIR,
+    /** Also read-write locks, semaphores and latches. */
+    ALL
+  }
+
+  @SuppressWarnings("ImmutableEnumChecker") // The suppliers have no state.
+  private final Supplier<Deployment> servers;
+
+  private final String options;
+  private final Features features;
+  private final int burst;
+  private final int slowKilobytesPerSecond;
+
+  LoadStore(
+      Supplier<Deployment> servers,
+      String options,
+      Features features,
+      int burst,
+      int slowKilobytesPerSecond) {
+    this.servers = servers;
+    this.options = options;
+    this.features = features;
+    this.burst = burst;
+    this.slowKilobytesPerSecond = slowKilobytesPerSecond;
+  }
+
+  /** Starts the servers. */
+  public Deployment start() {
+    return servers.get();
+  }
+
+  /** Appends this store's options, and further ones such as {@code ttl=5s}, to an address. */
+  public String address(String uri, String... further) {
+    String query =
+        Stream.concat(Stream.of(options), Stream.of(further))
+            .filter(option -> !option.isEmpty())
+            .collect(Collectors.joining("&"));
+    return query.isEmpty() ? uri : uri + "?" + query;
+  }
+
+  /** Whether the store has these primitives. */
+  public boolean has(Features needed) {
+    return features.compareTo(needed) >= 0;
+  }
+
+  /** The number of requests in the contract's larger runs. */
+  public int burst() {
+    return burst;
+  }
+
+  /** A bandwidth at which a burst takes several command timeouts to send. */
+  public long slowBytesPerSecond() {
+    return 1_000L * slowKilobytesPerSecond;
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

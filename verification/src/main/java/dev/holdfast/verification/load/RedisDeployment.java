@@ -1,0 +1,128 @@
+package dev.holdfast.verification.load;
+
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisSentinel;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.verification.chaos.Network;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Redis in any topology and layout. */
+final class RedisDeployment implements Deployment {
+
+  /** Long enough that a busy machine causes no failover. */
+  private static final Duration FAILURE_TIMEOUT = Duration.ofMinutes(1);
+
+  private static final Pattern SHARD_KEY = Pattern.compile("\\{hf:[\\d.]+}:[sivr]");
+
+  /** Plain locks and Redlock keep the token counter of a name for a day. */
+  private static final String TOKEN_COUNTER = "holdfast:fence:";
+
+  private final String uri;
+  private final List<RedisServer> primaries;
+  private final Supplier<Network> network;
+  private final Runnable stop;
+
+  private RedisDeployment(
+      String uri, List<RedisServer> primaries, Supplier<Network> network, Runnable stop) {
+    this.uri = uri;
+    this.primaries = primaries;
+    this.network = network;
+    this.stop = stop;
+  }
+
+  /** Servers without replicas, which the address lists. */
+  static Deployment independent(String scheme, int count) {
+    List<RedisServer> servers = Stream.generate(RedisServer::start).limit(count).toList();
+    return new RedisDeployment(
+        servers.stream()
+            .map(server -> server.host() + ":" + server.port())
+            .collect(Collectors.joining(",", scheme + "://", "")),
+        servers,
+        () -> Network.ofBytes(servers.stream().map(RedisServer::port)),
+        () -> servers.forEach(RedisServer::close));
+  }
+
+  static Deployment sentinel() {
+    RedisSentinel group = RedisSentinel.builder().downAfter(FAILURE_TIMEOUT).start();
+    List<RedisServer> all =
+        Stream.concat(group.servers().stream(), group.sentinels().stream()).toList();
+    return new RedisDeployment(
+        group.uri(), List.of(group.primary()), () -> Network.ofRedis(all), group::close);
+  }
+
+  static Deployment cluster() {
+    RedisCluster cluster = RedisCluster.builder().replicas(0).nodeTimeout(FAILURE_TIMEOUT).start();
+    return new RedisDeployment(
+        cluster.uri(),
+        cluster.primaries(),
+        () -> Network.ofRedis(cluster.servers()),
+        cluster::close);
+  }
+
+  @Override
+  public String uri() {
+    return uri;
+  }
+
+  @Override
+  public Network network() {
+    return network.get();
+  }
+
+  @Override
+  public long commands() {
+    long commands = 0;
+    for (RedisServer server : primaries) {
+      try (RawRedis raw = server.raw()) {
+        commands += raw.commandStats().values().stream().mapToLong(Long::longValue).sum();
+      }
+    }
+    // Redlock sends every command to each of its nodes.
+    return uri.startsWith("redlock:") ? commands / primaries.size() : commands;
+  }
+
+  @Override
+  public Keys keys() {
+    List<String> sessions = new ArrayList<>();
+    List<String> locks = new ArrayList<>();
+    long expiring = 0;
+    for (RedisServer server : primaries) {
+      try (RawRedis raw = server.raw()) {
+        for (String key : strings(raw, "KEYS", "*")) {
+          // The state of a minimum hold has the prefix twice, and ends with its lock.
+          if (key.startsWith(TOKEN_COUNTER) && !key.startsWith(TOKEN_COUNTER.repeat(2))) {
+            expiring++;
+          } else if (!SHARD_KEY.matcher(key).matches()) {
+            locks.add(key);
+          } else if (key.endsWith(":s") || key.endsWith(":i")) {
+            // These hashes are permanent, so a leak would be in their fields.
+            for (String field : strings(raw, "HKEYS", key)) {
+              (field.startsWith("{") ? locks : sessions).add(key + " " + field);
+            }
+          } else {
+            sessions.add(key);
+          }
+        }
+      }
+    }
+    return new Keys(sessions, locks, expiring);
+  }
+
+  private static List<String> strings(RawRedis raw, String... command) {
+    List<?> reply = (List<?>) Objects.requireNonNull(raw.command(command));
+    return reply.stream().map(String::valueOf).toList();
+  }
+
+  @Override
+  public void close() {
+    stop.run();
+  }
+}

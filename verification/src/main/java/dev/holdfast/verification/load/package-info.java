@@ -1,0 +1,5 @@
+/** Stores and measurements shared by the overload contract and {@code dev/soak}. */
+@NullMarked
+package dev.holdfast.verification.load;
+
+import org.jspecify.annotations.NullMarked;

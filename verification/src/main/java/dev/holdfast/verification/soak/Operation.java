@@ -1,0 +1,222 @@
+package dev.holdfast.verification.soak;
+
+import dev.holdfast.DistributedCountDownLatch;
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedReadWriteLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.LeaderElection;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.Permits;
+import dev.holdfast.verification.load.LoadStore;
+import dev.holdfast.verification.load.LoadStore.Features;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** One use of a primitive. Most take a name that was never used before. */
+enum Operation {
+  LOCK(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      DistributedLock lock = turn.client().lock(turn.name());
+      if (!lock.tryLock(WAIT)) {
+        return false;
+      }
+      try {
+        return reenter(lock);
+      } finally {
+        lock.unlock();
+      }
+    }
+  },
+
+  /** All threads of both clients use the same name. */
+  SHARED_NAME(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      try (Lease lease = turn.client().lock("shared").acquire(WAIT)) {
+        TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
+        return lease.isHeld();
+      }
+    }
+  },
+
+  ASYNC(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException, ExecutionException {
+      turn.client().lock(turn.name()).acquireAsync(LONG).thenAccept(Lease::close).get();
+      return true;
+    }
+  },
+
+  /** A lease that is released long before its lease time ends. */
+  LEASE_TIME(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      try (Lease lease = turn.client().lock(turn.name()).leaseTime(LONG).acquire(WAIT)) {
+        lease.onLost(() -> {});
+        return lease.isHeld();
+      }
+    }
+  },
+
+  /** A lease that is never released, and ends with its lease time. */
+  EXPIRY(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      return turn.client().lock(turn.name()).leaseTime(SHORT).acquire(WAIT).isHeld();
+    }
+  },
+
+  MINIMUM_HOLD(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      turn.client().lock(turn.name()).atLeast(SHORT).acquire(WAIT).close();
+      return true;
+    }
+  },
+
+  TIMEOUT(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      try (Lease held = turn.rival().lock(turn.name()).acquire(WAIT)) {
+        turn.client().lock(held.name()).acquire(BRIEF).close();
+        return false;
+      } catch (LockNotAcquiredException expected) {
+        return true;
+      }
+    }
+  },
+
+  CANCELLATION(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException, ExecutionException {
+      try (Lease held = turn.rival().lock(turn.name()).acquire(WAIT)) {
+        CompletableFuture<Lease> waiter = turn.client().lock(held.name()).acquireAsync(LONG);
+        TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
+        if (waiter.cancel(false)) {
+          return true;
+        }
+        waiter.get().close();
+        return false;
+      }
+    }
+  },
+
+  HANDOFF(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException, ExecutionException {
+      return handOver(turn.rival().lock(turn.name()), turn.client().lock(turn.name()));
+    }
+  },
+
+  MULTI_LOCK(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      LockClient client = turn.client();
+      client
+          .multiLock(client.lock(turn.name()), client.lock(turn.name() + "b"))
+          .acquire(WAIT)
+          .close();
+      return true;
+    }
+  },
+
+  ELECTION(Features.LOCKS) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException {
+      try (LeaderElection election = turn.client().election(turn.name())) {
+        return election.tryCampaign(WAIT).isPresent() && election.leader().isPresent();
+      }
+    }
+  },
+
+  FAIR_LOCK(Features.FAIR) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException, ExecutionException {
+      return handOver(turn.rival().fairLock(turn.name()), turn.client().fairLock(turn.name()));
+    }
+  },
+
+  READ_WRITE_LOCK(Features.ALL) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException, ExecutionException {
+      DistributedReadWriteLock writer = turn.client().readWriteLock(turn.name());
+      return handOver(turn.rival().readWriteLock(turn.name()).readLock(), writer.writeLock());
+    }
+  },
+
+  SEMAPHORE(Features.ALL) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException, ExecutionException {
+      DistributedSemaphore semaphore = turn.client().semaphore(turn.name());
+      turn.cleanup().add(semaphore::delete);
+      semaphore.trySetPermits(3);
+      CompletableFuture<Void> waiter;
+      try (Permits held = turn.rival().semaphore(turn.name()).acquire(2, WAIT)) {
+        waiter = semaphore.acquireAsync(held.count(), WAIT).thenAccept(Permits::close);
+      }
+      waiter.get();
+      return true;
+    }
+  },
+
+  LATCH(Features.ALL) {
+    @Override
+    boolean run(Turn turn) throws InterruptedException, ExecutionException {
+      DistributedCountDownLatch latch = turn.client().countDownLatch(turn.name());
+      turn.cleanup().add(latch::delete);
+      latch.trySetCount(2);
+      CompletableFuture<Boolean> waiter = turn.rival().countDownLatch(turn.name()).awaitAsync(WAIT);
+      latch.countDown();
+      latch.countDownAsync().get();
+      return waiter.get();
+    }
+  };
+
+  private static final Duration BRIEF = Duration.ofMillis(50);
+  private static final Duration SHORT = Duration.ofMillis(500);
+  private static final Duration WAIT = Duration.ofSeconds(3);
+
+  /** Longer than a run, so that anything kept until this time ends shows as growth. */
+  private static final Duration LONG = Duration.ofDays(7);
+
+  private final Features needs;
+
+  Operation(Features needs) {
+    this.needs = needs;
+  }
+
+  /** The operations that a store supports. */
+  static List<Operation> on(LoadStore store) {
+    return Stream.of(values()).filter(operation -> store.has(operation.needs)).toList();
+  }
+
+  /** Returns whether the operation took its intended course; an outage may prevent that. */
+  abstract boolean run(Turn turn) throws InterruptedException, ExecutionException;
+
+  private static boolean reenter(DistributedLock lock) {
+    if (!lock.tryLock()) {
+      return false;
+    }
+    lock.unlock();
+    return true;
+  }
+
+  private static boolean handOver(DistributedLock from, DistributedLock to)
+      throws InterruptedException, ExecutionException {
+    CompletableFuture<Void> waiter;
+    Lease held = from.acquire(WAIT);
+    try (held) {
+      waiter = to.acquireAsync(WAIT).thenAccept(Lease::close);
+      TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
+    }
+    waiter.get();
+    return true;
+  }
+}

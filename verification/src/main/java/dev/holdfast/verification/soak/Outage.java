@@ -1,0 +1,30 @@
+package dev.holdfast.verification.soak;
+
+import dev.holdfast.testing.proxy.TcpProxy;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/** The network faults, in the order in which a run repeats them. */
+@SuppressWarnings("ImmutableEnumChecker") // The actions have no state.
+enum Outage {
+  RESET(Duration.ZERO, TcpProxy::reset),
+  /** Outlasts the sessions, so that every lease is lost. */
+  PARTITION(SoakRun.SESSION_TTL.plusSeconds(2), TcpProxy::blackHole),
+  REFUSAL(
+      Duration.ofSeconds(2),
+      proxy -> {
+        proxy.refuse();
+        proxy.cut();
+      }),
+  /** Outlasts the command timeout. */
+  STALL(Duration.ofMillis(2_500), TcpProxy::blackHole),
+  SLOW_LINK(Duration.ofSeconds(3), proxy -> proxy.limitBandwidth(2_000));
+
+  final Duration length;
+  final Consumer<TcpProxy> begin;
+
+  Outage(Duration length, Consumer<TcpProxy> begin) {
+    this.length = length;
+    this.begin = begin;
+  }
+}

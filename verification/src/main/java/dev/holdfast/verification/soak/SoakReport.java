@@ -1,0 +1,152 @@
+package dev.holdfast.verification.soak;
+
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.LoadStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Judges a run. Its first quarter is warm-up. A figure grows if its minimum rises from the second
+ * quarter to the third and again to the fourth: a backlog does not raise the minimum, and a class
+ * that is loaded late raises it only once.
+ *
+ * @param store the store
+ * @param elapsed the length of the run
+ * @param outages how many there were
+ * @param samples {@link #SAMPLES} samples, oldest first
+ */
+record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> samples) {
+
+  static final int SAMPLES = 20;
+
+  // The tolerated rise per quarter.
+  private static final long HEAP_BYTES_TOLERANCE = 100_000;
+  private static final long INSTANCES_TOLERANCE = 100;
+  private static final long OWN_INSTANCES_TOLERANCE = 20;
+  private static final long THREADS_TOLERANCE = 1;
+  private static final long KEYS_TOLERANCE = 5;
+
+  // Each ZooKeeper client has two caches of up to 1,024 names, which take minutes to fill.
+  private static final long CACHED_NAMES_MAX = 2 * 2 * 1_024;
+  private static final long CACHED_NAME_BYTES = 400;
+  private static final Pattern CACHE_TYPES =
+      Pattern.compile(".*\\.(ResourceId|QueueHistory\\$.*|ConcurrentHashMap\\$Node)");
+
+  /** Why the run fails; empty if it passes. */
+  List<String> problems() {
+    List<String> problems = new ArrayList<>();
+    long cached = cachedNamesAdded();
+    checkGrowth(
+        "heap bytes",
+        sample -> sample.heap().bytes(),
+        HEAP_BYTES_TOLERANCE + cached * CACHED_NAME_BYTES,
+        problems);
+    checkGrowth("threads", Sample::threads, THREADS_TOLERANCE, problems);
+    // Redis sweeps random samples, so the number of old keys varies with the number of all keys.
+    long keys = quarter(2).mapToLong(sample -> sample.keys().size()).max().orElseThrow();
+    checkGrowth("old keys", this::oldKeys, KEYS_TOLERANCE + keys / 4, problems);
+    Set<String> types = new TreeSet<>(last().heap().instances().values().keySet());
+    // The JVM keeps resolving string constants for minutes. The heap's size covers these two.
+    types.removeAll(Set.of("java.lang.String", "[B"));
+    for (String type : types) {
+      long tolerance =
+          (type.startsWith("dev.holdfast.") ? OWN_INSTANCES_TOLERANCE : INSTANCES_TOLERANCE)
+              + (CACHE_TYPES.matcher(type).matches() ? cached : 0);
+      checkGrowth(
+          "instances of " + type,
+          sample -> sample.heap().instances().get(type),
+          tolerance,
+          problems);
+    }
+    Counts work = last().work();
+    if (work.get(Workload.UNEXPECTED) > 0) {
+      problems.add("UNEXPECTED: " + work.get(Workload.UNEXPECTED) + " undocumented exceptions");
+    }
+    Counts secondHalf = work.increaseOver(samples.get(SAMPLES / 2 - 1).work(), 0);
+    for (Operation operation : Operation.on(store)) {
+      if (secondHalf.get(operation.name()) == 0) {
+        problems.add("VACUOUS: no " + operation + " operation completed in the second half");
+      }
+    }
+    if (secondHalf.get(Workload.FAILED) >= secondHalf.get(Workload.COMPLETED)) {
+      problems.add("VACUOUS: most operations failed in the second half");
+    }
+    if (work.get(Workload.FAILED) == 0) {
+      problems.add("VACUOUS: no outage made an operation fail");
+    }
+    return problems;
+  }
+
+  /** The most names that the caches gained in a quarter; zero if they exceed their bound. */
+  private long cachedNamesAdded() {
+    ToLongFunction<Sample> names =
+        sample -> sample.heap().instances().get(ResourceId.class.getName());
+    if (store != LoadStore.ZOOKEEPER || minimum(4, names) > CACHED_NAMES_MAX) {
+      return 0;
+    }
+    long third = minimum(3, names);
+    return Math.max(0, Math.max(third - minimum(2, names), minimum(4, names) - third));
+  }
+
+  private void checkGrowth(
+      String what, ToLongFunction<Sample> figure, long tolerance, List<String> problems) {
+    long second = minimum(2, figure);
+    long third = minimum(3, figure);
+    long fourth = minimum(4, figure);
+    if (third - second > tolerance && fourth - third > tolerance) {
+      problems.add("GROWTH: " + what + " " + second + ", " + third + ", " + fourth);
+    }
+  }
+
+  /** The keys that also existed a quarter earlier. Redis sweeps expired records only later. */
+  private long oldKeys(Sample sample) {
+    Sample earlier = samples.get(sample.index() - SAMPLES / 4);
+    return sample.keys().stream().filter(earlier.keys()::contains).count();
+  }
+
+  private long minimum(int quarter, ToLongFunction<Sample> figure) {
+    return quarter(quarter).mapToLong(figure).min().orElseThrow();
+  }
+
+  private Stream<Sample> quarter(int number) {
+    return samples.subList((number - 1) * SAMPLES / 4, number * SAMPLES / 4).stream();
+  }
+
+  private Sample last() {
+    return samples.get(SAMPLES - 1);
+  }
+
+  /** A Markdown table with one row. */
+  List<String> table() {
+    return List.of(
+        "| store | time | completed | failed | outages | heap, KB | threads | old keys"
+            + " | expiring keys | verdict |",
+        "| --- ".repeat(10) + "|",
+        String.format(
+            Locale.ROOT,
+            "| %s | %s | %d | %d | %d | %s | %s | %s | %d | %s |",
+            store,
+            DurationText.of(Duration.ofSeconds(elapsed.toSeconds())),
+            last().work().get(Workload.COMPLETED),
+            last().work().get(Workload.FAILED),
+            outages,
+            minima(sample -> sample.heap().bytes() / 1000),
+            minima(Sample::threads),
+            minima(this::oldKeys),
+            last().expiringKeys(),
+            problems().isEmpty() ? "no growth" : "failed"));
+  }
+
+  private String minima(ToLongFunction<Sample> figure) {
+    return minimum(2, figure) + ", " + minimum(3, figure) + ", " + minimum(4, figure);
+  }
+}

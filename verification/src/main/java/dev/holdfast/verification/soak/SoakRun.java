@@ -1,0 +1,128 @@
+package dev.holdfast.verification.soak;
+
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.chaos.Network;
+import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.Deployment;
+import dev.holdfast.verification.load.LoadStore;
+import dev.holdfast.verification.load.MeasuredJvm;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Runs the {@link Workload} under outages and takes samples. For one thread. */
+final class SoakRun {
+
+  /** Short, so that sessions expire during a run. */
+  static final Duration SESSION_TTL = Duration.ofSeconds(6);
+
+  private static final Duration QUIET_MIN = Duration.ofSeconds(5);
+
+  /** The network is healthy for this multiple of each outage, so that most operations complete. */
+  private static final int QUIET_FACTOR = 3;
+
+  private static final List<Outage> OUTAGES = List.of(Outage.values());
+  private static final int SHOWN_MAX = 10;
+
+  private final LoadStore store;
+  private final Duration duration;
+  private final Duration pace;
+  private final boolean plantLeak;
+  private final Consumer<String> out;
+
+  SoakRun(
+      LoadStore store, Duration duration, Duration pace, boolean plantLeak, Consumer<String> out) {
+    this.store = store;
+    this.duration = duration;
+    this.pace = pace;
+    this.plantLeak = plantLeak;
+    this.out = out;
+  }
+
+  SoakReport run() throws InterruptedException {
+    try (Deployment servers = store.start();
+        Network network = servers.network();
+        MeasuredJvm workload = start(network.translate(servers.uri()))) {
+      workload.ask(Workload.STATUS);
+      List<Sample> samples = new ArrayList<>();
+      long start = System.nanoTime();
+      long intervalNanos = duration.toNanos() / SoakReport.SAMPLES;
+      // The time that a sample takes counts for neither.
+      long untilOutageNanos = intervalNanos;
+      long untilSampleNanos = intervalNanos;
+      int outages = 0;
+      while (samples.size() < SoakReport.SAMPLES) {
+        long stepNanos = Math.min(untilOutageNanos, untilSampleNanos);
+        TimeUnit.NANOSECONDS.sleep(stepNanos);
+        untilOutageNanos -= stepNanos;
+        untilSampleNanos -= stepNanos;
+        if (untilSampleNanos <= 0) {
+          samples.add(sample(samples.size(), servers, workload, start));
+          untilSampleNanos = intervalNanos;
+        } else {
+          Outage outage = OUTAGES.get(outages++ % OUTAGES.size());
+          network.each(outage.begin);
+          TimeUnit.NANOSECONDS.sleep(outage.length.toNanos());
+          network.each(TcpProxy::restore);
+          untilOutageNanos = outage.length.multipliedBy(QUIET_FACTOR).plus(QUIET_MIN).toNanos();
+          // A sample waits for the clients to recover.
+          untilSampleNanos =
+              Math.max(untilSampleNanos - outage.length.toNanos(), outage.length.toNanos());
+        }
+      }
+      SoakReport report =
+          new SoakReport(store, Duration.ofNanos(System.nanoTime() - start), outages, samples);
+      if (!report.problems().isEmpty()) {
+        explain(servers, workload);
+      }
+      return report;
+    }
+  }
+
+  private MeasuredJvm start(String uri) {
+    return new MeasuredJvm(
+        Workload.class,
+        store.address(uri, "ttl=" + SESSION_TTL.toSeconds() + "s"),
+        store.name(),
+        pace.toString(),
+        Boolean.toString(plantLeak));
+  }
+
+  private Sample sample(int index, Deployment servers, MeasuredJvm workload, long startNanos) {
+    Counts work = workload.ask(Workload.PAUSE);
+    MeasuredJvm.Heap heap = workload.heap();
+    long threads = workload.threads().live();
+    Deployment.Keys keys = servers.keys();
+    workload.ask(Workload.RESUME);
+    Set<String> all = new HashSet<>(keys.sessions());
+    all.addAll(keys.locks());
+    out.accept(
+        String.format(
+            Locale.ROOT,
+            "%5d s: %6d completed, %4d failed, heap %5d KB, %3d threads, %3d keys, %d expiring keys",
+            TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos),
+            work.get(Workload.COMPLETED),
+            work.get(Workload.FAILED),
+            heap.bytes() / 1000,
+            threads,
+            all.size(),
+            keys.expiring()));
+    return new Sample(index, work, heap, threads, all, keys.expiring());
+  }
+
+  private void explain(Deployment servers, MeasuredJvm workload) {
+    workload.ask(Workload.PAUSE);
+    Deployment.Keys keys = servers.keys();
+    out.accept("Some keys of sessions: " + keys.sessions().stream().limit(SHOWN_MAX).toList());
+    out.accept("Some keys of locks: " + keys.locks().stream().limit(SHOWN_MAX).toList());
+    workload.log().stream()
+        .dropWhile(line -> !line.contains("Unexpected failure"))
+        .limit(3 * SHOWN_MAX)
+        .forEach(out);
+  }
+}

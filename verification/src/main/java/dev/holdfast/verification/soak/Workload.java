@@ -1,0 +1,139 @@
+package dev.holdfast.verification.soak;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.LockFailure;
+import dev.holdfast.verification.load.Clients;
+import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.LoadStore;
+import dev.holdfast.verification.load.MeasuredJvm;
+import dev.holdfast.verification.load.Tally;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/** The child process: worker threads run random operations on two clients. */
+final class Workload {
+
+  static final String PAUSE = "pause";
+  static final String RESUME = "resume";
+  static final String STATUS = "status";
+
+  static final String COMPLETED = "completed";
+  static final String FAILED = "failed";
+  static final String UNEXPECTED = "unexpected";
+
+  private static final int WORKERS = 4;
+  private static final Duration PAUSE_TIMEOUT = Duration.ofMinutes(2);
+
+  private final List<LockClient> clients;
+  private final List<Operation> operations;
+  private final Duration pace;
+  private final boolean plantLeak;
+  private final Tally tally = new Tally();
+  private final AtomicLong names = new AtomicLong();
+  private final Queue<Object> leaked = new ConcurrentLinkedQueue<>();
+
+  /** A worker holds one permit during an operation; the main thread holds all during a pause. */
+  private final Semaphore running = new Semaphore(WORKERS, true);
+
+  private Workload(String uri, LoadStore store, Duration pace, boolean plantLeak) {
+    this.clients = List.of(Clients.connect(uri), Clients.connect(uri));
+    this.operations = Operation.on(store);
+    this.pace = pace;
+    this.plantLeak = plantLeak;
+  }
+
+  /** Takes the address, the store, the pace and whether to leak. */
+  public static void main(String[] arguments) throws Exception {
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, failure) -> {
+          log(failure);
+          Runtime.getRuntime().halt(1);
+        });
+    Workload workload =
+        new Workload(
+            arguments[0],
+            LoadStore.valueOf(arguments[1]),
+            Duration.parse(arguments[2]),
+            Boolean.parseBoolean(arguments[3]));
+    for (int i = 0; i < WORKERS; i++) {
+      new Thread(workload::work, "worker-" + i).start();
+    }
+    MeasuredJvm.serve(workload::execute);
+    Runtime.getRuntime().halt(0);
+  }
+
+  private Counts execute(List<String> words) throws InterruptedException {
+    if (words.contains(PAUSE)
+        && !running.tryAcquire(WORKERS, PAUSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw new IllegalStateException("An operation has not ended within " + PAUSE_TIMEOUT);
+    }
+    if (words.contains(RESUME)) {
+      running.release(WORKERS);
+    }
+    return tally.counts();
+  }
+
+  private void work() {
+    ThreadLocalRandom random = ThreadLocalRandom.current();
+    Queue<Runnable> cleanup = new ArrayDeque<>();
+    while (true) {
+      LockSupport.parkNanos(random.nextLong(2 * pace.toNanos()));
+      running.acquireUninterruptibly();
+      try {
+        int first = random.nextInt(2);
+        long number = names.incrementAndGet();
+        Turn turn = new Turn(clients.get(first), clients.get(1 - first), "n" + number, cleanup);
+        perform(operations.get(random.nextInt(operations.size())), turn);
+      } finally {
+        running.release();
+      }
+    }
+  }
+
+  private void perform(Operation operation, Turn turn) {
+    try {
+      if (operation.run(turn)) {
+        tally.add(COMPLETED);
+        tally.add(operation.name());
+      } else {
+        tally.add(FAILED);
+      }
+      while (!turn.cleanup().isEmpty()) {
+        turn.cleanup().element().run();
+        turn.cleanup().remove();
+      }
+      if (plantLeak && operation == Operation.LOCK) {
+        leak(turn);
+      }
+    } catch (InterruptedException | ExecutionException | RuntimeException e) {
+      Throwable cause = e instanceof ExecutionException ? e.getCause() : e;
+      if (cause instanceof LockFailure) {
+        tally.add(FAILED);
+      } else {
+        log(e);
+        tally.add(UNEXPECTED);
+      }
+    }
+  }
+
+  /** Keeps a lease, memory and a thread forever. */
+  private void leak(Turn turn) throws InterruptedException {
+    leaked.add(turn.client().lock(turn.name()).acquire());
+    leaked.add(new byte[32 * 1024]);
+    new Thread(new Semaphore(0)::acquireUninterruptibly, "leaked").start();
+  }
+
+  private static void log(Throwable failure) {
+    System.getLogger(Workload.class.getName())
+        .log(System.Logger.Level.ERROR, "Unexpected failure", failure);
+  }
+}

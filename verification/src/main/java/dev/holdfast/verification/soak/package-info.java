@@ -1,0 +1,5 @@
+/** {@code dev/soak}: a long, light run that looks for growth in heap, threads and store keys. */
+@NullMarked
+package dev.holdfast.verification.soak;
+
+import org.jspecify.annotations.NullMarked;

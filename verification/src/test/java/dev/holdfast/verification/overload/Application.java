@@ -1,0 +1,257 @@
+package dev.holdfast.verification.overload;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.verification.load.Clients;
+import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.MeasuredJvm;
+import dev.holdfast.verification.load.Tally;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * The child process: one client with default settings, which holds the bystander lease and makes
+ * the requests that the test asks for. No command waits for the store.
+ *
+ * <p>The main thread executes the commands. Callback and worker threads touch only the tally and
+ * {@code held}.
+ */
+final class Application {
+
+  static final String BYSTANDER = "bystander";
+
+  // Every request counts as PENDING until it has an outcome and its lease is released or kept.
+  static final String PENDING = "pending";
+  static final String REQUESTS = "requests";
+  static final String SERVED = "served";
+  static final String REFUSED = "refused";
+  static final String TIMED_OUT = "timed-out";
+  static final String CANCELLED = "cancelled";
+  static final String UNEXPECTED = "unexpected";
+  static final String LOST = "lost";
+  static final String PROBES_PENDING = "probes-pending";
+  static final String PROBES_SERVED = "probes-served";
+  static final String BYSTANDER_MILLIS = "bystander-millis";
+
+  /** Longer than any test, so that neither a timeout nor a timer cleans up for the client. */
+  private static final Duration LONG = Duration.ofHours(1);
+
+  private static final int WORKERS = 16;
+  private static final int GRADUAL_REQUESTS_MAX = 50;
+
+  enum Command {
+    STATUS,
+    /** Requests new names at once. Each lease is closed in its callback, which blocks. */
+    BURST,
+    /** Requests new names at once. Worker threads close the leases. */
+    REQUEST,
+    /** Acquires new names, a few at a time, and keeps them until {@link #RELEASE}. */
+    HOLD,
+    RELEASE,
+    /** Tries new names without waiting, and calls {@code tryLock()} on one name meanwhile. */
+    TRY,
+    /** Waits for a {@link Contended} primitive, until it is granted or {@link #CANCEL}. */
+    WAIT,
+    /** Waits for a {@link Contended} primitive for two seconds. */
+    WAIT_BRIEFLY,
+    /** Cancels the waiters, newest first. */
+    CANCEL,
+    /** Requests one new name, behind all earlier requests. */
+    PROBE
+  }
+
+  private final LockClient client;
+  private final Lease bystander;
+  private final Tally tally = new Tally();
+  private final Queue<Lease> held = new ConcurrentLinkedQueue<>();
+  private final Deque<CompletableFuture<?>> waiters = new ArrayDeque<>();
+  private final ThreadPoolExecutor workers =
+      new ThreadPoolExecutor(WORKERS, WORKERS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+  private long names;
+
+  private Application(LockClient client) throws InterruptedException {
+    this.client = client;
+    bystander = client.lock(BYSTANDER).acquire();
+    bystander.onLost(() -> tally.add(LOST));
+    workers.prestartAllCoreThreads();
+  }
+
+  public static void main(String[] arguments) throws Exception {
+    Thread.currentThread().setUncaughtExceptionHandler(Application::crash);
+    LockClient client = Clients.connect(arguments[0]);
+    MeasuredJvm.serve(new Application(client)::execute);
+    Runtime.getRuntime().halt(0);
+  }
+
+  private static void crash(Thread thread, Throwable failure) {
+    log(failure);
+    Runtime.getRuntime().halt(1);
+  }
+
+  private Counts execute(List<String> words) {
+    int count = words.size() > 1 ? Integer.parseInt(words.get(1)) : 0;
+    switch (Command.valueOf(words.get(0))) {
+      case STATUS -> waiters.removeIf(CompletableFuture::isDone);
+      case BURST ->
+          repeat(count, () -> track(newLock().leaseTime(LONG).acquireAsync(LONG), this::close));
+      case REQUEST -> repeat(count, () -> track(newLock().acquireAsync(LONG), this::closeLater));
+      case HOLD -> hold(count);
+      case RELEASE -> release();
+      case TRY -> tryLocks(count);
+      case WAIT -> repeat(count, () -> waiters.push(await(words.get(2), LONG)));
+      case WAIT_BRIEFLY ->
+          repeat(count, () -> waiters.push(await(words.get(2), Duration.ofSeconds(2))));
+      case CANCEL -> waiters.forEach(waiter -> waiter.cancel(false));
+      case PROBE -> probe();
+    }
+    Map<String, Long> status = new HashMap<>(tally.counts().values());
+    status.put(BYSTANDER_MILLIS, bystander.isHeld() ? bystander.remaining().toMillis() : 0);
+    return new Counts(status);
+  }
+
+  private static void repeat(int count, Runnable action) {
+    for (int i = 0; i < count; i++) {
+      action.run();
+    }
+  }
+
+  private DistributedLock newLock() {
+    return client.lock("name-" + names++);
+  }
+
+  private CompletableFuture<?> await(String primitive, Duration wait) {
+    CompletableFuture<? extends AutoCloseable> request =
+        Contended.valueOf(primitive).request(client, wait);
+    track(request, this::closeLater);
+    return request;
+  }
+
+  private void hold(int count) {
+    String prefix = "held-" + names++ + "-";
+    tally.add(PENDING);
+    workers.execute(
+        () -> {
+          Semaphore slots = new Semaphore(GRADUAL_REQUESTS_MAX);
+          for (int i = 0; i < count; i++) {
+            slots.acquireUninterruptibly();
+            CompletableFuture<Lease> request = client.lock(prefix + i).acquireAsync(LONG);
+            track(request, this::keep);
+            var unused = request.whenComplete((lease, failure) -> slots.release());
+          }
+          tally.add(PENDING, -1);
+        });
+  }
+
+  private void keep(Lease lease) {
+    lease.onLost(() -> tally.add(LOST));
+    held.add(lease);
+    tally.add(PENDING, -1);
+  }
+
+  private void release() {
+    for (Lease lease = held.poll(); lease != null; lease = held.poll()) {
+      tally.add(PENDING);
+      closeLater(lease);
+    }
+  }
+
+  private void tryLocks(int count) {
+    repeat(
+        WORKERS, () -> track(CompletableFuture.supplyAsync(this::tryLock, workers), this::close));
+    repeat(count, () -> track(newLock().acquireAsync(Duration.ZERO), this::closeLater));
+  }
+
+  private AutoCloseable tryLock() {
+    DistributedLock lock = client.lock("retried");
+    if (lock.tryLock()) {
+      lock.unlock();
+      return () -> {};
+    }
+    // Another worker is trying the same name.
+    throw new CancellationException();
+  }
+
+  private void probe() {
+    tally.add(PROBES_PENDING);
+    CompletableFuture<Lease> request = newLock().acquireAsync(LONG);
+    track(request, this::closeLater);
+    var unused =
+        request.whenComplete(
+            (lease, failure) -> {
+              tally.add(PROBES_SERVED, failure == null ? 1 : 0);
+              tally.add(PROBES_PENDING, -1);
+            });
+  }
+
+  /** Counts a request's outcome. {@code onGrant} must end its {@code PENDING} count. */
+  private <T> void track(CompletableFuture<T> request, Consumer<? super T> onGrant) {
+    tally.add(REQUESTS);
+    tally.add(PENDING);
+    var unused =
+        request.whenComplete(
+            (grant, failure) -> {
+              if (failure == null) {
+                tally.add(SERVED);
+                onGrant.accept(grant);
+              } else {
+                tally.add(outcome(failure));
+                tally.add(PENDING, -1);
+              }
+            });
+  }
+
+  private static String outcome(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    if (cause instanceof CancellationException) {
+      return CANCELLED;
+    }
+    if (cause instanceof LockNotAcquiredException) {
+      return TIMED_OUT;
+    }
+    if (cause instanceof StoreUnavailableException) {
+      return REFUSED;
+    }
+    log(failure);
+    return UNEXPECTED;
+  }
+
+  private void closeLater(AutoCloseable grant) {
+    workers.execute(() -> close(grant));
+  }
+
+  private void close(AutoCloseable grant) {
+    try {
+      grant.close();
+    } catch (ReleaseUnknownException e) {
+      // The client keeps retrying, and the test checks the store afterwards.
+      tally.add("release-unknown");
+    } catch (Exception e) {
+      log(e);
+      tally.add(UNEXPECTED);
+    }
+    tally.add(PENDING, -1);
+  }
+
+  private static void log(Throwable failure) {
+    System.getLogger(Application.class.getName())
+        .log(System.Logger.Level.ERROR, "Unexpected failure", failure);
+  }
+}

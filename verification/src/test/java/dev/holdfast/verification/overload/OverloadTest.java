@@ -1,0 +1,229 @@
+package dev.holdfast.verification.overload;
+
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.LoadStore;
+import dev.holdfast.verification.load.MeasuredJvm.Heap;
+import dev.holdfast.verification.overload.Application.Command;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs every {@link Scenario} on every store at two sizes, and compares the costs. {@code
+ * -Dstores=redis,etcd} and {@code -Dscenarios=stall} select some of them.
+ */
+@Tag("slow")
+@Timeout(900)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class OverloadTest {
+
+  /** The ratio of the sizes. Quadratic work multiplies the cost per request by this. */
+  private static final int FACTOR = 4;
+
+  /** How much more a request may cost in the larger run. */
+  private static final int COST_GROWTH_MAX = 2;
+
+  // A ratio misses work that saturates the store at both sizes, so the cost also has a ceiling.
+  private static final long COMMANDS_PER_REQUEST_MAX = 100;
+  private static final long BYTES_PER_REQUEST_MAX = 20_000;
+
+  // Some stores renew each lease separately, which costs more in a slower run.
+  private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(10);
+  private static final long COMMANDS_PER_RENEWAL = 8;
+  private static final long BYTES_PER_RENEWAL = 600;
+
+  private static final int ADDED_THREADS_MAX = 100;
+
+  /** For each open connection. An outage needs one; discovery and a busy machine add some. */
+  private static final int RECONNECTS_MAX = 10;
+
+  private static final Duration SETTLING = Duration.ofSeconds(30);
+
+  /** Short, because the bystander lease cannot be renewed meanwhile. */
+  private static final Duration OUTAGE_SETTLING = Duration.ofSeconds(4);
+
+  /** One client lives through all scenarios of a store, unless one fails. */
+  private @Nullable Rig rig;
+
+  private @Nullable LoadStore rigStore;
+
+  /** What one run cost. The larger run's commands and bytes exclude periodic renewals. */
+  private record Cost(
+      int size,
+      long requests,
+      long commands,
+      long bytes,
+      long connections,
+      long addedThreads,
+      Heap heap) {}
+
+  static Stream<Arguments> cases() {
+    return selected("stores", LoadStore.values())
+        .flatMap(
+            store ->
+                selected("scenarios", Scenario.values())
+                    .filter(scenario -> scenario.appliesTo(store))
+                    .map(scenario -> Arguments.of(store, scenario)));
+  }
+
+  private static <T extends Enum<T>> Stream<T> selected(String property, T[] all) {
+    String names = System.getProperty(property);
+    return names == null
+        ? Stream.of(all)
+        : Stream.of(names.toUpperCase(Locale.ROOT).split(",", -1))
+            .map(name -> Enum.valueOf(all[0].getDeclaringClass(), name));
+  }
+
+  @AfterAll
+  void closeRig() {
+    Rig open = rig;
+    rig = null;
+    if (open != null) {
+      open.close();
+    }
+  }
+
+  private Rig rigFor(LoadStore store) {
+    if (rig == null || rigStore != store) {
+      closeRig();
+      rig = new Rig(store);
+      rigStore = store;
+    }
+    return rig;
+  }
+
+  @ParameterizedTest(name = "{0} {1}")
+  @MethodSource("cases")
+  void overload_costsNoLease_andLinearWork(LoadStore store, Scenario scenario) throws Exception {
+    try {
+      Rig current = rigFor(store);
+      long connections = current.traffic(TcpProxy::connectionsOpen);
+      Cost small = run(current, store, scenario, store.burst() / FACTOR, null);
+      Cost large = run(current, store, scenario, store.burst(), small.heap);
+      compare(store + " " + scenario, small, large, connections);
+    } catch (Exception | AssertionError e) {
+      closeRig();
+      throw e;
+    }
+  }
+
+  private static Cost run(
+      Rig rig, LoadStore store, Scenario scenario, int size, @Nullable Heap baseline)
+      throws InterruptedException {
+    long start = System.nanoTime();
+    Counts before = rig.send(Command.STATUS);
+    long commandsBefore = rig.commands();
+    long bytesBefore = rig.traffic(TcpProxy::bytes);
+    long connectionsBefore = rig.traffic(TcpProxy::connectionsMade);
+    long threadsBefore = rig.application().threads().live();
+
+    scenario.run(rig, store, size);
+    rig.awaitOutcomes();
+    Counts outcomes =
+        rig.send(Command.STATUS).increaseOver(before, 0).without(Application.BYSTANDER_MILLIS);
+    // Failed calls must not be retained until an outage ends.
+    Heap duringOutage =
+        scenario == Scenario.OUTAGE ? settledHeap(rig, baseline, size, OUTAGE_SETTLING) : null;
+    rig.network(TcpProxy::restore);
+    rig.awaitNewAcquisition();
+    rig.awaitOutcomes();
+    rig.awaitEmptyStore();
+    rig.assertRivalIsExcluded();
+
+    long commands = rig.commands() - commandsBefore;
+    long bytes = rig.traffic(TcpProxy::bytes) - bytesBefore;
+    long connections = rig.traffic(TcpProxy::connectionsMade) - connectionsBefore;
+    long threads = rig.application().threads().peak() - threadsBefore;
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+    Heap heap = duringOutage == null ? settledHeap(rig, baseline, size, SETTLING) : duringOutage;
+    System.out.printf(
+        Locale.ROOT,
+        "%s %s %d: %d commands, %d KB, %d connections, %d more threads, heap %d KB, %d s; %s%n",
+        store,
+        scenario,
+        size,
+        commands,
+        bytes / 1000,
+        connections,
+        threads,
+        heap.bytes() / 1000,
+        elapsed.toSeconds(),
+        outcomes);
+    scenario.assertOutcomes(outcomes, size);
+    long renewals = scenario == Scenario.STALL ? size * elapsed.dividedBy(RENEWAL_INTERVAL) : 0;
+    return new Cost(
+        size,
+        outcomes.get(Application.REQUESTS),
+        baseline == null ? commands : commands - renewals * COMMANDS_PER_RENEWAL,
+        baseline == null ? bytes : bytes - renewals * BYTES_PER_RENEWAL,
+        connections,
+        threads,
+        heap);
+  }
+
+  /** Measures until nothing is retained or the time is over, since short timers may remain. */
+  private static Heap settledHeap(Rig rig, @Nullable Heap baseline, int size, Duration max) {
+    long end = System.nanoTime() + max.toNanos();
+    Heap heap = rig.application().heap();
+    while (baseline != null
+        && !retained(baseline, heap, size).isEmpty()
+        && System.nanoTime() - end < 0) {
+      rig.pass(Duration.ofSeconds(1));
+      heap = rig.application().heap();
+    }
+    return heap;
+  }
+
+  /** The classes with many more instances than after the smaller run, which was the warm-up. */
+  private static Map<String, Long> retained(Heap baseline, Heap heap, int size) {
+    return heap.instances().increaseOver(baseline.instances(), size / 4).values();
+  }
+
+  private static void compare(String name, Cost small, Cost large, long connections) {
+    SoftAssertions softly = new SoftAssertions();
+    // The floors cover background traffic in runs that send next to nothing.
+    softly
+        .assertThat(large.commands)
+        .as("%s: commands, after %d in the smaller run", name, small.commands)
+        .isLessThanOrEqualTo(FACTOR * COST_GROWTH_MAX * Math.max(small.commands, small.size));
+    softly
+        .assertThat(large.bytes)
+        .as("%s: bytes, after %d in the smaller run", name, small.bytes)
+        .isLessThanOrEqualTo(FACTOR * COST_GROWTH_MAX * Math.max(small.bytes, 200L * small.size));
+    for (Cost cost : List.of(small, large)) {
+      softly
+          .assertThat(cost.commands / cost.requests)
+          .as("%s: commands per request at size %d", name, cost.size)
+          .isLessThanOrEqualTo(COMMANDS_PER_REQUEST_MAX);
+      softly
+          .assertThat(cost.bytes / cost.requests)
+          .as("%s: bytes per request at size %d", name, cost.size)
+          .isLessThanOrEqualTo(BYTES_PER_REQUEST_MAX);
+      softly
+          .assertThat(cost.connections)
+          .as("%s: new connections at size %d", name, cost.size)
+          .isLessThanOrEqualTo(RECONNECTS_MAX * connections);
+      softly
+          .assertThat(cost.addedThreads)
+          .as("%s: added threads at size %d", name, cost.size)
+          .isLessThanOrEqualTo(ADDED_THREADS_MAX);
+    }
+    softly
+        .assertThat(retained(small.heap, large.heap, large.size))
+        .as("%s: retained objects", name)
+        .isEmpty();
+    softly.assertAll();
+  }
+}

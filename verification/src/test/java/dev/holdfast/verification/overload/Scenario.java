@@ -1,0 +1,149 @@
+package dev.holdfast.verification.overload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.LoadStore;
+import dev.holdfast.verification.load.LoadStore.Features;
+import dev.holdfast.verification.overload.Application.Command;
+import java.time.Duration;
+
+/** The kinds of overload. Each makes a number of requests that is proportional to its size. */
+enum Scenario {
+
+  /** Many names at once, with lease times and with callbacks that block. */
+  BURST {
+    @Override
+    void run(Rig rig, LoadStore store, int size) {
+      rig.send(Command.BURST, size);
+    }
+  },
+
+  SEMAPHORE_WAITERS(Features.ALL) {
+    @Override
+    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
+      queueUp(rig, Contended.SEMAPHORE, size).run();
+    }
+  },
+
+  /** Waiters of one lock, which is fair if the store supports that. */
+  LOCK_WAITERS {
+    @Override
+    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
+      queueUp(rig, store.has(Features.FAIR) ? Contended.FAIR_LOCK : Contended.LOCK, size / 2).run();
+    }
+  },
+
+  /** Requests time out in a stall while the client holds many other leases. */
+  STALL {
+    @Override
+    void run(Rig rig, LoadStore store, int size) {
+      rig.send(Command.HOLD, size);
+      rig.awaitOutcomes();
+      rig.awaitValidity(Duration.ofSeconds(20));
+      rig.network(TcpProxy::blackHole);
+      rig.send(Command.REQUEST, size / 4);
+      rig.pass(STALL_TIME);
+      rig.network(TcpProxy::restore);
+      rig.awaitOutcomes();
+      rig.awaitNewAcquisition();
+      rig.send(Command.RELEASE);
+    }
+  },
+
+  /** The link is healthy, but needs longer than the command timeout to carry the backlog. */
+  SLOW_LINK {
+    @Override
+    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
+      Contended primitive = Contended.heaviestOn(store);
+      Runnable unblock = rig.block(primitive);
+      rig.network(proxy -> proxy.limitBandwidth(store.slowBytesPerSecond()));
+      rig.send(Command.WAIT, size / 2, primitive);
+      rig.send(Command.REQUEST, size / 2);
+      rig.awaitNewAcquisition();
+      rig.network(TcpProxy::restore);
+      unblock.run();
+    }
+  },
+
+  /** Callers keep calling while the store refuses connections. */
+  OUTAGE {
+    @Override
+    void run(Rig rig, LoadStore store, int size) {
+      rig.awaitValidity(Duration.ofSeconds(27));
+      rig.network(TcpProxy::refuse);
+      rig.network(TcpProxy::cut);
+      for (int wave = 0; wave < 2; wave++) {
+        rig.send(Command.TRY, size);
+        rig.awaitOutcomes();
+      }
+    }
+
+    @Override
+    void assertOutcomes(Counts outcomes, int size) {
+      assertThat(outcomes.get(Application.REFUSED))
+          .as("refused of %s", outcomes)
+          .isGreaterThanOrEqualTo(2L * size);
+    }
+  },
+
+  /** Half of the waiters time out behind the other half, which is then cancelled. */
+  TIMEOUTS_AND_CANCELLATIONS {
+    @Override
+    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
+      Contended primitive = Contended.heaviestOn(store);
+      Runnable unblock = queueUp(rig, primitive, size / 2);
+      rig.send(Command.WAIT_BRIEFLY, size / 2, primitive);
+      rig.await("the timeouts", now -> now.get(Application.PENDING) <= size / 2);
+      rig.send(Command.CANCEL);
+      rig.awaitOutcomes();
+      unblock.run();
+    }
+
+    @Override
+    void assertOutcomes(Counts outcomes, int size) {
+      assertThat(outcomes.get(Application.CANCELLED))
+          .as("cancelled of %s", outcomes)
+          .isGreaterThanOrEqualTo(size / 2);
+      // A request whose wait ends before the store has seen it is refused instead.
+      assertThat(outcomes.get(Application.TIMED_OUT)).as("timed out of %s", outcomes).isPositive();
+    }
+  };
+
+  /** Longer than the default command timeout of two seconds. */
+  private static final Duration STALL_TIME = Duration.ofSeconds(3);
+
+  private final Features needs;
+
+  Scenario() {
+    this(Features.LOCKS);
+  }
+
+  Scenario(Features needs) {
+    this.needs = needs;
+  }
+
+  boolean appliesTo(LoadStore store) {
+    return store.has(needs);
+  }
+
+  /** Applies the load. The caller awaits the outcomes and then restores the network. */
+  abstract void run(Rig rig, LoadStore store, int size) throws InterruptedException;
+
+  /** The sizes are below every documented limit, so a caller who keeps waiting is served. */
+  void assertOutcomes(Counts outcomes, int size) {
+    assertThat(outcomes.get(Application.SERVED))
+        .as("served of %s", outcomes)
+        .isEqualTo(outcomes.get(Application.REQUESTS));
+  }
+
+  /** Queues waiters behind the rival, and returns the action that makes the rival release. */
+  private static Runnable queueUp(Rig rig, Contended primitive, int waiters)
+      throws InterruptedException {
+    Runnable unblock = rig.block(primitive);
+    rig.send(Command.WAIT, waiters, primitive);
+    rig.awaitNewAcquisition();
+    return unblock;
+  }
+}
