@@ -2,8 +2,10 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.Lease;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What the command learns of its lock: variables that win over inherited ones, so that the
@@ -33,6 +35,15 @@ final class CommandEnvironment {
     expiresIn.ifPresent(
         rest -> environment.put("HOLDFAST_EXPIRES_IN", Long.toString(rest.toMillis())));
     environment.merge("HOLDFAST_LOCKS", escape(lease.name()) + "=" + token, (a, b) -> a + " " + b);
+  }
+
+  /** The tokens with which enclosing runs acquired a lock of this name, in any store. */
+  static List<String> enclosingTokens(Map<String, String> environment, String name) {
+    String prefix = escape(name) + "=";
+    return Stream.of(environment.getOrDefault("HOLDFAST_LOCKS", "").split(" ", -1))
+        .filter(lease -> lease.startsWith(prefix))
+        .map(lease -> lease.substring(prefix.length()))
+        .toList();
   }
 
   /** So that a list of names can be split at blanks and equals signs. */

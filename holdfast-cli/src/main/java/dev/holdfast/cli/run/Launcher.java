@@ -49,7 +49,9 @@ final class Launcher implements AutoCloseable {
     ProcessTree tree = new ProcessTree(marker);
     watchdog.watch(tree);
     Child process =
-        posix.start(words, editEnvironment.andThen(edited -> edited.put(marker.variable(), "1")));
+        posix.start(
+            words,
+            editEnvironment.andThen(edited -> edited.put(marker.variable(), marker.value())));
     relay.reset();
     tree.addRoot(process);
     watchdog.watch(tree);

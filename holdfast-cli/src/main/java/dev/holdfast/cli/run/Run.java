@@ -87,6 +87,13 @@ public final class Run {
   private int waitAndGuard(StoreUse store, LockClient client, Launcher launcher)
       throws InterruptedException {
     DistributedLock lock = lock(client);
+    boolean mayWait = options.waitMax().filter(Duration::isZero).isEmpty();
+    Optional<String> nested = NestedRun.refusal(lock, mayWait, environment);
+    if (nested.isPresent()) {
+      int code = options.busyExitCode().orElse(ExitCode.BUSY.code());
+      notices.failed(options.name(), code, nested.get());
+      return code;
+    }
     synchronized (this) {
       requested = true;
     }

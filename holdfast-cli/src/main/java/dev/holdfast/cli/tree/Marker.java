@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
  */
 public record Marker(long id, long since) {
 
+  private static final String PREFIX = "HOLDFAST_RUN_";
   private static final long PROBE_SECONDS = 10;
 
   /** A marker for one run. */
@@ -30,7 +32,18 @@ public record Marker(long id, long since) {
 
   /** The name of the environment variable; {@code watchdog.sh} searches for it too. */
   public String variable() {
-    return "HOLDFAST_RUN_" + id;
+    return PREFIX + id;
+  }
+
+  /** The value of the variable. */
+  public String value() {
+    return Long.toString(ProcessHandle.current().pid());
+  }
+
+  /** Whether an inherited marker is that of the run with this pid. */
+  public static boolean isEnclosingRun(long pid, Map<String, String> environment) {
+    return environment.entrySet().stream()
+        .anyMatch(it -> it.getKey().startsWith(PREFIX) && it.getValue().equals(Long.toString(pid)));
   }
 
   /** Words to put before a command to set the limit; none if this system does not allow it. */

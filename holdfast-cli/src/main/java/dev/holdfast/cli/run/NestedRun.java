@@ -1,0 +1,51 @@
+package dev.holdfast.cli.run;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import dev.holdfast.cli.tree.Ancestors;
+import dev.holdfast.cli.tree.Marker;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Detects a run that requests the lock of an enclosing run. */
+final class NestedRun {
+
+  private NestedRun() {}
+
+  /**
+   * Why the lock must not be requested; empty if it may be. The environment alone does not tell:
+   * the enclosing run may use another store, or may have ended.
+   */
+  static Optional<String> refusal(
+      DistributedLock lock, boolean mayWait, Map<String, String> environment) {
+    List<String> tokens = CommandEnvironment.enclosingTokens(environment, lock.name());
+    if (tokens.isEmpty()) {
+      return Optional.empty();
+    }
+    return holders(lock).stream()
+        .filter(holder -> tokens.contains(Long.toString(holder.fencingToken())))
+        .filter(holder -> !holder.minimumHoldOnly())
+        .filter(holder -> !mayWait || waitsForUs(holder, environment))
+        .findFirst()
+        .map(
+            holder ->
+                ("Lock '%s' is held by an enclosing 'holdfast run' (token %d), and locks are not"
+                        + " reentrant across processes. Remove one of the two runs, or give them"
+                        + " different names.")
+                    .formatted(lock.name(), holder.fencingToken()));
+  }
+
+  private static List<LockView.Holder> holders(DistributedLock lock) {
+    return lock.tryInspectHead().map(QueueHead::view).orElseGet(lock::inspect).holders();
+  }
+
+  /** A background job may outlive the enclosing run, and then gets the lock. */
+  private static boolean waitsForUs(LockView.Holder holder, Map<String, String> environment) {
+    long holderPid = holder.party().pid();
+    // The plain Redis format does not store the pid.
+    return Ancestors.inForegroundOf(
+        pid -> holderPid == 0 ? Marker.isEnclosingRun(pid, environment) : pid == holderPid);
+  }
+}

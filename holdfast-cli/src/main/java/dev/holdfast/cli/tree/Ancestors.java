@@ -1,0 +1,34 @@
+package dev.holdfast.cli.tree;
+
+import java.util.Optional;
+import java.util.function.LongPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The relation of this process to those that started it. */
+public final class Ancestors {
+
+  private static final Pattern IGNORED =
+      Pattern.compile("(?m)^SigIgn:\\s*\\p{XDigit}*(\\p{XDigit})$");
+  private static final int SIGINT_BIT = 2;
+
+  private Ancestors() {}
+
+  /**
+   * Whether this process descends from one of the given ones, and was not put in the background on
+   * the way. A shell without job control starts a background command with INT ignored.
+   */
+  public static boolean inForegroundOf(LongPredicate pids) {
+    ProcessHandle self = ProcessHandle.current();
+    Optional<ProcessHandle> ancestor = self.parent();
+    while (ancestor.isPresent() && !pids.test(ancestor.get().pid())) {
+      ancestor = ancestor.get().parent();
+    }
+    return ancestor.isPresent() && (!ignoresInt(self) || ignoresInt(ancestor.get()));
+  }
+
+  private static boolean ignoresInt(ProcessHandle process) {
+    Matcher mask = IGNORED.matcher(Proc.of(process.pid()).map(it -> it.read("status")).orElse(""));
+    return mask.find() && (Integer.parseInt(mask.group(1), 16) & SIGINT_BIT) != 0;
+  }
+}
