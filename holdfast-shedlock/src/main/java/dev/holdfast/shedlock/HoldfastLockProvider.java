@@ -24,8 +24,9 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  *   <li><b>{@code lockAtMostFor}</b> ends the lock of a job that hangs. When the process dies, the
  *       job can run elsewhere sooner: within the client's session TTL, 30 seconds by default, once
  *       {@code lockAtLeastFor} has passed.
- *   <li><b>{@code lockAtLeastFor}</b> is stored before the job starts, and outlives the client and
- *       the process: see {@link DistributedLock#atLeast}.
+ *   <li><b>{@code lockAtLeastFor}</b> counts from the configuration's {@code createdAt}. It is
+ *       stored before the job starts, and outlives the client and the process: see {@link
+ *       DistributedLock#atLeast}.
  * </ul>
  *
  * <p>A lock can be extended; a provider that keeps locks alive, such as ShedLock's {@code
@@ -70,7 +71,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
     DistributedLock lock = client.lock(prefix + configuration.getName());
     try {
-      return acquire(lock.atLeast(configuration.getLockAtLeastFor()), configuration, true);
+      return acquire(lock.atLeast(JobLock.remainingMinimum(configuration)), configuration, true);
     } catch (UnsupportedOperationException thirdPartyLock) {
       return acquire(lock, configuration, false);
     }

@@ -10,6 +10,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
@@ -40,9 +41,15 @@ final class JobLock extends AbstractSimpleLock {
         : Optional.empty();
   }
 
+  /** What is left of {@code lockAtLeastFor}, which counts from the configuration's creation. */
+  static Duration remainingMinimum(LockConfiguration configuration) {
+    Duration left = Duration.between(ClockProvider.now(), configuration.getLockAtLeastUntil());
+    return left.isNegative() || configuration.getLockAtLeastFor().isZero() ? Duration.ZERO : left;
+  }
+
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration newConfiguration) {
-    Duration minimum = newConfiguration.getLockAtLeastFor();
+    Duration minimum = remainingMinimum(newConfiguration);
     // First, so that the old lockAtMostFor cannot pass during the round trip.
     Optional<SimpleLock> extended = begin(newConfiguration, lease, true);
     if (extended.isEmpty()
@@ -64,7 +71,7 @@ final class JobLock extends AbstractSimpleLock {
   @Override
   protected void doUnlock() {
     Duration ran = Duration.ofNanos(System.nanoTime() - beganNanos);
-    Duration stillToHold = lockConfiguration.getLockAtLeastFor().minus(ran);
+    Duration stillToHold = remainingMinimum(lockConfiguration);
     if (!stored && stillToHold.compareTo(Duration.ZERO) > 0 && lease.closeAfter(stillToHold)) {
       return;
     }

@@ -55,6 +55,27 @@ class HoldfastLockProviderTest {
   }
 
   @Test
+  void lockAtLeastFor_countsFromCreatedAt() {
+    Instant createdAt = Instant.now().minus(LONG.minusMinutes(1));
+
+    provider.lock(new LockConfiguration(createdAt, "report", LONG, LONG)).orElseThrow().unlock();
+
+    assertThat(other.lock("report").remaining())
+        .isPositive()
+        .isLessThanOrEqualTo(Duration.ofMinutes(1));
+  }
+
+  @Test
+  void lockAtLeastFor_thatHasPassed_holdsNothing() {
+    LockConfiguration late =
+        new LockConfiguration(Instant.now().minus(LONG), "report", LONG.multipliedBy(2), LONG);
+
+    provider.lock(late).orElseThrow().unlock();
+
+    assertThat(other.lock("report").isLocked()).isFalse();
+  }
+
+  @Test
   void extend_replacesLockAtLeastFor() {
     provider.lock(job(LONG, LONG)).orElseThrow().extend(LONG, Duration.ZERO).orElseThrow().unlock();
     provider.lock(job(LONG, Duration.ZERO)).orElseThrow().extend(LONG, LONG).orElseThrow().unlock();
