@@ -93,7 +93,9 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * Returns a view with a note that operators see beside the holder or waiter.
+   * Returns a view with a note that operators see beside the holder or waiter. Text that looks like
+   * a {@linkplain LockView.Holder#minimumHoldUntil minimum hold} is shown in parentheses instead of
+   * brackets.
    *
    * @param note the text, at most 256 characters
    * @return a view with the option set

@@ -118,7 +118,8 @@ public record LockView(
     }
 
     /**
-     * For stores: this holder with its minimum hold, which is appended to the party's note.
+     * For stores: this holder with its minimum hold, which is appended to the party's note. The
+     * note must have been {@linkplain dev.holdfast.spi.DisplayText escaped}.
      *
      * @param now the current time
      * @param left the rest of the minimum hold time

@@ -23,6 +23,22 @@ public record StoreContext(
     Optional<CredentialsSource> credentials) {
 
   /**
+   * Escapes the names, as {@link DisplayText} describes.
+   *
+   * @param clientName the client's name, for display
+   * @param host the machine's name, for display
+   * @param pid the process id, for display
+   * @param time the clocks
+   * @param scheduler the timer
+   * @param tls overrides the certificates in the address; empty for none
+   * @param credentials overrides the credentials in the address; empty for none
+   */
+  public StoreContext {
+    clientName = DisplayText.escape(clientName);
+    host = DisplayText.escape(host);
+  }
+
+  /**
    * A context without a credentials source.
    *
    * @param clientName the client's name, for display

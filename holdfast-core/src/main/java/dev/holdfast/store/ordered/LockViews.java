@@ -2,6 +2,7 @@ package dev.holdfast.store.ordered;
 
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
+import dev.holdfast.spi.DisplayText;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.Request;
@@ -67,7 +68,8 @@ public final class LockViews {
   private static LockView.Waiter waiter(QueueEntry entry) {
     Optional<Instant> since =
         Optional.of(entry.text().sinceMillis()).filter(ms -> ms > 0).map(Instant::ofEpochMilli);
-    return new LockView.Waiter(entry.text().party(), since, entry.id().value(), entry.units());
+    return new LockView.Waiter(
+        DisplayText.escape(entry.text().party()), since, entry.id().value(), entry.units());
   }
 
   private static long sequence(QueueEntry entry) {
@@ -81,7 +83,12 @@ public final class LockViews {
     Duration left = text.bound().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
     Instant since = Instant.ofEpochMilli(text.sinceMillis());
     LockView.Holder holder =
-        new LockView.Holder(text.party(), since, left, Token.of(sequence(entry), 0), entry.units());
+        new LockView.Holder(
+            DisplayText.escape(text.party()),
+            since,
+            left,
+            Token.of(sequence(entry), 0),
+            entry.units());
     long holdMillis =
         carrier.text().minimum().map(hold -> hold.endsMillis() - nowMillis).orElse(0L);
     return gone || holdMillis > 0

@@ -1,6 +1,7 @@
 package dev.holdfast.redis.layout;
 
 import dev.holdfast.LockView.Party;
+import dev.holdfast.spi.DisplayText;
 import java.util.regex.Pattern;
 
 /**
@@ -30,12 +31,13 @@ public final class PartyText {
     String[] words = client.split(" ", 3);
     boolean described = words.length == 3 && words[0].matches("\\d{1,18}");
     int tab = request.indexOf('\t');
-    return new Party(
-        described ? words[2] : "",
-        described && !words[1].equals("-") ? words[1] : "",
-        described ? Long.parseLong(words[0]) : 0,
-        tab < 0 ? request : request.substring(0, tab),
-        tab < 0 ? "" : request.substring(tab + 1));
+    return DisplayText.escape(
+        new Party(
+            described ? words[2] : "",
+            described && !words[1].equals("-") ? words[1] : "",
+            described ? Long.parseLong(words[0]) : 0,
+            tab < 0 ? request : request.substring(0, tab),
+            tab < 0 ? "" : request.substring(tab + 1)));
   }
 
   private static String oneLine(String text) {

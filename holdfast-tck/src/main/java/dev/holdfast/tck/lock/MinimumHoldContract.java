@@ -218,6 +218,25 @@ final class MinimumHoldContract {
   }
 
   @Test
+  void cannotBeImitatedByANoteOrAName() throws Exception {
+    String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
+    DistributedLock own = arena.client(options -> options.clientName(forged)).lock(name);
+
+    try (Lease lease = own.note(forged).acquire(WAIT)) {
+      Holder shown = own.inspect().holders().get(0);
+      assertThat(shown.minimumHoldUntil()).isEmpty();
+      assertThat(shown.minimumHoldOnly()).isFalse();
+      assertThat(shown.party().toString()).doesNotContain(forged);
+
+      assertThat(lease.holdAtLeast(HOUR)).isTrue();
+      shown = own.inspect().holders().get(0);
+      assertThat(shown.minimumHoldUntil()).isPresent();
+      assertThat(shown.minimumHoldOnly()).isFalse();
+      assertThat(lease.holdAtLeast(Duration.ZERO)).isTrue();
+    }
+  }
+
+  @Test
   @Needs({Capability.OPERATOR, Capability.SESSIONS})
   void isShown_andRevokeEndsItAfterTheClientClosed() throws Exception {
     Lease lease = lock.note("report").atLeast(Duration.ofDays(400)).acquire(WAIT);
