@@ -2,6 +2,7 @@ package dev.holdfast.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.LockClient;
 import dev.holdfast.cli.report.Json;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -249,6 +250,21 @@ class OperatorTest {
   }
 
   @Test
+  void ls_isCutOffAtAThousandLocks() throws IOException, InterruptedException {
+    server = RedisServer.start();
+    try (LockClient client = LockClient.connect(server.uri() + Holdfast.PATIENT)) {
+      for (int i = 0; i < 1_001; i++) {
+        var unused = client.lock("job-" + i).acquire();
+      }
+
+      Holdfast.Ended ended = command("ls").run().expect(0);
+
+      assertThat(ended.out().lines().filter(line -> line.startsWith("job-"))).hasSize(1_000);
+      assertThat(ended.err()).contains("--limit");
+    }
+  }
+
+  @Test
   void mistakes_areToldApart() throws IOException {
     assertThat(command("release", "demo").run().expect(64).err()).contains("--token N");
     assertThat(command("release", "demo", "--token", "0").run().expect(64).err())
@@ -261,6 +277,8 @@ class OperatorTest {
           .contains("there is no command 'lock'; there are: run, ls");
     }
     assertThat(command("ls", "--limit", "0").run().expect(64).err()).contains("--limit");
+    assertThat(command("ls", "--watch", "--interval", "499ms").run().expect(64).err())
+        .contains("at least 500ms");
     String nobody = "127.0.0.1:1";
     assertThat(command("ls", "--url", "redis://" + nobody).run().expect(69).err()).contains(nobody);
   }

@@ -62,6 +62,29 @@ class LocksEndpointTest {
   }
 
   @Test
+  void endpoint_truncatesLongLists() throws Exception {
+    try (LockClient client = LockClient.connect("memory://LocksEndpointTest-long")) {
+      for (int i = 0; i < 201; i++) {
+        var unused = client.lock("job-" + i).acquire(LONG);
+      }
+
+      assertThat(new LocksEndpoint(client).locks(null)).containsEntry("heldTruncated", 1);
+    }
+  }
+
+  @Test
+  void endpoint_showsNoImitatedMinimumHold() throws Exception {
+    String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
+    try (LockClient client = LockClient.connect("memory://LocksEndpointTest-forged");
+        Lease lease = client.lock("a").note(forged).acquire(LONG)) {
+      LocksEndpoint endpoint = new LocksEndpoint(client);
+
+      assertThat(List.of(endpoint.locks(null).toString(), endpoint.locks(lease.name()).toString()))
+          .allSatisfy(body -> assertThat(body).contains("(holder gone").doesNotContain(forged));
+    }
+  }
+
+  @Test
   void endpoint_isReadOnlyUnlessAllowed() {
     assertThat(LocksEndpoint.class.getAnnotation(Endpoint.class).defaultAccess())
         .isEqualTo(Access.READ_ONLY);

@@ -45,6 +45,13 @@ class PropertiesTest {
   }
 
   @Test
+  void longClientName_isTruncated() {
+    RUNNER
+        .withPropertyValues("spring.application.name=" + "a".repeat(129))
+        .run(context -> assertThat(TestContexts.client(context).name()).hasSize(128));
+  }
+
+  @Test
   void keyPrefix_standsBeforeTheNamesOfGuardedMethods() {
     RUNNER
         .withBean(TestContexts.Guarded.class)

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.QueueHead;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -93,6 +94,23 @@ class TimeoutCostTest {
       assertThat(failure).hasMessageContainingAll("at least 256 are held", "at most 4 waiting");
       assertThat(failure.view().orElseThrow().holders()).hasSize(260);
       assertThat(semaphore.availablePermits()).isZero();
+    }
+  }
+
+  @Test
+  void aReaderBehindManyDeadOnes_stillLocks() throws InterruptedException {
+    try (RedisServer server = RedisServer.start();
+        RawRedis raw = server.raw();
+        LockClient reader = connect(server.uri());
+        LockClient caller = connect(server.uri())) {
+      var unused = reader.readWriteLock("a").readLock().acquire();
+      for (int i = 0; i < QueueHead.LISTED_MAX; i++) {
+        raw.command("ZADD", "{hf:0}:h:a", "1", "dead-" + i);
+        raw.command("HSET", "{hf:0}:w:a", "dead-" + i, "h gone 1 1 0000000000000 thread");
+      }
+
+      assertThat(caller.readWriteLock("a").readLock().isLocked()).isTrue();
+      assertThat(caller.readWriteLock("a").readLock().remaining()).isPositive();
     }
   }
 

@@ -1,0 +1,164 @@
+package dev.holdfast.verification.scale;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockClientBuilder;
+import dev.holdfast.LockSummary;
+import dev.holdfast.guard.jdbc.JdbcGuard;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Reaches those limits of {@code docs/reference/limits.md} that no other test does. */
+class DocumentedLimitsTest {
+
+  private static final String MEMORY = "memory://documented-limits";
+
+  @Test
+  void clientName() {
+    LockClientBuilder builder = LockClient.builder(MEMORY);
+    try (LockClient client = builder.clientName("c".repeat(128)).connect()) {
+      assertThat(client.name()).hasSize(128);
+    }
+    assertThatIllegalArgumentException().isThrownBy(() -> builder.clientName("c".repeat(129)));
+  }
+
+  @Test
+  void sessionTtl() {
+    for (Duration ttl : new Duration[] {Duration.ofMillis(500), Duration.ofHours(1)}) {
+      try (LockClient client = LockClient.builder(MEMORY).sessionTtl(ttl).connect()) {
+        assertThat(client.sessionTtl()).isEqualTo(ttl);
+      }
+    }
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> LockClient.connect(MEMORY + "?ttl=499ms"));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> LockClient.connect(MEMORY + "?ttl=3601s"));
+  }
+
+  @Test
+  void pollingInterval() {
+    try (LockClient client = LockClient.connect(MEMORY)) {
+      client.election("e").observe(Duration.ofMillis(10), leader -> {}).close();
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> client.election("e").observe(Duration.ofMillis(9), leader -> {}));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"redis", "etcd", "zookeeper"})
+  void prefix(String scheme) throws IOException {
+    assertBound(scheme, "prefix", "p".repeat(64), "p".repeat(65));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "redis, minReplicas, 99, 100",
+    "redis-plain, nodeTimeout, 10ms, 9ms",
+    "redis-plain, nodeTimeout, 10s, 10001ms",
+    "zookeeper, maxBuffer, 1024, 1023",
+    "zookeeper, maxBuffer, 268435456, 268435457"
+  })
+  void addressOption(String scheme, String option, String last, String beyond) throws IOException {
+    assertBound(scheme, option, last, beyond);
+  }
+
+  private static void assertBound(String scheme, String option, String last, String beyond)
+      throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+      String uri =
+          scheme + "://127.0.0.1:" + silent.getLocalPort() + "?timeout=100ms&" + option + "=";
+
+      LockClient.builder(uri + last).lazyConnect(true).connect().close();
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> LockClient.builder(uri + beyond).lazyConnect(true).connect().close())
+          .withMessageContaining(option);
+    }
+  }
+
+  @Test
+  void guardedResourceName() throws SQLException {
+    JdbcGuard guard = JdbcGuard.create();
+    try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
+      guard.createTable(connection);
+      connection.setAutoCommit(false);
+
+      guard.check(connection, "r".repeat(1_024), 1);
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> guard.check(connection, "r".repeat(1_025), 1));
+    }
+  }
+
+  @Test
+  void holdersCountedByList() throws InterruptedException {
+    try (LockClient client = LockClient.connect(MEMORY)) {
+      DistributedSemaphore semaphore = client.semaphore("counted");
+      semaphore.trySetPermits(501);
+      for (int i = 0; i < 501; i++) {
+        var unused = semaphore.acquire();
+      }
+
+      LockSummary summary = client.list("counted").toList().get(0);
+
+      assertThat(summary.holders()).isEqualTo(500);
+      assertThat(summary.more()).isTrue();
+    }
+  }
+
+  @Test
+  void threadName() throws InterruptedException {
+    String original = Thread.currentThread().getName();
+    try (RedisServer server = RedisServer.start();
+        LockClient client = LockClient.connect(server.uri())) {
+      Thread.currentThread().setName("t".repeat(1_001));
+      try (Lease lease = client.lock("a").acquire()) {
+        assertThat(client.lock(lease.name()).inspect().holders().get(0).party().thread())
+            .hasSize(1_000);
+      }
+    } finally {
+      Thread.currentThread().setName(original);
+    }
+  }
+
+  @Test
+  void waitersReadByInspect() throws InterruptedException {
+    try (RedisServer server = RedisServer.start();
+        RawRedis raw = server.raw();
+        LockClient client = LockClient.connect(server.uri() + "?timeout=1m")) {
+      DistributedLock lock = client.lock("a");
+      var unused = lock.acquire();
+      // Copies of the holder's session wait, which is much faster than making the requests.
+      raw.command(
+          "EVAL",
+          """
+          local session = string.match(redis.call('GET', KEYS[1]), '^%S+ %S+ %S+ %S+ (%S+)')
+          for i = 1, 100001 do
+            redis.call('ZADD', KEYS[2], i, 'r' .. i)
+            redis.call('HSET', KEYS[3], 'r' .. i, 'f ' .. session .. ' 1 all thread')
+          end
+          """,
+          "3",
+          "{hf:0}:l:a",
+          "{hf:0}:q:a",
+          "{hf:0}:w:a");
+
+      assertThat(lock.inspect().queue().size()).isEqualTo(100_000);
+      raw.command("DEL", "{hf:0}:q:a", "{hf:0}:w:a");
+    }
+  }
+}
