@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * that has used up its reads for the current window gets the last result again, and other keys get
  * no result once the total is used up.
  *
- * <p>Called on any thread; a window ends on the timer thread. The fields are guarded by this, and
- * no read starts or completes under that monitor.
+ * <p>Called on any thread; a window ends on the timer thread. The fields are guarded by the mutex,
+ * and no read starts or completes under it.
  */
 final class SharedReads<T> {
 
@@ -25,6 +26,7 @@ final class SharedReads<T> {
   /** The last read of a key, and how many the window has seen. */
   private record Read<T>(CompletableFuture<Optional<T>> result, int count) {}
 
+  private final ReentrantLock mutex = new ReentrantLock();
   private final int perKeyMax;
   private final int totalMax;
   private final Map<Object, Read<T>> reads = new HashMap<>();
@@ -41,7 +43,8 @@ final class SharedReads<T> {
       Object key, Scheduler timer, Supplier<? extends CompletionStage<T>> call) {
     CompletableFuture<Optional<T>> result = new CompletableFuture<>();
     boolean opensWindow;
-    synchronized (this) {
+    mutex.lock();
+    try {
       Read<T> last = reads.get(key);
       if (last != null
           && (!last.result().isDone() || last.count() >= perKeyMax || total >= totalMax)) {
@@ -52,6 +55,8 @@ final class SharedReads<T> {
       }
       reads.put(key, new Read<>(result, last == null ? 1 : last.count() + 1));
       opensWindow = total++ == 0;
+    } finally {
+      mutex.unlock();
     }
     if (opensWindow) {
       endWindowLater(timer);
@@ -70,13 +75,16 @@ final class SharedReads<T> {
   }
 
   private void endWindow(Scheduler timer) {
-    synchronized (this) {
+    mutex.lock();
+    try {
       reads.values().removeIf(read -> read.result().isDone());
       reads.replaceAll((key, read) -> new Read<>(read.result(), 1));
       total = reads.size();
       if (total == 0) {
         return;
       }
+    } finally {
+      mutex.unlock();
     }
     endWindowLater(timer);
   }
