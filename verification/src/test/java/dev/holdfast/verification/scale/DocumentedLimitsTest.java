@@ -80,7 +80,7 @@ class DocumentedLimitsTest {
 
   private static void assertBound(String scheme, String option, String last, String beyond)
       throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String uri =
           scheme + "://127.0.0.1:" + silent.getLocalPort() + "?timeout=100ms&" + option + "=";
 
