@@ -47,7 +47,9 @@ final class Attachment {
     Link link = attaching.link();
     // Counted from before the subscription, which is earlier than the call itself: that is safe.
     long sentNanos = parts.context.time().nanos();
-    link.subscribe(parts.keys.channel(attaching.id()))
+    session
+        .notifications()
+        .subscribe(link, attaching.id())
         .thenCompose(listening -> ExtendSession.call(link, parts.keys, attaching.caller()))
         .whenComplete(
             (answer, failure) -> {
@@ -76,12 +78,16 @@ final class Attachment {
     }
     String freshChannel = parts.keys.channel(fresh);
     parts.channels.put(freshChannel, session);
-    new Rebase(parts, attaching.link(), session.events(), ttl)
-        .run(attaching.ids(), fresh)
+    Rebase rebase = new Rebase(parts, attaching.link(), session.events(), ttl);
+    session
+        .notifications()
+        .subscribe(attaching.link(), fresh)
+        .thenCompose(listening -> rebase.run(attaching.ids(), fresh))
         .whenComplete(
             (missing, failure) -> {
               if (failure != null) {
                 parts.channels.remove(freshChannel);
+                attaching.link().unsubscribe(freshChannel);
                 again(moving, failure);
                 return;
               }

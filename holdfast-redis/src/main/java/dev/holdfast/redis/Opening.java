@@ -6,7 +6,7 @@ import dev.holdfast.redis.script.OpenSession;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** Opens a session in the store under a fresh id, to whose channel the link already listens. */
+/** Opens a session in the store under a fresh id. That also works when Redis is out of memory. */
 final class Opening {
 
   private Opening() {}

@@ -56,8 +56,7 @@ final class Rebase {
    */
   CompletionStage<Set<RequestId>> run(List<String> former, String fresh) {
     Caller caller = link.caller(fresh);
-    return link.subscribe(parts.keys.channel(fresh))
-        .thenCompose(listening -> Opening.open(parts, link, fresh, ttl))
+    return Opening.open(parts, link, fresh, ttl)
         .thenCompose(opened -> events.knownInOrder())
         .thenCompose(known -> move(caller, former, known, 0))
         .thenCompose(moved -> close(former, fresh))

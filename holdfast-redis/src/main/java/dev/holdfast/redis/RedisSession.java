@@ -54,6 +54,7 @@ final class RedisSession implements StoreSession {
   private final SessionEventDispatcher events;
   private final Confirmations confirmations;
   private final AtomicReference<SessionState> state;
+  private final Notifications notifications;
   private final RenewalCalls renewalCalls;
   private final UnitCalls unitCalls;
   private final LatchCalls latchCalls;
@@ -70,6 +71,7 @@ final class RedisSession implements StoreSession {
     this.events = events;
     this.confirmations = confirmations;
     this.state = new AtomicReference<>(opening);
+    this.notifications = new Notifications(parts, this);
     this.renewalCalls = new RenewalCalls(parts, this, confirmations);
     this.unitCalls = new UnitCalls(parts, this);
     this.latchCalls = new LatchCalls(parts, this);
@@ -94,6 +96,10 @@ final class RedisSession implements StoreSession {
     return new PushMessages(events, parts.keys);
   }
 
+  Notifications notifications() {
+    return notifications;
+  }
+
   Confirmations confirmations() {
     return confirmations;
   }
@@ -113,6 +119,10 @@ final class RedisSession implements StoreSession {
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
+    return parts.memoryRecovery.retrying(this, () -> requestOnce(request));
+  }
+
+  private CompletionStage<RequestAnswer> requestOnce(Request request) {
     Units units = UnitCalls.of(request);
     boolean waits = request.mayWait() && units != Units.FREE;
     Patience patience = waits ? request.fair() ? Patience.FAIR : Patience.WAIT : Patience.ONCE;
@@ -138,7 +148,8 @@ final class RedisSession implements StoreSession {
                             : confirmations.answered(
                                 now,
                                 request.id(),
-                                asked(now, request.resource(), answer),
+                                notifications.adapt(
+                                    now.link(), asked(now, request.resource(), answer)),
                                 () -> release(request.resource(), keys, request.id(), false))));
   }
 
@@ -174,12 +185,12 @@ final class RedisSession implements StoreSession {
   @Override
   public CompletionStage<List<RequestAnswer>> requestTogether(
       List<Request> requests, boolean allOrNone) {
-    return togetherCalls.request(requests, allOrNone);
+    return parts.memoryRecovery.retrying(this, () -> togetherCalls.request(requests, allOrNone));
   }
 
   @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
-    return latchCalls.ask(request);
+    return parts.memoryRecovery.retrying(this, () -> latchCalls.ask(request));
   }
 
   @Override
@@ -294,7 +305,7 @@ final class RedisSession implements StoreSession {
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    return unitCalls.changePermits(change);
+    return parts.memoryRecovery.retrying(this, () -> unitCalls.changePermits(change));
   }
 
   @Override

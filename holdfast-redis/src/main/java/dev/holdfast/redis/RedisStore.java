@@ -56,12 +56,21 @@ final class RedisStore implements LockStore {
     this.options = options;
     this.errors = new RedisErrors(options);
     this.network = new Network(options, context, errors);
+    var recovery = new MemoryRecovery(context, options.timeout(), this::reclaim);
     this.shards =
         IntStream.range(0, ShardKeys.count(options.topology() == Topology.CLUSTER))
-            .mapToObj(number -> new Shard(number, options, context, errors, network))
+            .mapToObj(number -> new Shard(number, options, context, errors, network, recovery))
             .toList();
     this.context = context;
     this.hashes = options.redissonLayout() ? new Hashes(network.router(), options, errors) : null;
+  }
+
+  /** The shards of a server share its memory, so any of them may hold the dead locks. */
+  private CompletionStage<Void> reclaim(String server) {
+    return CompletableFuture.allOf(
+        shards.stream()
+            .map(shard -> shard.reclaim(server).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   @Override

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
@@ -36,7 +37,13 @@ final class Shard {
   private final StoreParts parts;
   private final LinkKeeper links;
 
-  Shard(int number, RedisOptions options, StoreContext context, RedisErrors errors, Network net) {
+  Shard(
+      int number,
+      RedisOptions options,
+      StoreContext context,
+      RedisErrors errors,
+      Network net,
+      MemoryRecovery memoryRecovery) {
     this.parts =
         new StoreParts(
             options.topology() == Topology.CLUSTER
@@ -47,6 +54,7 @@ final class Shard {
             options.timeout(),
             options.minReplicas() > 0,
             new ServerClock(),
+            memoryRecovery,
             this::link);
     this.links =
         net.add(
@@ -60,6 +68,16 @@ final class Shard {
   /** Sees that there is a link. */
   CompletionStage<Void> connect() {
     return links.connect();
+  }
+
+  /** Removes the keys of dead sessions if the named server has this shard. */
+  CompletionStage<Void> reclaim(String server) {
+    return link()
+        .thenCompose(
+            link ->
+                link.serverName().equals(server)
+                    ? parts.sweep.reclaim(link)
+                    : CompletableFuture.completedFuture(null));
   }
 
   CompletionStage<LockView> inspect(ResourceId resource) {
@@ -98,7 +116,9 @@ final class Shard {
     var events = new SessionEventDispatcher(confirmations.before(listener));
     RedisSession session = new RedisSession(parts, ttl, events, confirmations, opening);
     parts.channels.put(channel, session);
-    return link.subscribe(channel)
+    return session
+        .notifications()
+        .subscribe(link, id)
         .thenCompose(listening -> Opening.open(parts, link, id, ttl))
         .handle(
             (opened, failure) -> {
@@ -106,6 +126,7 @@ final class Shard {
                 return session;
               }
               parts.channels.remove(channel);
+              link.unsubscribe(channel);
               throw new CompletionException(
                   failure == null
                       ? parts

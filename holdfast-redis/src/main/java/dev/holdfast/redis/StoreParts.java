@@ -37,6 +37,7 @@ final class StoreParts {
 
   final ServerClock serverClock;
   final Sweep sweep;
+  final MemoryRecovery memoryRecovery;
   final BulkClose bulkClose = new BulkClose();
   final SessionIds ids = new SessionIds();
 
@@ -53,6 +54,7 @@ final class StoreParts {
       Duration timeout,
       boolean confirmed,
       ServerClock serverClock,
+      MemoryRecovery memoryRecovery,
       Supplier<CompletionStage<Link>> link) {
     this.keys = keys;
     this.errors = errors;
@@ -61,6 +63,7 @@ final class StoreParts {
     this.confirmed = confirmed;
     this.serverClock = serverClock;
     this.sweep = new Sweep(keys, errors, context);
+    this.memoryRecovery = memoryRecovery;
     this.link = link;
   }
 

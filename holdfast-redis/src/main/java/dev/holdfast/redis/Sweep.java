@@ -17,16 +17,19 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Removes what dead sessions have left in a shard, in bounded steps. The scripts decide what is
  * dead, so any number of clients may sweep at once, and a failed or late step is harmless.
  *
  * <p>Runs on network threads and the timer thread, and never blocks. {@code running} admits one
- * series of steps at a time; a series ends with its link at the latest.
+ * periodic series of steps at a time, and {@code reclaiming} one for a full server; a series ends
+ * with its link at the latest.
  */
 final class Sweep {
 
@@ -47,6 +50,8 @@ final class Sweep {
   private final RedisErrors errors;
   private final StoreContext context;
   private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicReference<CompletableFuture<Void>> reclaiming =
+      new AtomicReference<>(CompletableFuture.completedFuture(null));
   private final AtomicBoolean warned = new AtomicBoolean();
 
   // Written by the thread that has set running.
@@ -88,6 +93,38 @@ final class Sweep {
                 return;
               }
               running.set(false);
+              if (failure != null) {
+                report(errors.at(link).of(failure, ""));
+              }
+            });
+  }
+
+  /**
+   * For a full server: sweeps recently used names too, until a step removes nothing. Joins such a
+   * series if one is running, and never fails.
+   */
+  CompletionStage<Void> reclaim(Link link) {
+    CompletableFuture<Void> fresh = new CompletableFuture<>();
+    CompletableFuture<Void> current =
+        Objects.requireNonNull(reclaiming.updateAndGet(last -> last.isDone() ? fresh : last));
+    if (current == fresh) {
+      reclaimStep(link, fresh);
+    }
+    return current;
+  }
+
+  private void reclaimStep(Link link, CompletableFuture<Void> done) {
+    SampleIndex.callIncludingRecent(link, keys)
+        .thenCompose(sample -> sweepAll(link, sample))
+        .whenComplete(
+            (replies, failure) -> {
+              if (failure == null && replies.stream().anyMatch(r -> r != SweepReply.KEPT)) {
+                context
+                    .scheduler()
+                    .schedule(() -> reclaimStep(link, done), BACKLOG_PAUSE.toNanos());
+                return;
+              }
+              done.complete(null);
               if (failure != null) {
                 report(errors.at(link).of(failure, ""));
               }

@@ -63,6 +63,8 @@ public final class Link implements ScriptRunner {
   /** What is listened to for this link, over a wire that may outlast it. */
   private final Set<String> channels = ConcurrentHashMap.newKeySet();
 
+  private final DeferredSubscriptions deferred = new DeferredSubscriptions(this);
+
   /** The callbacks of {@link #watch}, by channel. */
   private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
 
@@ -374,6 +376,45 @@ public final class Link implements ScriptRunner {
   /** Listens to a channel from the completion on. */
   public CompletionStage<Void> subscribe(String channel) {
     channels.add(channel);
+    return sendSubscribe(channel);
+  }
+
+  /**
+   * Like {@link #subscribe}, but also succeeds if the server refuses for lack of memory. The link
+   * then retries, and runs the callback on a network thread once messages can arrive.
+   */
+  public CompletionStage<Void> subscribeOrDefer(String channel, Runnable onSubscribedLate) {
+    return subscribe(channel)
+        .exceptionallyCompose(
+            failure -> {
+              if (!RedisErrors.isOutOfMemory(failure)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              deferred.add(channel, onSubscribedLate);
+              if (!channels.contains(channel)) {
+                deferred.remove(channel);
+              }
+              return CompletableFuture.completedFuture(null);
+            });
+  }
+
+  /** Whether messages may be missed because of {@link #subscribeOrDefer}. */
+  public boolean hasDeferredSubscriptions() {
+    return !deferred.isEmpty();
+  }
+
+  /** Retries a deferred subscription, and undoes it if it was cancelled meanwhile. */
+  CompletionStage<Void> resubscribe(String channel) {
+    return sendSubscribe(channel)
+        .thenRun(
+            () -> {
+              if (!channels.contains(channel)) {
+                wire.unsubscribe(channel);
+              }
+            });
+  }
+
+  private CompletionStage<Void> sendSubscribe(String channel) {
     return wire.subscribe(channel)
         .whenComplete(
             (subscribed, failure) -> {
@@ -386,6 +427,7 @@ public final class Link implements ScriptRunner {
   /** Listens to a channel no more. A failure ends the wire and needs no other answer. */
   public void unsubscribe(String channel) {
     channels.remove(channel);
+    deferred.remove(channel);
     wire.unsubscribe(channel);
   }
 

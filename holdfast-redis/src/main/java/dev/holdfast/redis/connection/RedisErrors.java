@@ -157,6 +157,11 @@ public final class RedisErrors {
     return code(error).equals("TRYAGAIN") || error.contains(NOT_THERE);
   }
 
+  /** Whether the server refused a command because it has reached {@code maxmemory}. */
+  public static boolean isOutOfMemory(Throwable failure) {
+    return code(serverError(failure).orElse("")).equals("OOM");
+  }
+
   /** Whether the user may run the command, but not on that key. */
   public static boolean isForbiddenKey(Throwable failure) {
     return serverError(failure)

@@ -2,6 +2,7 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
@@ -55,6 +56,7 @@ final class Wire {
   private final RedisPubSubAsyncCommands<String, String> subscriptions;
   private final StatefulRedisConnection<String, String> connection;
   private final RedisAsyncCommands<String, String> commands;
+  private final Scheduler scheduler;
   private final Lane messageLane;
   private final Lane commandLane;
   private final AtomicReference<@Nullable Throwable> down = new AtomicReference<>();
@@ -86,6 +88,7 @@ final class Wire {
     this.subscriptions = messages.async();
     this.connection = connection;
     this.commands = connection.async();
+    this.scheduler = context.scheduler();
     this.messageLane = new Lane(messages, context, timeout, this::fail);
     this.commandLane =
         connection == messages ? messageLane : new Lane(connection, context, timeout, this::fail);
@@ -245,6 +248,11 @@ final class Wire {
   /** Runs a task on the event loop of the command connection. */
   void execute(Runnable task) {
     loop.execute(task);
+  }
+
+  /** Runs a task on the timer thread. */
+  void schedule(Runnable task, Duration delay) {
+    scheduler.schedule(task, delay.toNanos());
   }
 
   /** Runs a script; with its text, if the server does not know it. */

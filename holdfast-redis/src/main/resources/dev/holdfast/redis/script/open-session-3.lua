@@ -20,6 +20,7 @@ Returns 'opened MILLISECONDS'  it is open; the server's time
 Complexity  O(1), with up to 20 sessions that have ended removed
 Called by   OpenSession
 Keeps       A session is never overwritten. The counter is never behind what the client has seen.
+            Out of memory: the first write is one that Redis still allows.
 Twice       The second call is answered 'exists'; an opening is never sent again.
 ]]
 local sessions, descriptions, layout = KEYS[1], KEYS[2], KEYS[3]
@@ -36,6 +37,8 @@ if shard.entry then
 end
 local now, sample = math.ceil(shard.now), redis.call('HRANDFIELD', sessions, 20, 'WITHVALUES')
 
+-- Recovering from a failover and freeing memory both need a new session.
+redis.call('PERSIST', sessions)
 redis.call('HSET', sessions, session, encodeSession(now + ttl, tonumber(ttl), epoch))
 redis.call('HSET', descriptions, session, description)
 if tonumber(seen) > tonumber(shard.last or 0) then

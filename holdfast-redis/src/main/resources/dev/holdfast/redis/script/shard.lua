@@ -115,9 +115,10 @@ local function writeDeferred(shard)
 end
 
 -- Takes fields of the table with their values. Removes expired sessions and revocations, and
--- returns the indexed records that were neither used nor swept in the last minute.
-local function sweepSample(shard, descriptions, sample)
-  local due, cutoff = {}, string.format('9%016.0f', shard.clock - 60000000)
+-- returns the indexed records that were neither used nor swept in the last minute, or in the last
+-- `idle` milliseconds if given.
+local function sweepSample(shard, descriptions, sample, idle)
+  local due, cutoff = {}, string.format('9%016.0f', shard.clock - (idle or 60000) * 1000)
   for i = 1, #sample, 2 do
     local field, value = sample[i], sample[i + 1]
     if string.sub(field, 1, 1) == '{' then

@@ -1,0 +1,86 @@
+package dev.holdfast.redis.connection;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The subscriptions of a link that a full server has refused, as Redis 8.8 does. They are retried
+ * one at a time, so a server that stays full gets one command per second from the link.
+ *
+ * <p>Runs on network threads and the timer thread. {@code retrying} admits one series of retries,
+ * which ends with the link at the latest.
+ */
+final class DeferredSubscriptions {
+
+  private static final Logger LOGGER = System.getLogger(DeferredSubscriptions.class.getName());
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private final Link link;
+  private final AtomicBoolean retrying = new AtomicBoolean();
+
+  /** What to run once subscribed, by channel. */
+  private final Map<String, Runnable> callbacks = new ConcurrentHashMap<>();
+
+  DeferredSubscriptions(Link link) {
+    this.link = link;
+  }
+
+  void add(String channel, Runnable onSubscribed) {
+    callbacks.put(channel, onSubscribed);
+    if (retrying.compareAndSet(false, true)) {
+      LOGGER.log(
+          Level.WARNING,
+          "Redis at {0} is out of memory and refuses subscriptions; waiters poll until it accepts"
+              + " them",
+          link.server());
+      retryLater();
+    }
+  }
+
+  void remove(String channel) {
+    callbacks.remove(channel);
+  }
+
+  boolean isEmpty() {
+    return callbacks.isEmpty();
+  }
+
+  private void retryLater() {
+    link.wire().schedule(this::retry, PAUSE);
+  }
+
+  private void retry() {
+    if (link.isDown()) {
+      return;
+    }
+    callbacks.keySet().stream().findAny().ifPresentOrElse(this::retry, this::stop);
+  }
+
+  private void retry(String channel) {
+    link.resubscribe(channel)
+        .whenComplete(
+            (subscribed, failure) -> {
+              if (failure != null) {
+                retryLater();
+                return;
+              }
+              Runnable callback = callbacks.remove(channel);
+              link.wire().schedule(this::retry, Duration.ZERO);
+              if (callback != null) {
+                callback.run();
+              }
+            });
+  }
+
+  private void stop() {
+    retrying.set(false);
+    // An add since the last look has relied on this series.
+    if (!callbacks.isEmpty() && retrying.compareAndSet(false, true)) {
+      retryLater();
+    }
+  }
+}

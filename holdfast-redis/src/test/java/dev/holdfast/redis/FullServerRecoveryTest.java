@@ -1,0 +1,188 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.Clients.PATIENCE;
+import static dev.holdfast.redis.Clients.patient;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.tck.time.VirtualTime;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import io.lettuce.core.cluster.SlotHash;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A server whose {@code maxmemory} is used up by locks recovers without an operator. */
+class FullServerRecoveryTest {
+
+  private static final int LOCKS = 2_000;
+  private static final String PADDING = "x".repeat(200);
+
+  /** Less than the locks use, and more than the buffers of connections vary by. */
+  private static final long EXCESS_BYTES = 600_000;
+
+  /** The session table, the descriptions and the layout version. */
+  private static final long PERMANENT_KEYS = 3;
+
+  @ParameterizedTest
+  @EnumSource(RedisVersion.class)
+  void close_freesTheMemory(RedisVersion version) throws Exception {
+    try (RedisServer server = RedisServer.start(version.assumeAvailable());
+        RawRedis raw = server.raw()) {
+      long limit;
+      try (LockClient client = patient(server.uri()).connect()) {
+        IntStream.range(0, LOCKS)
+            .mapToObj(i -> client.lock(PADDING + i).acquireAsync())
+            .toList()
+            .forEach(lease -> assertThat(lease).succeedsWithin(PATIENCE));
+        limit = lowerLimit(raw);
+        assertFull(client);
+      }
+      assertThat(keyCount(raw)).isLessThan(PERMANENT_KEYS);
+      assertThat(usedMemory(raw)).isLessThan(limit);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(RedisVersion.class)
+  void newClient_sweepsDeadLocks_andAcquires(RedisVersion version) throws Exception {
+    try (RedisServer server =
+            RedisServer.builder()
+                .version(version.assumeAvailable())
+                .user("holdfast", RefusalTest.leastRights())
+                .start();
+        RawRedis raw = server.raw()) {
+      crash(server.uri(), raw, "{hf:0}:s");
+      long limit = lowerLimit(raw);
+      try (LockClient client = patient("redis://holdfast:s3cret@" + Clients.at(server)).connect()) {
+        awaitAcquired(() -> client.lock("new").tryLock());
+        await().atMost(PATIENCE).until(() -> keyCount(raw) == PERMANENT_KEYS + 1);
+        assertThat(usedMemory(raw)).isLessThan(limit);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lock", "multi-lock", "semaphore", "latch"})
+  void refusedCall_isRetriedAfterTheSweep_whichKeepsLiveLocks(String kind) throws Exception {
+    try (RedisServer server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
+        RawRedis raw = server.raw();
+        LockClient client = patient(server.uri()).connect()) {
+      client.lock("held").lock();
+      // One step of the sweep frees this lock's large key, however slow the machine is.
+      try (Peer peer = Peer.connect(server.uri() + Peer.PATIENT, "killed")) {
+        peer.request(Peer.once("r", "dead"));
+        raw.command("SETRANGE", "{hf:0}:h:dead", Long.toString(4 * EXCESS_BYTES), "x");
+        expire(peer, raw, "{hf:0}:s");
+      }
+      lowerLimit(raw);
+      boolean succeeded =
+          switch (kind) {
+            case "lock" -> client.lock("a").tryLock();
+            case "multi-lock" -> client.multiLock(client.lock("a"), client.lock("b")).tryLock();
+            case "semaphore" -> client.semaphore("a").trySetPermits(1);
+            default -> client.countDownLatch("a").trySetCount(1);
+          };
+      assertThat(succeeded).isTrue();
+      assertThat(raw.command("EXISTS", "{hf:0}:l:dead")).isEqualTo(0L);
+      assertThat(raw.command("EXISTS", "{hf:0}:l:held")).isEqualTo(1L);
+    }
+  }
+
+  @Test
+  void withoutDeadLocks_refusedCallsShareOneSweepPerSecond() throws Exception {
+    try (RedisServer server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
+        RawRedis raw = server.raw();
+        Peer peer = Peer.connect(server.uri() + Peer.PATIENT, "a", Peer.TTL, new VirtualTime())) {
+      raw.command("CONFIG", "SET", "maxmemory", "1");
+      raw.resetStats();
+      for (int i = 0; i < 20; i++) {
+        assertThatThrownBy(() -> peer.request(Peer.once("r", "n"))).hasMessageContaining("OOM");
+      }
+      assertThat(raw.commandStats()).containsEntry("hrandfield", 1L);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void inACluster_deadLocksOfOtherShardsAreSwept() throws Exception {
+    String table = ShardKeys.inCluster("hf", 0).sessions();
+    try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
+        RawRedis raw = cluster.primaryOf(table).orElseThrow().raw()) {
+      crash(cluster.uri(), raw, table);
+      long limit = lowerLimit(raw);
+      String name =
+          IntStream.range(0, 1_000)
+              .mapToObj(i -> "new" + i)
+              .filter(n -> SlotHash.getSlot(n) % 16 == 1)
+              .findFirst()
+              .orElseThrow();
+      assertThat(cluster.primaryOf(ShardKeys.inCluster("hf", 1).sessions()))
+          .isEqualTo(cluster.primaryOf(table));
+      try (LockClient client = patient(cluster.uri()).connect()) {
+        awaitAcquired(() -> client.lock(name).tryLock());
+        await().atMost(PATIENCE).until(() -> keyCount(raw) <= 2 * PERMANENT_KEYS + 1);
+        assertThat(usedMemory(raw)).isLessThan(limit);
+      }
+    }
+  }
+
+  /** A call waits for the sweep only briefly, which may not be enough on a busy machine. */
+  private static void awaitAcquired(Callable<Boolean> attempt) {
+    await().atMost(PATIENCE).ignoreException(StoreRefusedException.class).until(attempt);
+  }
+
+  /** Leaves the locks of a client whose session has only just expired. */
+  private static void crash(String uri, RawRedis raw, String table) throws Exception {
+    try (Peer peer = Peer.connect(uri + Peer.PATIENT, "killed")) {
+      List<CompletableFuture<?>> calls =
+          IntStream.range(0, LOCKS)
+              .<CompletableFuture<?>>mapToObj(
+                  i ->
+                      peer.session().request(Peer.once("r" + i, PADDING + i)).toCompletableFuture())
+              .toList();
+      calls.forEach(call -> assertThat(call).succeedsWithin(PATIENCE));
+      expire(peer, raw, table);
+    }
+    assertThat(keyCount(raw)).isEqualTo(PERMANENT_KEYS + LOCKS);
+  }
+
+  private static void expire(Peer peer, RawRedis raw, String table) {
+    raw.command("HSET", table, peer.session().id(), "1000000000000 0000030000 1");
+  }
+
+  private static long lowerLimit(RawRedis raw) {
+    long limit = usedMemory(raw) - EXCESS_BYTES;
+    raw.command("CONFIG", "SET", "maxmemory", Long.toString(limit));
+    assertThatThrownBy(() -> raw.command("SET", "{hf:0.61}probe", "")).hasMessageContaining("OOM");
+    return limit;
+  }
+
+  private static void assertFull(LockClient client) {
+    assertThatThrownBy(() -> client.lock("one-more").tryLock())
+        .isInstanceOf(StoreRefusedException.class)
+        .hasMessageContaining("OOM");
+  }
+
+  private static long usedMemory(RawRedis raw) {
+    return Long.parseLong(Objects.requireNonNull(raw.info("memory").get("used_memory")));
+  }
+
+  private static long keyCount(RawRedis raw) {
+    return (Long) Objects.requireNonNull(raw.command("DBSIZE"));
+  }
+}

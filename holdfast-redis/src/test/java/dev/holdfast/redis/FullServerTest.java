@@ -1,0 +1,239 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.Clients.PATIENCE;
+import static dev.holdfast.redis.Clients.command;
+import static dev.holdfast.redis.Clients.patient;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisSentinel;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Holders keep, renew and release their locks on a server that other data has filled. */
+@Tag("slow")
+class FullServerTest {
+
+  private static final String LIMIT = "maxmemory 8mb";
+  private static final Duration TTL = Duration.ofSeconds(12);
+
+  /** In shard 9 of a Cluster. */
+  private static final String NAME = "orders";
+
+  private static final String CLUSTER_TAG = "{hf:9.42}";
+  private static final String FILLER = CLUSTER_TAG + "filler";
+  private static final String QUEUE = "{hf:0}:q:" + NAME;
+
+  @BeforeAll
+  static void requireServer() {
+    RedisVersion.DISTRIBUTION.assumeAvailable();
+  }
+
+  private static RedisServer start() {
+    return RedisServer.builder().version(RedisVersion.DISTRIBUTION).config(LIMIT).start();
+  }
+
+  private static LockClient connect(String uri) {
+    return patient(uri + (uri.contains("?") ? "&" : "?") + "ttl=" + TTL.toSeconds() + "s").connect();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "redis, '', reconnect",
+    "redis, ?protocol=resp2, reconnect",
+    "redis, '', restart",
+    "redis, ?layout=redisson, reconnect",
+    "redis, ?layout=redisson, restart",
+    "redis-plain, '', reconnect",
+    "redis-plain, '', restart"
+  })
+  void oneServer(String scheme, String options, String fault) throws Exception {
+    try (RedisServer server = start();
+        LockClient client = connect(scheme + "://" + Clients.at(server) + options)) {
+      Lease lease = client.lock(NAME).acquire(PATIENCE);
+      fill(server);
+      if (fault.equals("restart")) {
+        server.restartWithData();
+      } else {
+        command(server, "CLIENT", "KILL", "USER", "default");
+      }
+      assertRenewedAndReleased(lease, List.of(server));
+    }
+  }
+
+  @Test
+  void redlock_alsoWhereACounterIsMissing() throws Exception {
+    try (RedisServer a = start();
+        RedisServer b = start();
+        RedisServer c = start();
+        LockClient client =
+            connect("redlock://" + Clients.at(a) + "," + Clients.at(b) + "," + Clients.at(c))) {
+      Lease lease = client.lock(NAME).acquire(PATIENCE);
+      for (RedisServer node : List.of(a, b, c)) {
+        fill(node);
+        for (String key : keys(node)) {
+          if (!key.equals(NAME)) {
+            command(node, "DEL", key);
+          }
+        }
+        command(node, "CLIENT", "KILL", "USER", "default");
+      }
+      assertRenewedAndReleased(lease, List.of(a, b, c));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void sentinelFailover(int minReplicas) throws Exception {
+    try (RedisSentinel group = RedisSentinel.builder().servers(s -> s.config(LIMIT)).start();
+        LockClient client = connect(group.uri() + "?minReplicas=" + minReplicas)) {
+      Lease lease = client.lock(NAME).acquire(PATIENCE);
+      fill(group.primary());
+      group.replicas().forEach(FullServerTest::awaitFilled);
+      assertRenewedAndReleased(lease, List.of(group.failOver()));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void clusterFailover(int minReplicas) throws Exception {
+    try (RedisCluster cluster = RedisCluster.builder().servers(s -> s.config(LIMIT)).start();
+        LockClient client = connect(cluster.uri() + "?minReplicas=" + minReplicas)) {
+      Lease lease = client.lock(NAME).acquire(PATIENCE);
+      RedisServer primary = cluster.primaryOf(CLUSTER_TAG).orElseThrow();
+      RedisServer replica = cluster.replicasOf(primary).get(0);
+      fill(primary);
+      awaitFilled(replica);
+      cluster.failOverTo(replica);
+      assertRenewedAndReleased(lease, List.of(replica));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "&protocol=resp2"})
+  void refusedSubscription_isCompensated_andRestored(String protocol) throws Exception {
+    try (RedisServer server = start();
+        RawRedis raw = server.raw();
+        Peer holder = Peer.connect(server.uri() + Peer.PATIENT + protocol, "holder");
+        Peer waiter = Peer.connect(server.uri() + Peer.PATIENT + protocol, "waiter")) {
+      assumeSubscribeNeedsMemory(raw);
+      holder.request(Peer.waiting("h", NAME));
+      waiter.request(Peer.waiting("w", NAME));
+      fill(server);
+      raw.command("CLIENT", "KILL", "USER", "default");
+      holder.awaitEvents(Event.Attached.class, 1);
+      waiter.awaitEvents(Event.Attached.class, 1);
+      String channel = "{hf:0}:c:" + waiter.session().id();
+      assertThat(raw.command("PUBSUB", "NUMSUB", channel)).isEqualTo(List.of(channel, 0L));
+
+      assertThat(waiter.request(Peer.waiting("w", NAME)))
+          .isEqualTo(new RequestAnswer.Queued(1, Duration.ofSeconds(1)));
+      holder.release("h", NAME);
+      assertThat(waiter.request(Peer.waiting("w", NAME)))
+          .isInstanceOfSatisfying(
+              RequestAnswer.Granted.class, g -> assertThat(g.grant().othersWait()).isTrue());
+
+      raw.command("DEL", FILLER);
+      waiter.awaitEvents(Event.Attached.class, 2);
+      holder.awaitEvents(Event.Attached.class, 2);
+      assertThat(waiter.request(Peer.once("other", "other")))
+          .isInstanceOfSatisfying(
+              RequestAnswer.Granted.class, g -> assertThat(g.grant().othersWait()).isFalse());
+      holder.request(Peer.waiting("next", NAME));
+      waiter.release("w", NAME);
+      holder.awaitEvents(Event.Granted.class, 1);
+    }
+  }
+
+  @Test
+  void queuedWaiters_acquireAfterAReconnect_whileTheServerStaysFull() throws Exception {
+    // Longer than the test waits, so that the usual polls cannot serve them.
+    String ttl = "?ttl=10m";
+    try (RedisServer server = start();
+        RawRedis raw = server.raw();
+        LockClient holder = patient(server.uri() + ttl).connect();
+        LockClient waiter = patient(server.uri() + ttl).connect()) {
+      Lease lease = holder.lock(NAME).acquire(PATIENCE);
+      var first = waiter.fairLock(NAME).acquireAsync();
+      await().atMost(PATIENCE).until(() -> Long.valueOf(1).equals(raw.command("ZCARD", QUEUE)));
+      var second = waiter.fairLock(NAME).acquireAsync();
+      await().atMost(PATIENCE).until(() -> Long.valueOf(2).equals(raw.command("ZCARD", QUEUE)));
+      fill(server);
+      raw.resetStats();
+      raw.command("CLIENT", "KILL", "USER", "default");
+      await().atMost(PATIENCE).until(() -> raw.commandStats().getOrDefault("zrank", 0L) >= 2);
+      lease.close();
+      assertThat(first).succeedsWithin(PATIENCE);
+      first.join().close();
+      assertThat(second).succeedsWithin(PATIENCE);
+      assertFull(server);
+    }
+  }
+
+  private static void assumeSubscribeNeedsMemory(RawRedis raw) {
+    assumeTrue(
+        String.valueOf(raw.command("COMMAND", "INFO", "SUBSCRIBE")).contains("denyoom"),
+        "skipped: this server subscribes without memory; run dev/test-servers redis8");
+  }
+
+  private static void fill(RedisServer server) {
+    command(server, "SETRANGE", FILLER, "9000000", "x");
+    assertFull(server);
+  }
+
+  private static void awaitFilled(RedisServer replica) {
+    try (RawRedis raw = replica.raw()) {
+      await()
+          .atMost(PATIENCE)
+          .until(() -> String.valueOf(raw.command("KEYS", "*filler")).contains("filler"));
+    }
+  }
+
+  private static void assertFull(RedisServer server) {
+    assertThatThrownBy(() -> command(server, "SET", CLUSTER_TAG + "probe", ""))
+        .hasMessageContaining("OOM");
+  }
+
+  private static List<String> keys(RedisServer server) {
+    try (RawRedis raw = server.raw()) {
+      List<?> keys = (List<?>) Objects.requireNonNull(raw.command("KEYS", "*" + NAME + "*"));
+      return keys.stream().map(String::valueOf).toList();
+    }
+  }
+
+  /** Waits until the lease lasts longer than any renewal before this call could promise. */
+  private static void assertRenewedAndReleased(Lease lease, List<RedisServer> servers) {
+    long beforeNanos = System.nanoTime() + TTL.toNanos();
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> !lease.isHeld() || System.nanoTime() + lease.remaining().toNanos() > beforeNanos);
+    assertThat(lease.lossReason()).isEmpty();
+    assertThat(lease.isHeld()).isTrue();
+    servers.forEach(FullServerTest::assertFull);
+    assertThat(servers).anyMatch(FullServerTest::hasLock);
+    lease.close();
+    await().atMost(TTL.dividedBy(2)).until(() -> servers.stream().noneMatch(FullServerTest::hasLock));
+  }
+
+  private static boolean hasLock(RedisServer server) {
+    return keys(server).stream().anyMatch(key -> key.equals(NAME) || key.endsWith(":l:" + NAME));
+  }
+}
