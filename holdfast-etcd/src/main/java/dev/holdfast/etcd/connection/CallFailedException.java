@@ -45,7 +45,7 @@ public final class CallFailedException extends RuntimeException {
     return failed != null
         && switch (failed.status.getCode()) {
           case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, INTERNAL, UNKNOWN, ABORTED -> true;
-          case RESOURCE_EXHAUSTED -> !failed.description().contains("space exceeded");
+          case RESOURCE_EXHAUSTED -> !saysNoSpace(failure);
           default -> false;
         };
   }
@@ -56,6 +56,12 @@ public final class CallFailedException extends RuntimeException {
     return failed != null
         && failed.status.getCode() == Status.Code.NOT_FOUND
         && failed.description().contains("lease not found");
+  }
+
+  /** Whether etcd is at its quota. The write that exceeds it fails this way but takes effect. */
+  public static boolean saysNoSpace(Throwable failure) {
+    CallFailedException failed = in(failure);
+    return failed != null && failed.description().contains("space exceeded");
   }
 
   /** Whether a transaction exceeded {@code --max-txn-ops}, and so had no effect. */

@@ -186,7 +186,7 @@ public final class EtcdErrors {
     }
     if (text.contains("space exceeded")) {
       return "; compact and defragment etcd or raise its quota, then disarm the alarm. Held locks"
-          + " remain held";
+          + " remain held, except beyond a minimum hold time";
     }
     return "";
   }

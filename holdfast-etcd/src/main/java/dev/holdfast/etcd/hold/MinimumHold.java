@@ -2,6 +2,7 @@ package dev.holdfast.etcd.hold;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.holdfast.etcd.connection.CallFailedException;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.KeepAlive;
 import dev.holdfast.etcd.entry.EtcdEntryStore;
@@ -17,12 +18,15 @@ import dev.holdfast.store.codec.EntryText.Minimum;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.SessionGoneException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -31,10 +35,15 @@ import java.util.function.UnaryOperator;
  * later: the session's, or one that lasts for the minimum. A renewal that promises more than the
  * latter counts only once the entry is back on the session's lease.
  *
+ * <p>At its quota etcd moves no entry. A request that cannot return to the session's lease is then
+ * lost, and one that is released keeps its entry until the minimum ends.
+ *
  * <p>Operations run one after the other, on etcd's threads. Each write compares the entry's
  * revision, so that a late copy of an earlier one has no effect.
  */
 public final class MinimumHold {
+
+  private static final Logger LOGGER = System.getLogger(MinimumHold.class.getName());
 
   private final Cluster cluster;
   private final OrderedSession session;
@@ -45,8 +54,10 @@ public final class MinimumHold {
   private final long created;
   private final AtomicReference<CompletableFuture<?>> last =
       new AtomicReference<>(completedFuture(true));
-  // Confined to the running operation.
-  private long endNanos;
+  // Written by the running operation; also read by renewals and by close.
+  private volatile long endNanos;
+  private volatile boolean releaseDelayed;
+  private volatile boolean needsSession;
   // The earliest end of a hold's lease that the entry may be attached to. Also read by renewals.
   private volatile OptionalLong expiryNanos = OptionalLong.empty();
 
@@ -95,11 +106,15 @@ public final class MinimumHold {
 
   private CompletableFuture<Boolean> toOwnLease(
       HoldLeases leases, Duration minimum, UnaryOperator<EntryText> text) {
-    if (!expiresBefore(endNanos)) {
-      expiryNanos = OptionalLong.of(endNanos);
-    }
     return leases.withLease(
-        minimum, lease -> attach(leases, lease, text, OptionalLong.of(endNanos)));
+        minimum,
+        lease -> {
+          // From here on, the entry may move even if the call fails.
+          if (!expiresBefore(endNanos)) {
+            expiryNanos = OptionalLong.of(endNanos);
+          }
+          return attach(leases, lease, text, OptionalLong.of(endNanos));
+        });
   }
 
   private CompletableFuture<Boolean> toSession(HoldLeases leases, UnaryOperator<EntryText> text) {
@@ -137,6 +152,13 @@ public final class MinimumHold {
 
   /** The session was renewed: completes when the entry lasts as long, or is reported missing. */
   public CompletableFuture<?> renewed(long validUntilNanos, Duration limit) {
+    if (releaseDelayed) {
+      // The timer's attempt may have failed, and the session's lease would keep the entry for good.
+      if (endNanos - cluster.context().time().nanos() <= 0) {
+        var unused = finishRelease();
+      }
+      return completedFuture(true);
+    }
     if (!expiresBefore(validUntilNanos)) {
       return completedFuture(true);
     }
@@ -146,6 +168,7 @@ public final class MinimumHold {
                 expiresBefore(validUntilNanos)
                     ? toSession(leases, UnaryOperator.identity())
                     : completedFuture(true))
+        .exceptionallyCompose(failure -> ifNoSpace(failure, this::reportStranded))
         .thenAccept(
             held -> {
               if (!held) {
@@ -154,12 +177,33 @@ public final class MinimumHold {
             });
   }
 
+  private boolean reportStranded() {
+    LOGGER.log(
+        Level.WARNING,
+        "The lease of ''{0}'' is lost: etcd is at its quota, so it cannot be renewed beyond its"
+            + " minimum hold time",
+        resource.name());
+    return false;
+  }
+
+  private static CompletableFuture<Boolean> ifNoSpace(Throwable failure, BooleanSupplier fallback) {
+    return CallFailedException.saysNoSpace(failure)
+        ? completedFuture(fallback.getAsBoolean())
+        : CompletableFuture.failedFuture(failure);
+  }
+
+  /** Whether the last {@link #detach} had to leave the minimum on the session's lease. */
+  public boolean needsSession() {
+    return needsSession;
+  }
+
   /** Leaves the entry to the rest of its minimum; false if there is none, so it may be deleted. */
   public CompletableFuture<Boolean> detach() {
     return inTurn(cluster.calls().timeout(), this::detach);
   }
 
   private CompletableFuture<Boolean> detach(HoldLeases leases) {
+    needsSession = false;
     Duration left = Duration.ofNanos(endNanos - cluster.context().time().nanos());
     if (left.isNegative() || left.isZero()) {
       return completedFuture(false);
@@ -180,8 +224,26 @@ public final class MinimumHold {
                   entry.session() == store.session()
                       ? leases.withLease(left, lease -> leases.move(entry, text, lease))
                       : leases.move(entry, text, entry.session());
-              return move.thenCompose(moved -> moved ? detached(leases, left) : detach(leases));
+              return move.thenCompose(moved -> moved ? detached(leases, left) : detach(leases))
+                  .exceptionallyCompose(
+                      failure -> ifNoSpace(failure, () -> delayRelease(leases, entry, left)));
             });
+  }
+
+  /** The request stays tracked, so that a repeated release cannot delete its entry early. */
+  private boolean delayRelease(HoldLeases leases, QueueEntry entry, Duration left) {
+    needsSession = entry.session() == store.session();
+    if (!releaseDelayed) {
+      releaseDelayed = true;
+      leases.after(left, later -> finishRelease());
+    }
+    return true;
+  }
+
+  private CompletableFuture<?> finishRelease() {
+    return session.events().hasEnded()
+        ? completedFuture(true)
+        : session.release(resource, id).toCompletableFuture();
   }
 
   /** The key stays reserved until the entry is surely gone. */

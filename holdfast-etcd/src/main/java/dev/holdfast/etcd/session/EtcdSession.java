@@ -11,12 +11,14 @@ import dev.holdfast.etcd.connection.KeepAlive;
 import dev.holdfast.etcd.connection.Watches;
 import dev.holdfast.etcd.entry.BatchAcquire;
 import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.entry.SessionEpoch;
 import dev.holdfast.etcd.hold.MinimumHold;
 import dev.holdfast.etcd.latch.LatchOperation;
 import dev.holdfast.etcd.latch.Latches;
 import dev.holdfast.etcd.layout.Keys;
 import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.permits.PermitsOperation;
+import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
@@ -182,14 +184,55 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
     MinimumHold hold = holds.get(id);
     if (hold == null) {
-      return super.remove(resource, id);
+      return delete(resource, id);
     }
     ReleaseAnswer released = new ReleaseAnswer(Outcome.RELEASED, false);
     return entries
         .epoch()
         .current(calls.deadline())
+        .exceptionallyCompose(
+            failure ->
+                CallFailedException.saysNoSpace(failure)
+                    ? completedFuture(0L)
+                    : failedFuture(failure))
         .thenCompose(fenced -> hold.detach())
-        .thenCompose(detached -> detached ? completedFuture(released) : super.remove(resource, id));
+        .thenCompose(detached -> detached ? completedFuture(released) : delete(resource, id));
+  }
+
+  /**
+   * Raising an epoch that is in doubt is a put, which etcd refuses at its quota. A granted request
+   * can do without: its own unanswered enqueues were fenced off before it got its entry.
+   */
+  private CompletableFuture<ReleaseAnswer> delete(ResourceId resource, RequestId id) {
+    return super.remove(resource, id)
+        .exceptionallyCompose(
+            failure ->
+                held(id)
+                    .filter(entry -> CallFailedException.saysNoSpace(failure))
+                    .map(entry -> deleteUnfenced(resource, entry))
+                    .orElseGet(() -> failedFuture(failure)));
+  }
+
+  private CompletableFuture<ReleaseAnswer> deleteUnfenced(ResourceId resource, QueueEntry entry) {
+    Op anyOther = new QueueLayout(cluster.keys(), resource).anyEntry();
+    return calls
+        .once(
+            Rpcs.txn(
+                List.of(Compare.createdAt(entry.key(), entry.sequence())),
+                List.of(Op.delete(entry.key()), anyOther),
+                List.of(Op.look(cluster.keys().session(lease())), anyOther)),
+            calls.deadline())
+        .thenApply(
+            answer -> {
+              if (!answer.held()) {
+                SessionEpoch.requireAlive(answer.steps().get(0));
+              }
+              forget(entry.id());
+              entries.finished(entry.id());
+              return new ReleaseAnswer(
+                  answer.held() ? Outcome.RELEASED : Outcome.NOT_HOLDING,
+                  !answer.steps().get(1).keys().isEmpty());
+            });
   }
 
   @Override
@@ -257,8 +300,14 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     return closeWith(
         () ->
             Futures.forEach(holds.values(), MinimumHold::detach)
-                .thenCompose(done -> cluster.call(Rpcs.revoke(lease())))
-                .thenAccept(revoked -> {}));
+                .thenCompose(done -> revokeUnlessNeeded()));
+  }
+
+  /** A lease that still carries a minimum hold is left to expire. */
+  private CompletableFuture<Void> revokeUnlessNeeded() {
+    return holds.values().stream().anyMatch(MinimumHold::needsSession)
+        ? completedFuture(null)
+        : cluster.call(Rpcs.revoke(lease())).thenAccept(revoked -> {});
   }
 
   @Override

@@ -1,0 +1,129 @@
+package dev.holdfast.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LossReason;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.server.EtcdServer;
+import dev.holdfast.testing.server.RawEtcd;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** At its quota, etcd refuses puts and new leases, but still renews, reads and deletes. */
+@Tag("slow")
+class QuotaTest {
+
+  private static final Duration WAIT = Duration.ofSeconds(40);
+  private static final Duration TTL = Duration.ofSeconds(9);
+
+  private final EtcdServer server = EtcdServer.startWith("--quota-backend-bytes=2000000");
+  private final RawEtcd raw = server.raw();
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  private LockClient connect(Duration ttl) {
+    return LockClient.connect(server.uri() + "?connectTimeout=30s&ttl=" + ttl.toSeconds() + "s");
+  }
+
+  private void fill() {
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 1_000; i++) {
+                raw.put("filler" + i, "x".repeat(30_000), 0);
+              }
+            })
+        .isInstanceOf(UncheckedIOException.class);
+    assertThat(raw.call("maintenance/alarm", "{}")).contains("NOSPACE");
+  }
+
+  private List<RawEtcd.Stored> entries(String name) {
+    return raw.keys("hf/lock/").stream().filter(stored -> stored.key().contains(name)).toList();
+  }
+
+  /** Waits until the lease lasts longer than any renewal before this call could promise. */
+  private static void awaitRenewal(Lease lease) {
+    long beforeNanos = System.nanoTime() + TTL.toNanos();
+    await()
+        .atMost(WAIT)
+        .until(
+            () -> !lease.isHeld() || System.nanoTime() + lease.remaining().toNanos() > beforeNanos);
+    assertThat(lease.isHeld()).isTrue();
+  }
+
+  @Test
+  void onlyTheLeaseThatCannotReturnToItsSession_isLost() throws Exception {
+    try (LockClient client = connect(TTL)) {
+      Lease plain = client.lock("plain").acquire(WAIT);
+      Lease refused = client.lock("refused").acquire(WAIT);
+      Lease minimum = client.lock("minimum").atLeast(TTL.plusSeconds(5)).acquire(WAIT);
+      fill();
+      assertThatThrownBy(() -> refused.holdAtLeast(TTL.plusSeconds(1)))
+          .isInstanceOf(StoreRefusedException.class);
+
+      await().atMost(WAIT).until(() -> !minimum.isHeld());
+      assertThat(minimum.lossReason()).contains(LossReason.STORE_SAID);
+      assertThat(entries("minimum")).hasSize(1);
+      await().atMost(WAIT).until(() -> entries("minimum").isEmpty());
+
+      awaitRenewal(plain);
+      assertThat(refused.isHeld()).isTrue();
+      plain.close();
+      refused.close();
+      assertThat(entries("plain")).isEmpty();
+      assertThat(entries("refused")).isEmpty();
+    }
+  }
+
+  @Test
+  void releaseWithinAMinimum_succeeds_andTheEntryIsDeletedWhenThatEnds() throws Exception {
+    try (LockClient client = connect(Duration.ofMinutes(10))) {
+      Lease plain = client.lock("plain").acquire(WAIT);
+      Lease minimum = client.lock("minimum").atLeast(Duration.ofSeconds(8)).acquire(WAIT);
+      fill();
+      minimum.close();
+      assertThat(entries("minimum")).hasSize(1);
+      await().atMost(WAIT).until(() -> entries("minimum").isEmpty());
+      assertThat(plain.isHeld()).isTrue();
+    }
+  }
+
+  @Test
+  void close_keepsAMinimumOnTheSessionsLease_andFreesTheOtherLocks() throws Exception {
+    try (LockClient client = connect(Duration.ofMinutes(10))) {
+      client.lock("plain").lock();
+      client.lock("minimum").atLeast(Duration.ofMinutes(5)).lock();
+      fill();
+    }
+    assertThat(entries("plain")).isEmpty();
+    assertThat(entries("minimum")).hasSize(1);
+  }
+
+  @Test
+  void release_worksAfterAnUnansweredAcquisition() throws Exception {
+    try (LockClient client = connect(Duration.ofMinutes(10))) {
+      Lease plain = client.lock("plain").acquire(WAIT);
+      fill();
+      server.pause();
+      try {
+        assertThatThrownBy(() -> client.lock("unanswered").tryLock())
+            .isInstanceOf(HoldfastException.class);
+      } finally {
+        server.resume();
+      }
+      plain.close();
+      assertThat(entries("plain")).isEmpty();
+    }
+  }
+}
