@@ -51,7 +51,8 @@ class FullServerTest {
   }
 
   private static LockClient connect(String uri) {
-    return patient(uri + (uri.contains("?") ? "&" : "?") + "ttl=" + TTL.toSeconds() + "s").connect();
+    return patient(uri + (uri.contains("?") ? "&" : "?") + "ttl=" + TTL.toSeconds() + "s")
+        .connect();
   }
 
   @ParameterizedTest
@@ -187,6 +188,27 @@ class FullServerTest {
     }
   }
 
+  @Test
+  void plainWaiter_subscribesOnceThereIsMemory() throws Exception {
+    try (RedisServer server = start();
+        RawRedis raw = server.raw();
+        LockClient holder = patient("redis-plain://" + Clients.at(server)).connect();
+        LockClient waiter = patient("redis-plain://" + Clients.at(server)).connect()) {
+      assumeSubscribeNeedsMemory(raw);
+      Lease lease = holder.lock(NAME).acquire(PATIENCE);
+      fill(server);
+      var waiting = waiter.lock(NAME).acquireAsync();
+      await().atMost(PATIENCE).until(() -> raw.commandStats().containsKey("subscribe"));
+      raw.command("DEL", FILLER);
+      String channel = "holdfast:free:" + NAME;
+      await()
+          .atMost(PATIENCE)
+          .until(() -> List.of(channel, 1L).equals(raw.command("PUBSUB", "NUMSUB", channel)));
+      lease.close();
+      assertThat(waiting).succeedsWithin(PATIENCE);
+    }
+  }
+
   private static void assumeSubscribeNeedsMemory(RawRedis raw) {
     assumeTrue(
         String.valueOf(raw.command("COMMAND", "INFO", "SUBSCRIBE")).contains("denyoom"),
@@ -230,7 +252,9 @@ class FullServerTest {
     servers.forEach(FullServerTest::assertFull);
     assertThat(servers).anyMatch(FullServerTest::hasLock);
     lease.close();
-    await().atMost(TTL.dividedBy(2)).until(() -> servers.stream().noneMatch(FullServerTest::hasLock));
+    await()
+        .atMost(TTL.dividedBy(2))
+        .until(() -> servers.stream().noneMatch(FullServerTest::hasLock));
   }
 
   private static boolean hasLock(RedisServer server) {

@@ -152,7 +152,7 @@ final class Node implements LinkKeeper.Listener {
     answered();
     for (String channel : channels) {
       // What was freed in between was told to nobody.
-      var unused = link.subscribe(channel).thenRun(() -> parts.freed(channel, index));
+      var unused = subscribe(link, channel).thenRun(() -> parts.freed(channel, index));
     }
     payDebts(link);
   }
@@ -171,10 +171,14 @@ final class Node implements LinkKeeper.Listener {
   CompletionStage<Void> listen(String channel) {
     channels.add(channel);
     try {
-      return link().subscribe(channel);
+      return subscribe(link(), channel);
     } catch (HoldfastException none) {
       return CompletableFuture.failedFuture(none);
     }
+  }
+
+  private CompletionStage<Void> subscribe(Link link, String channel) {
+    return link.subscribeOrDefer(channel, () -> parts.freed(channel, index));
   }
 
   void listenNoMore(String channel) {

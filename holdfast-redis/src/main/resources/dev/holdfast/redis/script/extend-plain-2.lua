@@ -34,11 +34,11 @@ if not held and restore ~= '1' then
   return 'none'
 end
 local last = tonumber(redis.call('GET', counter) or 0)
+-- Listings find a lock by its counter. Redis allows this write when it is out of memory, and then
+-- those that follow.
+redis.call('PEXPIRE', counter, '86400000')
 if last < tonumber(number) then
   redis.call('SET', counter, number, 'PX', '86400000')
-else
-  -- Listings find a lock by its counter.
-  redis.call('PEXPIRE', counter, '86400000')
 end
 if not held then
   redis.call('SET', plain, value, 'NX', 'PX', lasts)
