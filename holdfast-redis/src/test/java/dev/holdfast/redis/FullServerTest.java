@@ -209,6 +209,20 @@ class FullServerTest {
     }
   }
 
+  @Test
+  void doctor_blamesMemoryForARefusedSubscription() {
+    try (RedisServer server = start();
+        RawRedis raw = server.raw();
+        LockClient client = patient(server.uri()).connect()) {
+      assumeSubscribeNeedsMemory(raw);
+      fill(server);
+      assertThat(client.diagnose())
+          .filteredOn(finding -> finding.check().equals("notifications"))
+          .singleElement()
+          .satisfies(finding -> assertThat(finding.remedy()).contains("maxmemory"));
+    }
+  }
+
   private static void assumeSubscribeNeedsMemory(RawRedis raw) {
     assumeTrue(
         String.valueOf(raw.command("COMMAND", "INFO", "SUBSCRIBE")).contains("denyoom"),

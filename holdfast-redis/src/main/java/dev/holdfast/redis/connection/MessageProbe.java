@@ -64,7 +64,9 @@ final class MessageProbe implements Link.Listener, Link.Redirects {
         Status.FAILED,
         why,
         "Waiters are not notified of releases, and acquire late or not at all.",
-        "Allow the user to subscribe and publish on channels such as " + channel + ".");
+        why.startsWith("OOM")
+            ? "Free memory, or raise maxmemory."
+            : "Allow the user to subscribe and publish on channels such as " + channel + ".");
   }
 
   private CompletionStage<StoreFinding> countSubscribers() {
