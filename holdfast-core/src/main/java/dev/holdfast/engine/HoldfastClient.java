@@ -18,6 +18,7 @@ import dev.holdfast.engine.admin.Diagnosis;
 import dev.holdfast.engine.admin.LockAdmin;
 import dev.holdfast.engine.election.Candidate;
 import dev.holdfast.engine.flow.Backlog;
+import dev.holdfast.engine.flow.DetailReads;
 import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.engine.latch.EngineLatch;
 import dev.holdfast.engine.latch.Latches;
@@ -72,6 +73,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       Stream.generate(ReentrantLock::new).limit(MUTEX_STRIPES).toList();
   private final long recordTtlNanos;
   private final RequestIds requestIds = new RequestIds();
+  private final DetailReads detailReads = new DetailReads();
   private final Backlog backlog;
   private final Latches latches;
   private final LostHolds lostHolds = new LostHolds();
@@ -283,6 +285,11 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   public ShardFlow flow(ResourceId resource) {
     // Hashing a name is not free, and most stores have one shard.
     return keepers.get(keepers.size() == 1 ? 0 : context.store().shardOf(resource)).flow();
+  }
+
+  @Override
+  public DetailReads detailReads() {
+    return detailReads;
   }
 
   @Override

@@ -7,10 +7,7 @@ import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.Map;
 import java.util.Optional;
-import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -21,17 +18,7 @@ public final class FailureDetails {
 
   private static final Duration SHORT = Duration.ofMillis(500);
 
-  private static final Map<SessionServices, Limits> BY_CLIENT =
-      Collections.synchronizedMap(new WeakHashMap<>());
-
-  private record Limits(SharedReads<QueueHead> heads, SharedReads<LockView> views) {}
-
   private FailureDetails() {}
-
-  private static Limits limits(SessionServices client) {
-    return BY_CLIENT.computeIfAbsent(
-        client, first -> new Limits(new SharedReads<>(4, 64), new SharedReads<>(1, 4)));
-  }
 
   /** Completes on a store thread, or at once; never fails. */
   public static CompletableFuture<Optional<QueueHead>> headAsync(
@@ -57,7 +44,8 @@ public final class FailureDetails {
     EngineContext context = client.context();
     return await(
         client,
-        limits(client)
+        client
+            .detailReads()
             .views()
             .read(resource, context.scheduler(), () -> context.store().inspect(resource)),
         context.store().commandTimeout());
@@ -66,7 +54,8 @@ public final class FailureDetails {
   private static CompletableFuture<Optional<QueueHead>> readHead(
       SessionServices client, ResourceId resource, Object key) {
     EngineContext context = client.context();
-    return limits(client)
+    return client
+        .detailReads()
         .heads()
         .read(key, context.scheduler(), () -> context.store().inspectHead(resource));
   }

@@ -3,6 +3,7 @@ package dev.holdfast.engine.session;
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.engine.flow.Backlog;
+import dev.holdfast.engine.flow.DetailReads;
 import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
@@ -24,6 +25,8 @@ public interface SessionServices {
 
   /** The pending acquisitions and latch waits. */
   Backlog backlog();
+
+  DetailReads detailReads();
 
   /** The requested TTL; a store may grant a different one. */
   Duration sessionTtl();

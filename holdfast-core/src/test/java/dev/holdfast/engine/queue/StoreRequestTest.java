@@ -8,6 +8,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.flow.Backlog;
+import dev.holdfast.engine.flow.DetailReads;
 import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Callbacks;
@@ -342,6 +343,7 @@ class StoreRequestTest {
 
   private final class Home implements QueueServices {
 
+    private final DetailReads detailReads = new DetailReads();
     private final Backlog backlog = new Backlog(100, "");
     private final AtomicLong ids = new AtomicLong();
 
@@ -358,6 +360,11 @@ class StoreRequestTest {
     @Override
     public ShardFlow flow(ResourceId resource) {
       return keeper.flow();
+    }
+
+    @Override
+    public DetailReads detailReads() {
+      return detailReads;
     }
 
     @Override

@@ -1,4 +1,4 @@
-package dev.holdfast.engine.request;
+package dev.holdfast.engine.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.holdfast.engine.request;
+package dev.holdfast.engine.flow;
 
 import dev.holdfast.spi.Scheduler;
 import java.util.HashMap;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Called on any thread; a window ends on the timer thread. The fields are guarded by the mutex,
  * and no read starts or completes under it.
  */
-final class SharedReads<T> {
+public final class SharedReads<T> {
 
   static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -39,7 +39,7 @@ final class SharedReads<T> {
   }
 
   /** Never fails: the result is empty if the read failed or was skipped. */
-  CompletableFuture<Optional<T>> read(
+  public CompletableFuture<Optional<T>> read(
       Object key, Scheduler timer, Supplier<? extends CompletionStage<T>> call) {
     CompletableFuture<Optional<T>> result = new CompletableFuture<>();
     boolean opensWindow;
