@@ -103,7 +103,9 @@ class FullServerTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void sentinelFailover(int minReplicas) throws Exception {
-    try (RedisSentinel group = RedisSentinel.builder().servers(s -> s.config(LIMIT)).start();
+    // Sentinels must not start another failover of their own.
+    RedisSentinel.Builder builder = RedisSentinel.builder().downAfter(Duration.ofMinutes(1));
+    try (RedisSentinel group = builder.servers(s -> s.config(LIMIT)).start();
         LockClient client = connect(group.uri() + "?minReplicas=" + minReplicas)) {
       Lease lease = client.lock(NAME).acquire(PATIENCE);
       fill(group.primary());
