@@ -9,6 +9,7 @@ import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.PendingAcquisition;
+import dev.holdfast.engine.lease.Rollback;
 import dev.holdfast.engine.lock.ThreadOwnership;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.LockMode;
@@ -95,6 +96,7 @@ public final class Candidate implements LeaderElection {
       return begun.elected().get();
     } catch (InterruptedException interrupt) {
       begun.giveUp();
+      Rollback.awaitLocal(begun.elected());
       throw interrupt;
     } catch (ExecutionException failed) {
       if (failed.getCause() instanceof HoldfastException known) {

@@ -4,6 +4,8 @@ import dev.holdfast.AcquireOutcome;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.spi.Scheduler.Timer;
 import java.util.Map;
 import java.util.Optional;
@@ -14,12 +16,15 @@ import java.util.stream.Stream;
 
 /**
  * Releases what an unsuccessful acquisition took on the way, and tracks the store's confirmations.
- * Thread-safe; never blocks.
+ * Thread-safe; only {@link #awaitLocal} blocks.
  */
 public final class Rollback {
 
   /** How long a caller whose wait is over still waits for its request to leave the store. */
   public static final long WITHDRAWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A step does not wait for the store, so it takes this long only if its thread is stuck. */
+  private static final long STEP_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private final Map<PendingAcquisition, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
 
@@ -36,6 +41,14 @@ public final class Rollback {
           limit.cancel();
           client.closingTasks().remove(end);
         });
+  }
+
+  /**
+   * Blocks an interrupted caller until its cancelled attempt has ended. Another thread may be in
+   * the middle of a step, and would otherwise roll back during the caller's next acquisition.
+   */
+  public static void awaitLocal(CompletableFuture<?> ended) {
+    Blocking.await(ended.handle((value, failure) -> true), STEP_NANOS_MAX, new SystemTime());
   }
 
   /** Begins to release a member that was granted. */

@@ -10,6 +10,7 @@ import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.spi.Scheduler.Timer;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -64,6 +65,9 @@ final class MultiAcquisition {
   // Completed on an engine thread, so no application code may depend on it directly.
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
+  // Completed once the attempt is over and its grants are released locally.
+  private final CompletableFuture<Boolean> rolledBack = new CompletableFuture<>();
+
   private final ReentrantLock mutex = new ReentrantLock();
   // All guarded by mutex.
   private Status status = Status.ACQUIRING;
@@ -116,6 +120,11 @@ final class MultiAcquisition {
     }
   }
 
+  /** Completes after {@link #giveUp} once nothing is held. It does not wait for the store. */
+  CompletableFuture<?> rolledBack() {
+    return rolledBack;
+  }
+
   // ---- steps -------------------------------------------------------------------------------
 
   private void step() {
@@ -138,7 +147,9 @@ final class MultiAcquisition {
         } else if (stored < all.size()) {
           int index = stored++;
           Wanted member = wanted.get((first + index) % wanted.size());
-          next = () -> storeMinimum(member, all.get(index).lease());
+          CompletableFuture<Optional<HoldfastException>> result = new CompletableFuture<>();
+          withdrawal = () -> result.complete(Optional.empty());
+          next = () -> storeMinimum(member, all.get(index).lease(), result);
         } else {
           status = Status.TAKEN;
           next = () -> succeed(all);
@@ -171,13 +182,11 @@ final class MultiAcquisition {
     return () -> submit(next, attempt);
   }
 
-  private void storeMinimum(Wanted one, EngineLease lease) {
+  private void storeMinimum(
+      Wanted one, EngineLease lease, CompletableFuture<Optional<HoldfastException>> result) {
+    Futures.pass(() -> one.member().client().minimumHolds().store(lease), result);
     var unused =
-        one.member()
-            .client()
-            .minimumHolds()
-            .store(lease)
-            .thenAccept(failure -> failure.ifPresentOrElse(why -> end(one, why), this::step));
+        result.thenAccept(failure -> failure.ifPresentOrElse(why -> end(one, why), this::step));
   }
 
   private void beginAgain(Wanted lost) {
@@ -357,6 +366,7 @@ final class MultiAcquisition {
   private void end(Wanted stoppedAt, @Nullable HoldfastException failure) {
     over();
     rollBack();
+    rolledBack.complete(true);
     var unused =
         rollback
             .confirmed(failure == null ? LeaseRelease.LIMIT_NANOS : Rollback.WITHDRAWAL_NANOS)
@@ -371,6 +381,7 @@ final class MultiAcquisition {
     over();
     endPause();
     rollBack();
+    rolledBack.complete(true);
     ended.completeExceptionally(
         new CancellationException("The multi-lock acquisition was cancelled"));
   }

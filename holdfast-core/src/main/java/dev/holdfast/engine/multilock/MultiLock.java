@@ -10,6 +10,7 @@ import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.engine.lease.AcquireFailures;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.LeaseServices;
+import dev.holdfast.engine.lease.Rollback;
 import dev.holdfast.engine.lock.AbstractLock;
 import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.LeaseView;
@@ -303,6 +304,7 @@ public final class MultiLock extends AbstractLock {
         } catch (InterruptedException interrupt) {
           if (interruptible) {
             taking.giveUp();
+            Rollback.awaitLocal(taking.rolledBack());
             throw interrupt;
           }
           interrupted = true;

@@ -1,0 +1,96 @@
+package dev.holdfast.engine;
+
+import dev.holdfast.LockClientBuilder;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.TimeSource;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A clock, timer and callback executor that the test thread drives. Any thread may schedule. */
+final class SteppedTime implements TimeSource, Scheduler {
+
+  private record Due(long nanos, long number) {}
+
+  private final ConcurrentSkipListMap<Due, Runnable> tasks =
+      new ConcurrentSkipListMap<>(
+          Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number));
+  private final AtomicLong numbers = new AtomicLong();
+  private final AtomicLong nanos = new AtomicLong();
+
+  LockClientBuilder drive(LockClientBuilder builder) {
+    return builder.time(this, this).callbackExecutor(task -> schedule(task, 0)).lazyConnect(true);
+  }
+
+  @Override
+  public long nanos() {
+    return nanos.get();
+  }
+
+  @Override
+  public long wallMillis() {
+    return 1_800_000_000_000L + nanos() / 1_000_000;
+  }
+
+  @Override
+  public Timer schedule(Runnable task, long delayNanos) {
+    Due due = new Due(nanos() + Math.max(0, delayNanos), numbers.incrementAndGet());
+    tasks.put(due, task);
+    return () -> tasks.remove(due);
+  }
+
+  int timers() {
+    return tasks.size();
+  }
+
+  /** Runs one task that is due; false if there is none. */
+  boolean step() {
+    return stepUntil(nanos());
+  }
+
+  private boolean stepUntil(long endNanos) {
+    Map.Entry<Due, Runnable> next = tasks.firstEntry();
+    if (next == null || next.getKey().nanos() > endNanos) {
+      return false;
+    }
+    if (tasks.remove(next.getKey()) != null) {
+      nanos.accumulateAndGet(next.getKey().nanos(), Math::max);
+      next.getValue().run();
+    }
+    return true;
+  }
+
+  void pass(Duration duration) {
+    long endNanos = nanos() + duration.toNanos();
+    while (stepUntil(endNanos)) {}
+    nanos.set(endNanos);
+  }
+
+  void settle() {
+    pass(Duration.ZERO);
+  }
+
+  /** The result of a future that needs no time to pass. */
+  <T> T get(CompletableFuture<T> future) {
+    settle();
+    if (!future.isDone()) {
+      throw new AssertionError("The future is not complete");
+    }
+    return future.join();
+  }
+
+  /** Runs a blocking call on another thread, and the tasks that it waits for on this one. */
+  void run(Runnable call) {
+    CompletableFuture<Void> done =
+        CompletableFuture.runAsync(call, task -> new Thread(task).start());
+    while (!done.isDone()) {
+      if (!step()) {
+        Thread.onSpinWait();
+      }
+    }
+    done.join();
+  }
+}
