@@ -99,7 +99,15 @@ public final class LeaseHandle implements Lease, StoreLease {
       // Replaced or closed before the timer was published.
       next.cancel();
     }
+    lease.cancelAtEnd(this::cancelDeadline);
     return true;
+  }
+
+  private void cancelDeadline() {
+    CloseDeadline deadline = end;
+    if (deadline != null) {
+      deadline.cancel();
+    }
   }
 
   /** Returns true to the one caller that must release the lease. */
@@ -108,7 +116,10 @@ public final class LeaseHandle implements Lease, StoreLease {
     if (before != null) {
       before.cancel();
     }
-    return before != CloseDeadline.CLOSED;
+    // A loss cancels the timer, but a scheduled close that is due still counts as the first one.
+    return lease.lossReason() == null
+        ? before != CloseDeadline.CLOSED
+        : CloseDeadline.remainingNanos(before, client.nanos()) > 0;
   }
 
   /** Runs on the timer and does not block. A loss is reported to listeners. */

@@ -7,8 +7,10 @@ import dev.holdfast.LossReason;
 import dev.holdfast.engine.flight.Flight;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Callbacks;
+import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.Scheduler.Timer;
 import dev.holdfast.spi.Token;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,9 +45,9 @@ public final class EngineLease {
   private final short handoffs;
   private final long acquiredNanos;
 
-  // Written with deadlineNanos before it, at the beginning or once later.
-  private volatile boolean bounded;
-  private long deadlineNanos;
+  // Written once, under the queue's mutex. Null until the lease has a timer.
+  private volatile @Nullable LeaseTimers timers;
+
   // Written under the queue's mutex; lease checks read them without it.
   private volatile State state = State.HELD;
   private volatile int units;
@@ -64,20 +66,12 @@ public final class EngineLease {
   // Written once, by the thread that tells of the loss; completed on the callback executor.
   private volatile @Nullable CompletableFuture<?> lossCallbacks;
 
-  private EngineLease(
-      StoreRequest request,
-      AcquireSpec spec,
-      int handoffs,
-      long acquiredNanos,
-      boolean bounded,
-      long deadlineNanos) {
+  private EngineLease(StoreRequest request, AcquireSpec spec, int handoffs, long acquiredNanos) {
     this.request = request;
     this.spec = spec;
     this.handoffs = (short) handoffs;
     this.units = request.units();
     this.acquiredNanos = acquiredNanos;
-    this.bounded = bounded;
-    this.deadlineNanos = deadlineNanos;
     request.countLeases(1);
   }
 
@@ -87,18 +81,15 @@ public final class EngineLease {
    */
   static EngineLease begin(
       StoreRequest request, AcquireSpec spec, int handoffs, long nowNanos, Effects effects) {
-    Optional<Duration> leaseTime = spec.options().leaseTime();
-    if (leaseTime.isEmpty()) {
-      return new EngineLease(request, spec, handoffs, nowNanos, false, nowNanos);
+    EngineLease lease = new EngineLease(request, spec, handoffs, nowNanos);
+    Duration leaseTime = spec.options().leaseTime().orElse(null);
+    if (leaseTime != null && request.boundedFromFirstSending()) {
+      lease.expireAfter(request.firstSentNanos(), leaseTime);
+    } else if (leaseTime != null) {
+      request.settle(leaseTime, effects);
+      lease.expireAfter(nowNanos, leaseTime);
     }
-    long fromNanos = nowNanos;
-    if (request.boundedFromFirstSending()) {
-      fromNanos = request.firstSentNanos();
-    } else {
-      request.settle(leaseTime.get(), effects);
-    }
-    long deadlineNanos = deadlineNanos(fromNanos, leaseTime.get());
-    return new EngineLease(request, spec, handoffs, nowNanos, true, deadlineNanos);
+    return lease;
   }
 
   /** Whether a lease of a request that is granted now would be over before anybody had it. */
@@ -151,7 +142,7 @@ public final class EngineLease {
    * @return whether it could know already: from an earlier call, or from its own lease time
    */
   public boolean observeLoss(long nowNanos) {
-    boolean known = lossObserved || (bounded && untilDeadlineNanos(nowNanos) <= 0);
+    boolean known = lossObserved || untilDeadlineNanos(nowNanos) <= 0;
     lossObserved = true;
     return known;
   }
@@ -176,11 +167,7 @@ public final class EngineLease {
     if (state != State.HELD) {
       return 0;
     }
-    long remaining = request.remainingNanos(nowNanos);
-    if (bounded) {
-      remaining = Math.min(remaining, deadlineNanos - nowNanos);
-    }
-    return Math.max(0, remaining);
+    return Math.max(0, Math.min(request.remainingNanos(nowNanos), untilDeadlineNanos(nowNanos)));
   }
 
   /** How it stands, for people. */
@@ -213,12 +200,12 @@ public final class EngineLease {
             effects -> {
               if (state == State.LOST) {
                 effects.add(() -> callbacks.run(listener));
-                return;
+              } else if (open()) {
+                if (listeners.isEmpty()) {
+                  listeners = new ArrayList<>(1);
+                }
+                listeners.add(listener);
               }
-              if (listeners.isEmpty()) {
-                listeners = new ArrayList<>(1);
-              }
-              listeners.add(listener);
             });
   }
 
@@ -232,7 +219,8 @@ public final class EngineLease {
 
   /** Whether it has a lease time, and is not renewed with its session. */
   public boolean bounded() {
-    return bounded;
+    LeaseTimers own = timers;
+    return own != null && own.bounded();
   }
 
   /**
@@ -240,7 +228,7 @@ public final class EngineLease {
    * request is not known outside. Called under the queue's mutex.
    */
   boolean mayBeHandedOn() {
-    return !bounded && !spec.options().fair() && !keepsRequest;
+    return !bounded() && !spec.options().fair() && !keepsRequest;
   }
 
   /** Its request becomes known outside. Called under the queue's mutex. */
@@ -248,9 +236,10 @@ public final class EngineLease {
     keepsRequest = true;
   }
 
-  /** Nanoseconds until its own bound. */
-  long untilDeadlineNanos(long nowNanos) {
-    return deadlineNanos - nowNanos;
+  /** Nanoseconds until its lease time ends; unlimited if it has none. */
+  private long untilDeadlineNanos(long nowNanos) {
+    LeaseTimers own = timers;
+    return own != null && own.bounded() ? own.deadlineNanos() - nowNanos : Long.MAX_VALUE;
   }
 
   /** Whether it has neither been released nor lost, whatever the clock says. */
@@ -261,13 +250,62 @@ public final class EngineLease {
   /** Bounds a lease that had no bound so far. Called under the queue's mutex. */
   void bound(Duration leaseTime, Effects effects) {
     request.settle(leaseTime, effects);
-    deadlineNanos = deadlineNanos(queue().context().time().nanos(), leaseTime);
-    bounded = true;
+    expireAfter(queue().context().time().nanos(), leaseTime);
+  }
+
+  private void expireAfter(long fromNanos, Duration leaseTime) {
+    timers().bound(deadlineNanos(fromNanos, leaseTime));
+    scheduleExpiry();
+  }
+
+  private void scheduleExpiry() {
+    EngineContext context = queue().context();
+    long delayNanos = Math.max(0, untilDeadlineNanos(context.time().nanos()));
+    timers().setExpiry(context.scheduler().schedule(() -> queue().step(this::onTimer), delayNanos));
+  }
+
+  private void onTimer(Effects effects) {
+    if (untilDeadlineNanos(queue().context().time().nanos()) <= 0) {
+      request.core().deadline(this, effects);
+    } else if (open()) {
+      scheduleExpiry();
+    }
+  }
+
+  /** Cancels the handle's scheduled close when the lease ends, or now if it has. */
+  public void cancelAtEnd(Timer scheduledClose) {
+    queue()
+        .step(
+            effects -> {
+              if (open()) {
+                timers().setScheduledClose(scheduledClose);
+              } else {
+                scheduledClose.cancel();
+              }
+            });
+  }
+
+  private LeaseTimers timers() {
+    LeaseTimers own = timers;
+    if (own == null) {
+      own = new LeaseTimers();
+      timers = own;
+    }
+    return own;
+  }
+
+  private void end(State ended) {
+    state = ended;
+    listeners = List.of();
+    LeaseTimers own = timers;
+    if (own != null) {
+      own.cancel();
+    }
   }
 
   /** Called under the queue's mutex. */
   void release() {
-    state = State.RELEASED;
+    end(State.RELEASED);
     leaveRequest();
   }
 
@@ -296,9 +334,8 @@ public final class EngineLease {
   /** Called under the queue's mutex. */
   void lose(LossReason reason, Effects effects) {
     lossReason = reason;
-    state = State.LOST;
     List<Runnable> waiting = listeners;
-    listeners = List.of();
+    end(State.LOST);
     Callbacks callbacks = queue().context().callbacks();
     effects.add(
         () -> {

@@ -149,7 +149,7 @@ final class ExclusiveCore extends QueueCore {
         || !request.handoffAllowed(lease.handoffs(), nowNanos)) {
       return false;
     }
-    waiting.removeHead();
+    waiting.remove(next);
     request.budget().count();
     give(next, request, lease.handoffs() + 1, effects);
     queue.handingOff = true;
@@ -171,9 +171,6 @@ final class ExclusiveCore extends QueueCore {
       begin(owner, lease, effects);
     }
     waiter.give(lease, handoffs > 0, effects);
-    if (lease.bounded()) {
-      effects.add(() -> queue.watchDeadline(lease));
-    }
     proceed(effects);
   }
 
@@ -211,7 +208,7 @@ final class ExclusiveCore extends QueueCore {
       waiting.setPending(null);
       Waiter head = waiting.head();
       if (head != null && fits(request, head)) {
-        waiting.removeHead();
+        waiting.remove(head);
         give(head, request, 0, effects);
         return;
       }

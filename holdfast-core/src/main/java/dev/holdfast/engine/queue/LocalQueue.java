@@ -8,9 +8,11 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreLease.OwnRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import java.util.concurrent.locks.ReentrantLock;
@@ -51,7 +53,7 @@ public final class LocalQueue {
   // Guarded by mutex: requests that the store may know of.
   private int openRequests;
   // Guarded by mutex: those of open requests.
-  private List<MinimumHold> minimums = List.of();
+  private Set<MinimumHold> minimums = Set.of();
   // Guarded by mutex.
   private boolean retired;
 
@@ -85,7 +87,7 @@ public final class LocalQueue {
 
   void addMinimum(MinimumHold minimum) {
     if (minimums.isEmpty()) {
-      minimums = new ArrayList<>(1);
+      minimums = new LinkedHashSet<>(2);
     }
     minimums.add(minimum);
   }
@@ -382,7 +384,6 @@ public final class LocalQueue {
         effects -> {
           if (lease.open() && !lease.bounded()) {
             lease.bound(leaseTime, effects);
-            effects.add(() -> watchDeadline(lease));
           }
         });
   }
@@ -423,16 +424,6 @@ public final class LocalQueue {
    */
   public @Nullable CompletableFuture<ReleaseOutcome> release(EngineLease lease, int units) {
     return call(effects -> cores().shared().release(lease, units, effects));
-  }
-
-  /** Ends a lease at its own bound, and gives back what the store may still have of it. */
-  void watchDeadline(EngineLease lease) {
-    long remaining = lease.untilDeadlineNanos(context().time().nanos());
-    if (lease.open() && remaining > 0) {
-      var unused = context().scheduler().schedule(() -> watchDeadline(lease), remaining);
-    } else if (lease.open()) {
-      expire(lease);
-    }
   }
 
   /** Loses a lease now, without waiting for a timer, and releases it. */

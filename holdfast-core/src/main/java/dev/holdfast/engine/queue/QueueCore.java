@@ -72,6 +72,7 @@ abstract class QueueCore {
     waiter.setLate();
     StoreRequest request = waiting.requestOf(waiter);
     if (request != null && request.firstAnswerPending()) {
+      waiting.keepLate(waiter);
       return false;
     }
     boolean failing = request != null && request.failing();
@@ -226,7 +227,7 @@ abstract class QueueCore {
   abstract void serve(StoreRequest request, Effects effects);
 
   void onQueued(StoreRequest request, Effects effects) {
-    for (Waiter waiter : waiting.servedBy(request)) {
+    for (Waiter waiter : waiting.lateOrOwn(request)) {
       if (waiter.late()) {
         drop(waiter, effects);
         waiter.refuse(effects);
@@ -260,17 +261,21 @@ abstract class QueueCore {
     long nowNanos = queue.client().nanos();
     effects.add(
         queue.outage().failed(queue.context().store(), queue.resource(), nowNanos, failure));
-    for (Waiter waiter : waiting.servedBy(request)) {
-      if (waiter.impatient() || (waiter.spec().unlimited() && queue.outage().tooLong(nowNanos))) {
+    for (Waiter waiter : waiting.lateOrOwn(request)) {
+      if (waiter.impatient()) {
         fail(waiter, effects);
       }
     }
+    onStillDetached(request, effects);
   }
 
   /** There is still no connection, and so no failure either that would tell of it. */
   final void onStillDetached(StoreRequest request, Effects effects) {
+    if (!queue.outage().tooLong(queue.client().nanos())) {
+      return;
+    }
     for (Waiter waiter : waiting.servedBy(request)) {
-      if (waiter.spec().unlimited() && queue.outage().tooLong(queue.client().nanos())) {
+      if (waiter.spec().unlimited()) {
         fail(waiter, effects);
       }
     }

@@ -92,11 +92,7 @@ final class RevocationHandler {
     }
     long limitNanos = request.session().ttl().toNanos() / SESSION_PART;
     Timer limit = queue.context().scheduler().schedule(withdrawal, limitNanos);
-    var unused =
-        told.thenRun(
-            () -> {
-              limit.cancel();
-              withdrawal.run();
-            });
+    var unusedLimit = queue.read(request::released).thenRun(limit::cancel);
+    var unusedCallbacks = told.thenRun(withdrawal);
   }
 }

@@ -4,9 +4,12 @@ import dev.holdfast.engine.queue.Unlock.Kind;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.ResourceKind;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +33,9 @@ final class SharedCore extends QueueCore {
   // The grant that new readers may join, and how many have joined it.
   private @Nullable StoreRequest joinable;
   private int joins;
+
+  // The handles by acquiring thread. Null until a writer first looks for its own.
+  private @Nullable IdentityHashMap<Thread, Set<EngineLease>> handles;
 
   SharedCore(LocalQueue queue, Cores cores) {
     super(queue, cores, LockMode.READ);
@@ -116,7 +122,25 @@ final class SharedCore extends QueueCore {
 
   /** A lease that a thread has acquired as a handle; null if there is none. */
   @Nullable EngineLease handleOf(Thread caller) {
-    return leases().filter(lease -> lease.spec().isHandleOf(caller)).findFirst().orElse(null);
+    if (handles == null) {
+      handles = new IdentityHashMap<>(2);
+      leases().forEach(this::index);
+    }
+    Set<EngineLease> own = handles.get(caller);
+    return own == null ? null : own.iterator().next();
+  }
+
+  private void index(EngineLease lease) {
+    if (handles != null && lease.spec().owner() == null) {
+      handles.computeIfAbsent(lease.spec().caller(), caller -> new LinkedHashSet<>(2)).add(lease);
+    }
+  }
+
+  private void unindex(EngineLease lease) {
+    if (handles != null) {
+      handles.computeIfPresent(
+          lease.spec().caller(), (caller, own) -> own.remove(lease) && own.isEmpty() ? null : own);
+    }
   }
 
   // ---- leases ------------------------------------------------------------------------------
@@ -180,10 +204,12 @@ final class SharedCore extends QueueCore {
 
   private void add(EngineLease lease) {
     leases.computeIfAbsent(lease.request(), request -> new ArrayList<>(1)).add(lease);
+    index(lease);
   }
 
   @Override
   void drop(EngineLease lease) {
+    unindex(lease);
     List<EngineLease> ofGrant = leases.get(lease.request());
     if (ofGrant != null && ofGrant.remove(lease) && ofGrant.isEmpty()) {
       leases.remove(lease.request());
@@ -235,8 +261,5 @@ final class SharedCore extends QueueCore {
       begin(owner, lease, effects);
     }
     waiter.give(lease, number > 0, effects);
-    if (lease.bounded()) {
-      effects.add(() -> queue.watchDeadline(lease));
-    }
   }
 }

@@ -1,11 +1,12 @@
 package dev.holdfast.engine.queue;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,16 +17,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitList {
 
-  // Never added to. A held lock that nobody waits for keeps no collections.
-  private static final ArrayDeque<Waiter> NOBODY = new ArrayDeque<>(0);
+  private final WaiterChain sharing = new WaiterChain();
 
-  private ArrayDeque<Waiter> sharing = NOBODY;
+  // Those of sharing whose wait is over. A lock that nobody waits for keeps no collections.
+  private Set<Waiter> late = Collections.emptySet();
+
   private Map<StoreRequest, Waiter> owns = Collections.emptyMap();
   private @Nullable StoreRequest pending;
   private int fair;
 
   boolean isEmpty() {
-    return sharing.isEmpty() && owns.isEmpty();
+    return !anySharing() && owns.isEmpty();
   }
 
   /** How many wait. */
@@ -35,7 +37,7 @@ final class WaitList {
 
   /** Whether callers share the pending request, or wait for the lease to be handed on. */
   boolean anySharing() {
-    return !sharing.isEmpty();
+    return sharing.size() > 0;
   }
 
   boolean anyFair() {
@@ -43,31 +45,34 @@ final class WaitList {
   }
 
   void share(Waiter waiter) {
-    if (sharing == NOBODY) {
-      sharing = new ArrayDeque<>(4);
-    }
-    sharing.addLast(waiter);
+    sharing.add(waiter);
   }
 
   @Nullable Waiter head() {
-    return sharing.peekFirst();
-  }
-
-  void removeHead() {
-    sharing.removeFirst();
-    if (sharing.isEmpty()) {
-      sharing = NOBODY;
-    }
+    return sharing.first();
   }
 
   void remove(Waiter waiter) {
     sharing.remove(waiter);
+    if (waiter.late() && late.remove(waiter) && late.isEmpty()) {
+      late = Collections.emptySet();
+    }
+  }
+
+  /** The waiter's time is up, but it stays until its request has a first response. */
+  void keepLate(Waiter waiter) {
+    if (waiter.own() == null) {
+      if (late.isEmpty()) {
+        late = new LinkedHashSet<>(4);
+      }
+      late.add(waiter);
+    }
   }
 
   /** Takes out everyone who shares. */
   List<Waiter> drain() {
-    List<Waiter> all = List.copyOf(sharing);
-    sharing = NOBODY;
+    List<Waiter> all = sharing.snapshot();
+    all.forEach(this::remove);
     return all;
   }
 
@@ -84,9 +89,10 @@ final class WaitList {
     if (pending == null) {
       return false;
     }
-    own(pending, sharing.getFirst());
+    Waiter head = Objects.requireNonNull(head());
+    remove(head);
+    own(pending, head);
     pending = null;
-    removeHead();
     return true;
   }
 
@@ -114,7 +120,7 @@ final class WaitList {
 
   /** A snapshot of all waiters. */
   List<Waiter> all() {
-    List<Waiter> all = new ArrayList<>(sharing);
+    List<Waiter> all = sharing.snapshot();
     all.addAll(owns.values());
     return all;
   }
@@ -129,10 +135,15 @@ final class WaitList {
     return own != null ? own : pending;
   }
 
+  /** Like {@link #servedBy}, but of a shared request only the late waiters, in time linear in those. */
+  List<Waiter> lateOrOwn(StoreRequest request) {
+    return request == pending ? List.copyOf(late) : servedBy(request);
+  }
+
   /** Whom a request serves. */
   List<Waiter> servedBy(StoreRequest request) {
     if (request == pending) {
-      return List.copyOf(sharing);
+      return sharing.snapshot();
     }
     Waiter own = owns.get(request);
     return own == null ? List.of() : List.of(own);

@@ -58,6 +58,10 @@ public final class Waiter {
   // Guarded by the queue: the backlog in which it counts while it waits.
   private @Nullable Backlog backlog;
 
+  // Guarded by the queue: its neighbours in the WaiterChain.
+  @Nullable Waiter previous;
+  @Nullable Waiter next;
+
   private Waiter(AcquireSpec spec, @Nullable Thread parked, @Nullable Runnable onDone) {
     this.spec = spec;
     this.parked = parked;

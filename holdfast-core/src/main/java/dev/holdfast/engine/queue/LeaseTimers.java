@@ -1,0 +1,47 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.spi.Scheduler.Timer;
+
+/**
+ * The timers that are cancelled when a lease ends. Most leases have none, so they are kept in a
+ * separate object. Guarded by the queue, except that lease checks read the deadline without it.
+ */
+final class LeaseTimers {
+
+  private static final Timer NONE = () -> {};
+
+  // Written once, the deadline first.
+  private long deadlineNanos;
+  private volatile boolean bounded;
+
+  private Timer expiry = NONE;
+  private Timer scheduledClose = NONE;
+
+  boolean bounded() {
+    return bounded;
+  }
+
+  long deadlineNanos() {
+    return deadlineNanos;
+  }
+
+  void bound(long atNanos) {
+    deadlineNanos = atNanos;
+    bounded = true;
+  }
+
+  void setExpiry(Timer timer) {
+    expiry = timer;
+  }
+
+  void setScheduledClose(Timer timer) {
+    scheduledClose = timer;
+  }
+
+  void cancel() {
+    expiry.cancel();
+    scheduledClose.cancel();
+    expiry = NONE;
+    scheduledClose = NONE;
+  }
+}

@@ -1,0 +1,61 @@
+package dev.holdfast.engine.queue;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A FIFO list linked through its waiters, so that removal takes constant time. Guarded by the queue. */
+final class WaiterChain {
+
+  private @Nullable Waiter first;
+  private @Nullable Waiter last;
+  private int size;
+
+  int size() {
+    return size;
+  }
+
+  @Nullable Waiter first() {
+    return first;
+  }
+
+  void add(Waiter waiter) {
+    waiter.previous = last;
+    if (last == null) {
+      first = waiter;
+    } else {
+      last.next = waiter;
+    }
+    last = waiter;
+    size++;
+  }
+
+  /** Does nothing if the waiter is not linked. */
+  void remove(Waiter waiter) {
+    Waiter previous = waiter.previous;
+    Waiter next = waiter.next;
+    if (previous != null) {
+      previous.next = next;
+    } else if (first == waiter) {
+      first = next;
+    } else {
+      return;
+    }
+    if (next == null) {
+      last = previous;
+    } else {
+      next.previous = previous;
+    }
+    waiter.previous = null;
+    waiter.next = null;
+    size--;
+  }
+
+  List<Waiter> snapshot() {
+    List<Waiter> all = new ArrayList<>(size);
+    for (Waiter waiter = first; waiter != null; waiter = waiter.next) {
+      all.add(waiter);
+    }
+    return all;
+  }
+}

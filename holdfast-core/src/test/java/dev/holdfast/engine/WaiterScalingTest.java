@@ -1,0 +1,99 @@
+package dev.holdfast.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The work for one waiter does not depend on how many others wait. Compares CPU use and bytes. */
+class WaiterScalingTest {
+
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final int MANY = 100_000;
+  private static final int FEW = 2_000;
+
+  private final String address = "memory://" + UUID.randomUUID();
+  private final SteppedTime time = new SteppedTime();
+  private final LockClient client = time.drive(LockClient.builder(address)).connect();
+  private final LockClient other = time.drive(LockClient.builder(address)).connect();
+
+  private final List<CompletableFuture<Lease>> waiters = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    withdraw(waiters);
+    time.run(client::close);
+    time.run(other::close);
+  }
+
+  private void enqueue(DistributedLock lock, int count) {
+    for (int i = 0; i < count; i++) {
+      waiters.add(lock.acquireAsync(HOUR));
+    }
+    time.settle();
+  }
+
+  private static void withdraw(List<CompletableFuture<Lease>> some) {
+    // Unlike cancel(), this creates no stack traces, which would outweigh the queue's work.
+    RuntimeException unwanted = new RuntimeException();
+    some.forEach(waiter -> waiter.completeExceptionally(unwanted));
+  }
+
+  /** Uses reflection, because this module does not read the management modules. */
+  private static long counter(String getter) {
+    try {
+      Object threads =
+          Class.forName("java.lang.management.ManagementFactory")
+              .getMethod("getThreadMXBean")
+              .invoke(null);
+      return (Long) Class.forName("com.sun.management.ThreadMXBean").getMethod(getter).invoke(threads);
+    } catch (ReflectiveOperationException missing) {
+      throw new IllegalStateException(missing);
+    }
+  }
+
+  private static long cpu(Runnable work) {
+    long before = counter("getCurrentThreadCpuTime");
+    work.run();
+    return counter("getCurrentThreadCpuTime") - before;
+  }
+
+  @Test
+  void cancellingTheNewest_costsAsMuchAsTheOldest() {
+    time.get(other.lock("a").acquireAsync());
+    enqueue(client.lock("a"), MANY);
+
+    long oldest = cpu(() -> withdraw(waiters.subList(0, FEW)));
+    Collections.reverse(waiters);
+    long newest = cpu(() -> withdraw(waiters.subList(0, FEW)));
+    Collections.reverse(waiters);
+
+    assertThat(client.status().waiting().get(0).waiters()).isEqualTo(MANY - 2 * FEW);
+    assertThat(newest).isLessThan(5 * oldest);
+  }
+
+  @Test
+  void pollingTheStore_doesNotVisitTheWaiters() {
+    time.get(other.lock("a").acquireAsync());
+    enqueue(client.lock("a"), FEW);
+    long few = bytesPerMinute();
+    enqueue(client.lock("a"), MANY);
+
+    assertThat(bytesPerMinute()).isLessThan(2 * few);
+  }
+
+  private long bytesPerMinute() {
+    long before = counter("getCurrentThreadAllocatedBytes");
+    time.pass(Duration.ofMinutes(1));
+    return counter("getCurrentThreadAllocatedBytes") - before;
+  }
+}
