@@ -133,9 +133,9 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Whether the thread that owns a lock is interrupted when its hold is lost. Default: no. An
-   * override of {@link Thread#interrupt} must not block or call Holdfast, because it runs under an
-   * internal lock.
+   * Whether the thread that owns a lock is interrupted when its hold is lost. Default: no. The
+   * interrupt comes from a thread of the client, not from the callback executor, and never arrives
+   * after the owner's {@code unlock()} has returned.
    *
    * @param interrupt true to interrupt
    * @return this builder
@@ -184,7 +184,7 @@ public final class LockClientBuilder {
 
   /**
    * Sets the executor for loss listeners, lock listeners and dependent actions of futures. The
-   * client does not close it. Default: the client's own pool, which grows as needed.
+   * client does not close it. Default: the client's own pool, which grows while callbacks block.
    *
    * <p>Callbacks may block. They can delay each other if the executor has too few threads, but
    * never the client: a task that the executor rejects, or would run on the submitting thread

@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
+import dev.holdfast.engine.session.CallbackLanes;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
@@ -70,14 +71,19 @@ public final class ClientFactory {
       List<Runnable> owned) {
     TimeSource time = options.time().orElseGet(SystemTime::new);
     Scheduler scheduler = options.scheduler().orElseGet(() -> timer(options, owned));
-    CallbackPool pool = new CallbackPool(options.clientName());
+    boolean simulated = options.scheduler().isPresent();
+    CallbackPool pool = new CallbackPool(options.clientName(), simulated ? null : scheduler);
     owned.add(pool::close);
+    // A test that controls time needs its executor to receive the tasks deterministically.
+    Executor dispatch = simulated ? Runnable::run : pool.serialLane();
+    CallbackLanes lanes =
+        new CallbackLanes(pool.lane(), pool.lane(), pool.lane(), pool.lane(), dispatch);
     Optional<CredentialsSource> credentials =
         options
             .credentials()
             .map(
                 supplier ->
-                    new CredentialsFetcher(supplier, pool, scheduler, address.withoutSecrets()));
+                    new CredentialsFetcher(supplier, lanes.interrupts(), scheduler, address.withoutSecrets()));
     LockStore store =
         provider.create(
             address,
@@ -89,8 +95,8 @@ public final class ClientFactory {
                 scheduler,
                 options.tls(),
                 credentials));
-    Executor executor = options.callbackExecutor().orElse(pool);
-    Callbacks callbacks = new Callbacks(executor, pool, time, options.listeners());
+    Executor executor = options.callbackExecutor().orElse(null);
+    Callbacks callbacks = new Callbacks(executor, lanes, time, options.listeners());
     return new EngineContext(store, time, scheduler, callbacks);
   }
 

@@ -60,7 +60,8 @@ final class CredentialsFetcher implements CredentialsSource {
         scheduler.schedule(
             () -> {
               if (fail(result, "did not return within " + DurationText.of(TIMEOUT), null)) {
-                call.cancel(true);
+                // An interrupt blocks while it closes the channel that the supplier is reading.
+                executor.execute(() -> call.cancel(true));
               }
             },
             TIMEOUT.toNanos());

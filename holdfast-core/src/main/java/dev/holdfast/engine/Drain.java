@@ -5,7 +5,9 @@ import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.spi.ResourceId;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,8 +52,9 @@ final class Drain {
   BiPredicate<ResourceId, AcquireSpec> admission() {
     Set<EngineLease> working =
         leases().filter(lease -> !lease.partial()).collect(Collectors.toSet());
-    Set<Thread> holders =
-        working.stream().map(lease -> lease.spec().caller()).collect(Collectors.toSet());
+    // By identity: a thread's hashCode may be application code, and this runs under a mutex.
+    Set<Thread> holders = Collections.newSetFromMap(new IdentityHashMap<>());
+    working.forEach(lease -> holders.add(lease.spec().caller()));
     List<ResourceId> open =
         handles.stream().filter(working::contains).map(lease -> lease.queue().resource()).toList();
     return (resource, spec) ->

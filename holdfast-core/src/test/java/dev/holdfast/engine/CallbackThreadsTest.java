@@ -10,11 +10,14 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -162,6 +165,43 @@ class CallbackThreadsTest {
       awaitRenewals(1);
       // One that is blocked, and some that take turns for the other listener; not one each time.
       assertThat(callbackThreads("pool")).isBetween(1L, 100L);
+    }
+  }
+
+  @Test
+  void executorThatBlocksItsCaller_stopsNothing() throws Exception {
+    try (LockClient client = client("blocking-executor", task -> block())) {
+      CompletableFuture<Boolean> locked =
+          CompletableFuture.supplyAsync(() -> client.lock("k").tryLock());
+      try {
+        assertThat(locked).succeedsWithin(LONG).isEqualTo(true);
+      } finally {
+        end.countDown();
+      }
+    }
+  }
+
+  @Test
+  void burstOfCallbacksThatBlockBriefly_takesFewThreads() {
+    try (LockClient client = LockClient.builder(ADDRESS).clientName("burst").connect()) {
+      Set<Thread> threads = ConcurrentHashMap.newKeySet();
+      CompletableFuture<?>[] jobs = new CompletableFuture<?>[3_000];
+      for (int i = 0; i < jobs.length; i++) {
+        jobs[i] =
+            client
+                .lock("burst-" + i)
+                .acquireAsync(LONG)
+                .thenAccept(
+                    lease -> {
+                      threads.add(Thread.currentThread());
+                      // The round trip to a remote store.
+                      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+                      lease.close();
+                    });
+      }
+
+      assertThat(CompletableFuture.allOf(jobs)).succeedsWithin(LONG.multipliedBy(3));
+      assertThat(threads).hasSizeLessThan(jobs.length / 15);
     }
   }
 

@@ -9,7 +9,9 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.ManualTime;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +49,24 @@ class CredentialsFetcherTest {
 
     assertThatThrownBy(() -> hanging.getNow(null)).hasMessageContaining("within 10s");
     assertThat(retry).isCompletedWithValue(Credentials.ofPassword("token"));
+  }
+
+  @Test
+  void hangingSupplier_isInterruptedByThePool_notByTheTimer() {
+    List<Boolean> interrupted = new ArrayList<>();
+    var fetcher =
+        fetcher(
+            () -> {
+              time.pass(CredentialsFetcher.TIMEOUT);
+              interrupted.add(Thread.interrupted());
+              calls.forEach(Runnable::run);
+              interrupted.add(Thread.interrupted());
+              return Credentials.ofPassword("late");
+            });
+    fetcher.fetch();
+    calls.remove().run();
+
+    assertThat(interrupted).containsExactly(false, true);
   }
 
   @Test

@@ -84,7 +84,7 @@ final class LeaderPoller implements LeaderElection.Observation {
         StoreQueries.anyHolderAsync(client, resource)
             .handle(
                 (view, failure) -> {
-                  context.callbacks().run(() -> reportAndReschedule(view, failure));
+                  context.callbacks().runEvent(() -> reportAndReschedule(view, failure));
                   return true;
                 });
   }

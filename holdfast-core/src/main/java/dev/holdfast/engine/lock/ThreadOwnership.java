@@ -98,6 +98,7 @@ public final class ThreadOwnership {
 
   /** Records that the thread knows of a loss; returns whether it could know before. */
   public boolean observeLoss(ThreadHold hold) {
+    client.context().callbacks().interrupts().flush();
     return hold.lease().observeLoss(client.nanos());
   }
 
@@ -255,6 +256,8 @@ public final class ThreadOwnership {
   private void finish(@Nullable LocalQueue queue, @Nullable Unlock unlock, long limit) {
     ThreadHold hold = unlock == null ? null : unlock.hold();
     if (queue == null || unlock == null || hold == null) {
+      // A lost hold may have been forgotten.
+      client.context().callbacks().interrupts().flush();
       throw notHeld(queue);
     }
     CompletableFuture<ReleaseOutcome> release = unlock.release();

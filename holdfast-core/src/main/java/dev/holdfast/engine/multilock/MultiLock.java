@@ -111,6 +111,8 @@ public final class MultiLock extends AbstractLock {
         ownership.locked();
       } else {
         again.forEach(member -> member.ownership().undoReentry());
+        // Another thread may have rolled back a member that was lost.
+        members.forEach(member -> member.client().context().callbacks().interrupts().flush());
       }
     }
   }

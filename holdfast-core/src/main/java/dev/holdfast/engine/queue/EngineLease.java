@@ -199,7 +199,7 @@ public final class EngineLease {
         .step(
             effects -> {
               if (state == State.LOST) {
-                effects.add(() -> callbacks.run(listener));
+                effects.add(() -> callbacks.runEvent(listener));
               } else if (open()) {
                 if (listeners.isEmpty()) {
                   listeners = new ArrayList<>(1);
@@ -378,7 +378,7 @@ public final class EngineLease {
 
   private static CompletableFuture<Void> told(Runnable listener, Callbacks callbacks) {
     CompletableFuture<Void> told = new CompletableFuture<>();
-    callbacks.run(
+    callbacks.runEvent(
         () -> {
           try {
             listener.run();

@@ -258,6 +258,7 @@ public final class LocalQueue {
   public void supersede(EngineLease lease) {
     expire(lease);
     step(effects -> cores().supersede(lease, effects));
+    context().callbacks().interrupts().flush();
   }
 
   /** How often the thread has locked. */
@@ -352,7 +353,11 @@ public final class LocalQueue {
   /** A thread gives up one hold; the last one gives the lease back. */
   public Unlock unlock(Thread thread, LockMode mode) {
     yieldToPreviousHolder();
-    return call(effects -> cores().unlock(thread, mode, effects));
+    Unlock unlock = call(effects -> cores().unlock(thread, mode, effects));
+    if (thread == Thread.currentThread()) {
+      context().callbacks().interrupts().flush();
+    }
+    return unlock;
   }
 
   /**

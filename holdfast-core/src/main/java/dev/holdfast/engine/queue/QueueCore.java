@@ -193,8 +193,7 @@ abstract class QueueCore {
       effects.add(() -> queue.client().remember(hold));
     }
     if (!lost.isEmpty() && queue.client().interruptOnLoss()) {
-      // Under the mutex, so that it can't hit the thread after its unlock.
-      lost.get(0).owner().interrupt();
+      effects.add(queue.context().callbacks().interrupts().request(lost.get(0).owner()));
     }
   }
 

@@ -11,22 +11,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The only way from the engine to application code: on the callback executor, never on a thread of
- * the store or the timer, never with a mutex held. Whatever a callback throws is logged.
+ * Runs application code: on the callback executor, never on a store or timer thread, and never
+ * under a mutex. Exceptions are logged. Thread-safe.
  *
- * <p>An executor that runs a task on the thread which hands it over, as {@code Runnable::run} and a
- * saturated pool with a caller-runs policy do, would let a callback that blocks stop the renewals.
- * So a task that finds itself on that thread, inside of the call that hands it over, goes to the
- * client's own pool instead; and so does one that the executor refuses.
+ * <p>The application's executor is application code too, and may block in {@code execute}, so the
+ * dispatch lane calls it. A task that it rejects, or runs inline as {@code Runnable::run} and a
+ * caller-runs policy do, moves to the client's own pool.
  */
 public final class Callbacks {
 
   private static final Logger LOGGER = System.getLogger(Callbacks.class.getName());
 
-  private final Executor executor;
-  private final Executor own;
+  private final @Nullable Executor executor;
+  private final CallbackLanes own;
+  private final Interrupts interrupts;
   private final TimeSource time;
   private final List<ListenerLane> lanes = new CopyOnWriteArrayList<>();
   // Each is told once, because it may be so for every task.
@@ -36,21 +37,30 @@ public final class Callbacks {
   /**
    * Runs application code on an executor.
    *
-   * @param executor the application's, or the client's own
-   * @param own the client's own, which never runs a task on the calling thread
-   * @param time the clocks
-   * @param listeners told of every event
+   * @param executor the application's; null to use only the client's own threads
+   * @param listeners notified of every event
    */
-  public Callbacks(Executor executor, Executor own, TimeSource time, List<LockListener> listeners) {
+  public Callbacks(
+      @Nullable Executor executor, CallbackLanes own, TimeSource time, List<LockListener> listeners) {
     this.executor = executor;
     this.own = own;
+    this.interrupts = new Interrupts(own.interrupts());
     this.time = time;
     listeners.forEach(this::add);
   }
 
+  /** Submits to the executor directly, and uses {@code own} for every other lane. */
+  public Callbacks(Executor executor, Executor own, TimeSource time, List<LockListener> listeners) {
+    this(executor, new CallbackLanes(own, own, own, own, Runnable::run), time, listeners);
+  }
+
+  public Interrupts interrupts() {
+    return interrupts;
+  }
+
   /** Tells one more listener of every event from now on. */
   public void add(LockListener listener) {
-    lanes.add(new ListenerLane(listener, this::run, time, text -> LOGGER.log(Level.WARNING, text)));
+    lanes.add(new ListenerLane(listener, this::runEvent, time, text -> LOGGER.log(Level.WARNING, text)));
   }
 
   /** Tells every listener. Costs nothing when there is none. */
@@ -71,9 +81,30 @@ public final class Callbacks {
     return flushed;
   }
 
-  /** Runs application code. */
+  /** Completes a future of the application. */
   public void run(Runnable task) {
-    Handover handover = new Handover(task);
+    run(task, own.results());
+  }
+
+  /** Completes the future of a release. */
+  public void runRelease(Runnable task) {
+    run(task, own.releases());
+  }
+
+  /** Runs a loss callback or a listener. */
+  public void runEvent(Runnable task) {
+    run(task, own.events());
+  }
+
+  private void run(Runnable task, Executor lane) {
+    if (executor == null) {
+      lane.execute(task);
+    } else {
+      own.dispatch().execute(() -> submit(executor, new Handover(task, lane)));
+    }
+  }
+
+  private void submit(Executor executor, Handover handover) {
     try {
       executor.execute(handover);
     } catch (RuntimeException | Error refused) {
@@ -91,7 +122,8 @@ public final class Callbacks {
     }
   }
 
-  static void runLogged(Runnable task) {
+  /** Runs application code on the calling thread, and logs its exception. */
+  public static void runLogged(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException | Error failure) {
@@ -103,14 +135,16 @@ public final class Callbacks {
   private final class Handover implements Runnable {
 
     private final Runnable task;
+    private final Executor lane;
     private final Thread from = Thread.currentThread();
     private final AtomicBoolean taken = new AtomicBoolean();
 
     /** Whether the executor's method has returned. Written and read by {@link #from} only. */
     private boolean returned;
 
-    Handover(Runnable task) {
+    Handover(Runnable task, Executor lane) {
       this.task = task;
+      this.lane = lane;
     }
 
     @Override
@@ -119,8 +153,8 @@ public final class Callbacks {
         if (inlineTold.compareAndSet(false, true)) {
           LOGGER.log(
               Level.WARNING,
-              "The callback executor runs tasks on the thread that hands them over, which may be one"
-                  + " that renews sessions; the client's own pool runs them");
+              "The callback executor runs tasks on the thread that hands them over, where one"
+                  + " would delay all others; the client's own pool runs them");
         }
         elsewhere();
       } else if (taken.compareAndSet(false, true)) {
@@ -129,15 +163,8 @@ public final class Callbacks {
     }
 
     void elsewhere() {
-      if (!taken.compareAndSet(false, true)) {
-        return;
-      }
-      try {
-        own.execute(() -> runLogged(task));
-      } catch (RuntimeException | Error noThread) {
-        // The JVM has no thread left. Late renewals are better than a future that never completes.
-        LOGGER.log(Level.ERROR, "No thread is left for a callback; it runs here", noThread);
-        runLogged(task);
+      if (taken.compareAndSet(false, true)) {
+        lane.execute(() -> runLogged(task));
       }
     }
   }

@@ -1,0 +1,113 @@
+package dev.holdfast.engine.session;
+
+import java.util.IdentityHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Interrupts the owners of lost locks from a pool thread. {@link Thread#interrupt} can block: it
+ * closes the channel that its target is reading, and subclasses can override it.
+ *
+ * <p>An owner calls {@link #flush} whenever it unlocks or learns of a loss, so that no interrupt
+ * arrives after that. Mutable fields are guarded by the mutex, which is a leaf.
+ */
+public final class Interrupts {
+
+  private static final class Pending {
+    boolean requested = true;
+    boolean inProgress;
+  }
+
+  private final Executor executor;
+  private final ReentrantLock mutex = new ReentrantLock();
+  private final Condition delivered = mutex.newCondition();
+
+  // By identity, because equals and hashCode of a thread may be application code.
+  private final IdentityHashMap<Thread, Pending> pending = new IdentityHashMap<>(2);
+
+  // Read without the mutex, so that an ordinary unlock does not take it.
+  private volatile boolean anyPending;
+
+  Interrupts(Executor executor) {
+    this.executor = executor;
+  }
+
+  /**
+   * Records an interrupt. Called under the mutex that the owner's unlock takes. Requests for one
+   * thread are merged, so it occupies at most one pool thread.
+   *
+   * @return starts the delivery; to be run after that mutex is released
+   */
+  public Runnable request(Thread owner) {
+    mutex.lock();
+    try {
+      Pending earlier = pending.get(owner);
+      if (earlier != null) {
+        earlier.requested = true;
+        return () -> {};
+      }
+      Pending interrupt = new Pending();
+      pending.put(owner, interrupt);
+      anyPending = true;
+      return () -> executor.execute(() -> deliver(owner, interrupt));
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  private void deliver(Thread owner, Pending interrupt) {
+    while (next(owner, interrupt)) {
+      Callbacks.runLogged(owner::interrupt);
+    }
+  }
+
+  private boolean next(Thread owner, Pending interrupt) {
+    mutex.lock();
+    try {
+      interrupt.inProgress = interrupt.requested;
+      interrupt.requested = false;
+      if (!interrupt.inProgress && pending.get(owner) == interrupt) {
+        remove(owner);
+        delivered.signalAll();
+      }
+      return interrupt.inProgress;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  private void remove(Thread owner) {
+    pending.remove(owner);
+    anyPending = !pending.isEmpty();
+  }
+
+  /**
+   * Returns once the calling thread has received its pending interrupt. It delivers that itself
+   * unless a pool thread has begun to. That wait has no limit, but ends when the interrupt does.
+   */
+  public void flush() {
+    if (anyPending && takeOver(Thread.currentThread())) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean takeOver(Thread owner) {
+    mutex.lock();
+    try {
+      Pending interrupt = pending.get(owner);
+      while (interrupt != null && interrupt.inProgress) {
+        delivered.awaitUninterruptibly();
+        interrupt = pending.get(owner);
+      }
+      if (interrupt == null) {
+        return false;
+      }
+      interrupt.requested = false;
+      remove(owner);
+      return true;
+    } finally {
+      mutex.unlock();
+    }
+  }
+}
