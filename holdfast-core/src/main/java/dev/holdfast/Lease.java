@@ -3,6 +3,7 @@ package dev.holdfast;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A time-limited right to use a locked resource.
@@ -166,4 +167,17 @@ public interface Lease extends AutoCloseable {
    */
   @Override
   void close();
+
+  /**
+   * Like {@link #close()}, but never blocks. The lease is no longer held when this returns.
+   *
+   * <p>The future completes on the callback executor, unless it is complete on return. Cancelling
+   * it does not cancel the release. The default implementation, which this library's leases do not
+   * use, calls {@code close()} on a new thread.
+   *
+   * @return completes when {@code close()} would return, or fails with what it would throw
+   */
+  default CompletableFuture<Void> closeAsync() {
+    return BackgroundClose.start(this::close);
+  }
 }

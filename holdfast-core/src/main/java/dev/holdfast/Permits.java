@@ -2,6 +2,7 @@ package dev.holdfast;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Permits acquired from a {@link DistributedSemaphore}. Each can be released once.
@@ -111,4 +112,17 @@ public interface Permits extends AutoCloseable {
    */
   @Override
   void close();
+
+  /**
+   * Like {@link #close()}, but never blocks. The permits are no longer held when this returns.
+   *
+   * <p>The future completes on the callback executor, unless it is complete on return. Cancelling
+   * it does not cancel the release. The default implementation, which this library's permits do not
+   * use, calls {@code close()} on a new thread.
+   *
+   * @return completes when {@code close()} would return, or fails with what it would throw
+   */
+  default CompletableFuture<Void> closeAsync() {
+    return BackgroundClose.start(this::close);
+  }
 }

@@ -37,7 +37,7 @@ final class CallbackPool {
   static final int PARALLELISM = 8;
 
   private static final Logger LOGGER = System.getLogger(CallbackPool.class.getName());
-  private static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+  private static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long BACKLOG_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);

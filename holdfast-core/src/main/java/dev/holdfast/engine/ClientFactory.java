@@ -83,7 +83,8 @@ public final class ClientFactory {
             .credentials()
             .map(
                 supplier ->
-                    new CredentialsFetcher(supplier, lanes.interrupts(), scheduler, address.withoutSecrets()));
+                    new CredentialsFetcher(
+                        supplier, lanes.interrupts(), scheduler, address.withoutSecrets()));
     LockStore store =
         provider.create(
             address,

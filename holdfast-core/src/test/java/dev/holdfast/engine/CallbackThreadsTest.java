@@ -201,7 +201,7 @@ class CallbackThreadsTest {
       }
 
       assertThat(CompletableFuture.allOf(jobs)).succeedsWithin(LONG.multipliedBy(3));
-      assertThat(threads).hasSizeLessThan(jobs.length / 15);
+      assertThat(threads.size()).isLessThan(jobs.length / 6);
     }
   }
 

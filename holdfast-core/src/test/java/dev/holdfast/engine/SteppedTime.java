@@ -5,10 +5,13 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /** A clock, timer and callback executor that the test thread drives. Any thread may schedule. */
 final class SteppedTime implements TimeSource, Scheduler {
@@ -44,6 +47,15 @@ final class SteppedTime implements TimeSource, Scheduler {
 
   int timers() {
     return tasks.size();
+  }
+
+  /** Delays the store's responses to a call by five seconds. */
+  <T> T withoutResponses(Supplier<T> call) {
+    T result = call.get();
+    for (Due due : List.copyOf(tasks.headMap(new Due(nanos() + 1, 0)).keySet())) {
+      schedule(Objects.requireNonNull(tasks.remove(due)), Duration.ofSeconds(5).toNanos());
+    }
+    return result;
   }
 
   /** Runs one task that is due; false if there is none. */

@@ -55,7 +55,8 @@ class WaiterScalingTest {
           Class.forName("java.lang.management.ManagementFactory")
               .getMethod("getThreadMXBean")
               .invoke(null);
-      return (Long) Class.forName("com.sun.management.ThreadMXBean").getMethod(getter).invoke(threads);
+      return (Long)
+          Class.forName("com.sun.management.ThreadMXBean").getMethod(getter).invoke(threads);
     } catch (ReflectiveOperationException missing) {
       throw new IllegalStateException(missing);
     }

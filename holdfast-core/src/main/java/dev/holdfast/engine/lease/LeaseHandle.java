@@ -5,6 +5,8 @@ import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.engine.session.CallbackFutures;
+import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreLease;
@@ -63,7 +65,7 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public void onLost(Runnable listener) {
-    lease.onLost(Objects.requireNonNull(listener, "listener"), client.context().callbacks());
+    lease.onLost(Objects.requireNonNull(listener, "listener"), callbacks());
   }
 
   @Override
@@ -129,7 +131,7 @@ public final class LeaseHandle implements Lease, StoreLease {
           lease
               .queue()
               .release(lease)
-              .thenAccept(outcome -> LeaseRelease.report(client, lease, outcome));
+              .thenCompose(outcome -> LeaseRelease.reportAsync(client, lease, outcome));
     }
   }
 
@@ -140,6 +142,22 @@ public final class LeaseHandle implements Lease, StoreLease {
       long limit = LeaseRelease.limitNanos(lease, client.context().time());
       LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
     }
+  }
+
+  @Override
+  public CompletableFuture<Void> closeAsync() {
+    return CallbackFutures.ofRelease(startClose(), callbacks());
+  }
+
+  /** Like {@link #closeAsync}, but completes on an engine thread. */
+  public CompletableFuture<Void> startClose() {
+    return markClosed()
+        ? LeaseRelease.start(client, lease)
+        : CompletableFuture.completedFuture(null);
+  }
+
+  public Callbacks callbacks() {
+    return client.context().callbacks();
   }
 
   @Override

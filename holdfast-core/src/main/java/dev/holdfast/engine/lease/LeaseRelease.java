@@ -2,7 +2,6 @@ package dev.holdfast.engine.lease;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockKind;
-import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
@@ -10,6 +9,7 @@ import dev.holdfast.engine.flight.Flight;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -54,6 +54,59 @@ public final class LeaseRelease {
     report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
   }
 
+  /**
+   * Releases a handle's lease without blocking, with the outcomes of {@link #await}. The result
+   * completes on an engine thread.
+   */
+  public static CompletableFuture<Void> start(LeaseServices client, EngineLease lease) {
+    long limitNanos = limitNanos(lease, client.context().time());
+    CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease);
+    if (lease.lossReason() != null) {
+      return reportAsync(client, lease, ReleaseOutcome.UNKNOWN);
+    }
+    return within(client, release, limitNanos)
+        .thenCompose(
+            over -> {
+              if (!release.isDone()) {
+                throw unconfirmed(client, lease);
+              }
+              return reportAsync(client, lease, release.join());
+            });
+  }
+
+  /** Completes when the stage or the limit ends, even if the client is closed in between. */
+  static CompletableFuture<?> within(
+      LeaseServices client, CompletableFuture<?> stage, long limitNanos) {
+    if (stage.isDone()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    CompletableFuture<Boolean> over = stage.handle((value, failure) -> true);
+    var unused =
+        Rollback.within(client, over, limitNanos)
+            .thenRun(
+                () -> {
+                  if (client.closed() && !over.isDone()) {
+                    endWithoutTimer(client, over, limitNanos);
+                  } else {
+                    over.complete(true);
+                  }
+                });
+    return over;
+  }
+
+  /** A closing client still awaits the store's responses, but its timer may stop first. */
+  private static void endWithoutTimer(
+      LeaseServices client, CompletableFuture<Boolean> over, long limitNanos) {
+    TimeSource time = new SystemTime();
+    long untilNanos = time.nanos() + limitNanos;
+    Runnable wait =
+        () -> {
+          Blocking.await(over, untilNanos - time.nanos(), time);
+          over.complete(true);
+        };
+    client.context().callbacks().awaitRelease(wait);
+  }
+
   /** False on timeout. */
   public static boolean confirmed(
       LeaseServices client, CompletableFuture<ReleaseOutcome> release, long limitNanos) {
@@ -62,10 +115,29 @@ public final class LeaseRelease {
 
   /** Throws unless the lease was held until its release. */
   public static void report(LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
+    LossReason lost = notifyListeners(client, lease, outcome);
+    if (lost != null) {
+      throw LossFailures.ofRelease(client, lease, lost);
+    }
+  }
+
+  /** Like {@link #report}, for threads that must not block. */
+  static CompletableFuture<Void> reportAsync(
+      LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
+    LossReason lost = notifyListeners(client, lease, outcome);
+    return lost == null
+        ? CompletableFuture.completedFuture(null)
+        : LossFailures.ofReleaseAsync(client, lease, lost)
+            .thenCompose(CompletableFuture::failedFuture);
+  }
+
+  /** Returns why the lease was lost, or null if it was not. Throws if the outcome is unknown. */
+  private static @Nullable LossReason notifyListeners(
+      LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
     ResourceId resource = lease.queue().resource();
     LossReason lost = lease.lossReason();
     if (lost != null) {
-      throw LossFailures.ofRelease(client, lease, lost);
+      return lost;
     }
     switch (outcome) {
       case RELEASED, HANDED_ON -> {
@@ -81,17 +153,15 @@ public final class LeaseRelease {
       case SHRUNK -> {
         // The lease goes on.
       }
-      case EXPIRED -> throw lostAtRelease(client, lease, LossReason.STORE_SAID);
-      case TAKEN -> throw lostAtRelease(client, lease, LossReason.TAKEN);
+      case EXPIRED -> lost = LossReason.STORE_SAID;
+      case TAKEN -> lost = LossReason.TAKEN;
       case UNKNOWN -> throw unknown(client, resource, "the session ended first", null);
     }
-  }
-
-  /** The release discovered the loss, so listeners have not been notified yet. */
-  private static LockLostException lostAtRelease(
-      LeaseServices client, EngineLease lease, LossReason reason) {
-    lease.notifyLost(client.context().callbacks(), reason);
-    return LossFailures.ofRelease(client, lease, reason);
+    if (lost != null) {
+      // The release discovered the loss.
+      lease.notifyLost(client.context().callbacks(), lost);
+    }
+    return lost;
   }
 
   /** The failure of a release that the store has not confirmed in time. */

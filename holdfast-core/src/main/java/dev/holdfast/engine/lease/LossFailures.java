@@ -3,11 +3,14 @@ package dev.holdfast.engine.lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
+import dev.holdfast.QueueHead;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Token;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Builds the exceptions for lost leases. */
 public final class LossFailures {
@@ -17,11 +20,43 @@ public final class LossFailures {
   private static final String STEADIER =
       ", and verify the connection to the store or choose a longer sessionTtl";
 
+  private static final long QUERY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   private LossFailures() {}
 
   /** For a failed release. Queries the store briefly for a new holder. */
   public static LockLostException ofRelease(
       LeaseServices client, EngineLease lease, LossReason known) {
+    ResourceId resource = lease.queue().resource();
+    Optional<LockView> view =
+        mayBeTaken(client, lease, known)
+            ? FailureDetails.freshHead(client, resource).map(QueueHead::view)
+            : Optional.empty();
+    return ofRelease(client, lease, known, view);
+  }
+
+  /** The same without blocking. Completes on an engine thread. */
+  static CompletableFuture<LockLostException> ofReleaseAsync(
+      LeaseServices client, EngineLease lease, LossReason known) {
+    if (!mayBeTaken(client, lease, known)) {
+      return CompletableFuture.completedFuture(ofRelease(client, lease, known, Optional.empty()));
+    }
+    CompletableFuture<Optional<LockView>> view =
+        FailureDetails.freshHeadAsync(client, lease.queue().resource())
+            .thenApply(head -> head.map(QueueHead::view));
+    return LeaseRelease.within(client, view, QUERY_NANOS)
+        .thenApply(over -> ofRelease(client, lease, known, view.getNow(Optional.empty())));
+  }
+
+  /** Whether to look for a new holder. Other holders of a shared resource imply no takeover. */
+  private static boolean mayBeTaken(LeaseServices client, EngineLease lease, LossReason known) {
+    return (known == LossReason.EXPIRED || known == LossReason.STORE_SAID)
+        && lease.exclusive()
+        && !client.abandoned(lease);
+  }
+
+  private static LockLostException ofRelease(
+      LeaseServices client, EngineLease lease, LossReason known, Optional<LockView> view) {
     ResourceId resource = lease.queue().resource();
     if (client.abandoned(lease)) {
       return new LockLostException(
@@ -32,18 +67,9 @@ public final class LossFailures {
           client.store(),
           known);
     }
-    LossReason reason = known;
-    String holder = "";
-    boolean revoked = known == LossReason.REVOKED || known == LossReason.REVOKED_BY_FORCE;
-    // Other holders of a shared resource do not imply a takeover.
-    if (known != LossReason.TAKEN && !revoked && lease.exclusive()) {
-      Optional<LockView.Holder> other =
-          FailureDetails.freshHead(client, resource).flatMap(head -> otherThan(lease, head.view()));
-      if (other.isPresent()) {
-        reason = LossReason.TAKEN;
-        holder = ": " + other.get().party();
-      }
-    }
+    Optional<LockView.Holder> other = view.flatMap(read -> otherThan(lease, read));
+    LossReason reason = other.isPresent() ? LossReason.TAKEN : known;
+    String holder = other.map(next -> ": " + next.party()).orElse("");
     return new LockLostException(
         LeaseRelease.title(resource)
             + ": the lease was lost: "

@@ -7,6 +7,7 @@ import dev.holdfast.spi.StoreLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** A lease that cannot be closed, because a thread or a multi-lock owns it. Immutable. */
 public record LeaseView(Lease lease, String howToRelease) implements Lease, StoreLease {
@@ -77,6 +78,11 @@ public record LeaseView(Lease lease, String howToRelease) implements Lease, Stor
   @Override
   public void close() {
     throw notCloseable();
+  }
+
+  @Override
+  public CompletableFuture<Void> closeAsync() {
+    return CompletableFuture.failedFuture(notCloseable());
   }
 
   private UnsupportedOperationException notCloseable() {

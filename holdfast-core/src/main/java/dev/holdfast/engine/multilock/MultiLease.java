@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lock.LeaseView;
+import dev.holdfast.engine.session.CallbackFutures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Several leases as one: held while all of them are, and released together. */
@@ -109,6 +111,15 @@ final class MultiLease implements Lease {
       outcomes.add(leases.get(i).beginClose());
     }
     MultiRelease.report(outcomes);
+  }
+
+  @Override
+  public CompletableFuture<Void> closeAsync() {
+    List<CompletableFuture<Void>> releases = new ArrayList<>();
+    for (int i = leases.size() - 1; i >= 0; i--) {
+      releases.add(leases.get(i).startClose());
+    }
+    return CallbackFutures.ofRelease(MultiRelease.all(releases), leases.get(0).callbacks());
   }
 
   @Override

@@ -1,8 +1,13 @@
 package dev.holdfast.engine.multilock;
 
 import dev.holdfast.LockLostException;
+import dev.holdfast.store.support.Futures;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 
 /** Combines the outcomes of concurrent releases. */
 final class MultiRelease {
@@ -19,6 +24,26 @@ final class MultiRelease {
         failures.add(failure);
       }
     }
+    throwWorst(failures);
+  }
+
+  /** Like {@link #report}, without blocking. */
+  static CompletableFuture<Void> all(List<CompletableFuture<Void>> releases) {
+    List<CompletableFuture<Optional<RuntimeException>>> ends =
+        releases.stream().map(release -> release.handle((value, failure) -> of(failure))).toList();
+    return CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new))
+        .thenRun(() -> throwWorst(ends.stream().flatMap(end -> end.join().stream()).toList()));
+  }
+
+  private static Optional<RuntimeException> of(@Nullable Throwable failure) {
+    return Optional.ofNullable(failure)
+        .map(Futures::cause)
+        .map(
+            cause ->
+                cause instanceof RuntimeException known ? known : new CompletionException(cause));
+  }
+
+  private static void throwWorst(List<RuntimeException> failures) {
     if (failures.isEmpty()) {
       return;
     }

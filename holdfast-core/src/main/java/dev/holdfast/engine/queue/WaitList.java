@@ -135,7 +135,9 @@ final class WaitList {
     return own != null ? own : pending;
   }
 
-  /** Like {@link #servedBy}, but of a shared request only the late waiters, in time linear in those. */
+  /**
+   * Like {@link #servedBy}, but of a shared request only the late waiters, in time linear in those.
+   */
   List<Waiter> lateOrOwn(StoreRequest request) {
     return request == pending ? List.copyOf(late) : servedBy(request);
   }

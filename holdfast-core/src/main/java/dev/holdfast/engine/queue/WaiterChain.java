@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A FIFO list linked through its waiters, so that removal takes constant time. Guarded by the queue. */
+/**
+ * A FIFO list linked through its waiters, so that removal takes constant time. Guarded by the
+ * queue.
+ */
 final class WaiterChain {
 
   private @Nullable Waiter first;

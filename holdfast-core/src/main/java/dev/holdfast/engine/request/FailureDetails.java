@@ -33,7 +33,13 @@ public final class FailureDetails {
 
   /** Like {@link #head}, but never older than this call. */
   public static Optional<QueueHead> freshHead(SessionServices client, ResourceId resource) {
-    return await(client, readHead(client, resource, new Object()), SHORT);
+    return await(client, freshHeadAsync(client, resource), SHORT);
+  }
+
+  /** Like {@link #headAsync}, but never older than this call. */
+  public static CompletableFuture<Optional<QueueHead>> freshHeadAsync(
+      SessionServices client, ResourceId resource) {
+    return readHead(client, resource, new Object());
   }
 
   /** Reads the whole queue. Blocks for at most one command timeout. */

@@ -8,6 +8,7 @@ import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.LeaseTime;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.engine.session.CallbackFutures;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -66,6 +67,13 @@ final class PermitsHandle implements Permits {
     if (over.compareAndSet(false, true)) {
       releaseAll();
     }
+  }
+
+  @Override
+  public CompletableFuture<Void> closeAsync() {
+    return over.compareAndSet(false, true)
+        ? CallbackFutures.ofRelease(LeaseRelease.start(client, lease), client.context().callbacks())
+        : CompletableFuture.completedFuture(null);
   }
 
   @Override

@@ -37,4 +37,17 @@ public final class CallbackFutures {
             });
     return told;
   }
+
+  /** The future of a release, which cannot be cancelled. It is complete if the release is. */
+  public static CompletableFuture<Void> ofRelease(
+      CompletableFuture<Void> release, Callbacks callbacks) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    Runnable complete = () -> Futures.pass(() -> release, result);
+    if (release.isDone()) {
+      complete.run();
+    } else {
+      var unused = release.whenComplete((value, failure) -> callbacks.runRelease(complete));
+    }
+    return result;
+  }
 }

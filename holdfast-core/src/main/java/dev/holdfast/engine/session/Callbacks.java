@@ -41,7 +41,10 @@ public final class Callbacks {
    * @param listeners notified of every event
    */
   public Callbacks(
-      @Nullable Executor executor, CallbackLanes own, TimeSource time, List<LockListener> listeners) {
+      @Nullable Executor executor,
+      CallbackLanes own,
+      TimeSource time,
+      List<LockListener> listeners) {
     this.executor = executor;
     this.own = own;
     this.interrupts = new Interrupts(own.interrupts());
@@ -60,7 +63,8 @@ public final class Callbacks {
 
   /** Tells one more listener of every event from now on. */
   public void add(LockListener listener) {
-    lanes.add(new ListenerLane(listener, this::runEvent, time, text -> LOGGER.log(Level.WARNING, text)));
+    lanes.add(
+        new ListenerLane(listener, this::runEvent, time, text -> LOGGER.log(Level.WARNING, text)));
   }
 
   /** Tells every listener. Costs nothing when there is none. */
@@ -89,6 +93,11 @@ public final class Callbacks {
   /** Completes the future of a release. */
   public void runRelease(Runnable task) {
     run(task, own.releases());
+  }
+
+  /** Waits for a release on one of the client's own threads. */
+  public void awaitRelease(Runnable wait) {
+    own.releases().execute(wait);
   }
 
   /** Runs a loss callback or a listener. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -183,5 +184,17 @@ public final class LockedInterceptor implements MethodInterceptor {
     } finally {
       calls.end(lease);
     }
+  }
+
+  /** Whether only {@link #release} can end the call, because that takes further blocking calls. */
+  boolean releaseBlocks(Call call, Lease lease) {
+    return Releases.mustDropMinimum(calls, call, lease);
+  }
+
+  /** Like {@link #release}, without blocking. */
+  CompletableFuture<Void> releaseAsync(Call call, Lease lease, @Nullable Throwable failure) {
+    return CompletableFuture.completedFuture(lease)
+        .thenCompose(held -> Releases.releaseAsync(calls, call, held, failure))
+        .whenComplete((released, problem) -> calls.end(lease));
   }
 }

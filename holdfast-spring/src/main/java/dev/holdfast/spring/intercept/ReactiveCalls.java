@@ -161,6 +161,9 @@ final class ReactiveCalls {
   }
 
   private static Mono<Void> release(LockedInterceptor interceptor, Call call, Lease lease) {
+    if (!interceptor.releaseBlocks(call, lease)) {
+      return Mono.fromFuture(interceptor.releaseAsync(call, lease, null), true);
+    }
     return Mono.<Void>fromRunnable(() -> interceptor.release(call, lease, null))
         .subscribeOn(Schedulers.boundedElastic());
   }

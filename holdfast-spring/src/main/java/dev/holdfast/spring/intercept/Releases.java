@@ -14,6 +14,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,32 +27,68 @@ final class Releases {
   private Releases() {}
 
   static void release(GuardedCalls calls, Call call, Lease lease, @Nullable Throwable failure) {
-    LockedMethod method = call.method();
-    Optional<Duration> ran = calls.heldFor(lease);
-    if (call.withMinimum().isEmpty()) {
-      Duration rest = ran.map(method.atLeast().orElse(Duration.ZERO)::minus).orElse(Duration.ZERO);
-      if (rest.compareTo(Duration.ZERO) > 0 && lease.closeAfter(rest)) {
-        return;
-      }
-    } else if (ran.isEmpty()) {
+    if (mustDropMinimum(calls, call, lease)) {
       dropMinimum(call, lease);
-      return;
-    }
-    // What a fenced call has committed is valid, and an exception would invite a second write.
-    if (method.onLost() == OnLost.LOG || method.fenced() != null) {
-      quietly(lease);
-      return;
-    }
-    try {
-      lease.close();
-    } catch (LockLostException lost) {
-      if (failure == null) {
-        throw lost;
+    } else if (!closesLater(calls, call, lease)) {
+      try {
+        lease.close();
+      } catch (RuntimeException problem) {
+        report(call, problem, failure);
       }
-      failure.addSuppressed(lost);
-    } catch (ReleaseUnknownException unknown) {
-      // The work was protected to its end, so its caller must not be told that it failed.
-      LOGGER.log(Level.WARNING, unknown.getMessage());
+    }
+  }
+
+  /** Like {@link #release}, without blocking; unless {@link #mustDropMinimum}. */
+  static CompletableFuture<Void> releaseAsync(
+      GuardedCalls calls, Call call, Lease lease, @Nullable Throwable failure) {
+    if (closesLater(calls, call, lease)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return lease
+        .closeAsync()
+        .exceptionally(
+            problem -> {
+              if (!(unwrap(problem) instanceof RuntimeException cause)) {
+                throw new CompletionException(unwrap(problem));
+              }
+              report(call, cause, failure);
+              return null;
+            });
+  }
+
+  static Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
+  }
+
+  /** Whether the store has a minimum hold time for a method that never began. */
+  static boolean mustDropMinimum(GuardedCalls calls, Call call, Lease lease) {
+    return call.withMinimum().isPresent() && calls.heldFor(lease).isEmpty();
+  }
+
+  /** Schedules the release if the client has to enforce the rest of a minimum hold time. */
+  private static boolean closesLater(GuardedCalls calls, Call call, Lease lease) {
+    if (call.withMinimum().isPresent()) {
+      return false;
+    }
+    Duration minimum = call.method().atLeast().orElse(Duration.ZERO);
+    Duration rest = calls.heldFor(lease).map(minimum::minus).orElse(Duration.ZERO);
+    return rest.compareTo(Duration.ZERO) > 0 && lease.closeAfter(rest);
+  }
+
+  /** Logs or throws the problem of a release, or adds it to the method's own failure. */
+  private static void report(Call call, RuntimeException problem, @Nullable Throwable failure) {
+    boolean lost = problem instanceof LockLostException;
+    // What a fenced call has committed is valid, and an exception would invite a second write.
+    boolean logsLoss = call.method().onLost() == OnLost.LOG || call.method().fenced() != null;
+    // After an unknown release the work was protected to its end, so it has not failed.
+    if (problem instanceof ReleaseUnknownException || (lost && logsLoss)) {
+      LOGGER.log(Level.WARNING, problem.getMessage());
+    } else if (lost && failure != null) {
+      failure.addSuppressed(problem);
+    } else {
+      throw problem;
     }
   }
 

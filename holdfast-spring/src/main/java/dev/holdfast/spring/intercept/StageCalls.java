@@ -53,8 +53,7 @@ final class StageCalls {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var unused =
         work.whenComplete(
-            // Who completes it may be a thread that must not wait for a store.
-            (value, failure) -> aside(() -> end(interceptor, call, lease, result, value, failure)));
+            (value, failure) -> end(interceptor, call, lease, result, value, failure));
     if (work instanceof CompletableFuture<?> future) {
       var unusedCancel =
           result.whenComplete(
@@ -67,12 +66,7 @@ final class StageCalls {
     return result;
   }
 
-  private static void aside(Runnable task) {
-    Thread thread = new Thread(task, "holdfast-spring-end");
-    thread.setDaemon(true);
-    thread.start();
-  }
-
+  /** Runs on the thread that completed the work, which may be one that must not block. */
   private static void end(
       LockedInterceptor interceptor,
       Call call,
@@ -80,15 +74,17 @@ final class StageCalls {
       CompletableFuture<@Nullable Object> result,
       @Nullable Object value,
       @Nullable Throwable failure) {
-    try {
-      interceptor.release(call, lease, failure);
-      if (failure == null) {
-        result.complete(value);
-      } else {
-        result.completeExceptionally(failure);
-      }
-    } catch (RuntimeException | Error lost) {
-      result.completeExceptionally(lost);
-    }
+    var unused =
+        interceptor
+            .releaseAsync(call, lease, failure)
+            .whenComplete(
+                (released, lost) -> {
+                  Throwable thrown = lost == null ? failure : Releases.unwrap(lost);
+                  if (thrown == null) {
+                    result.complete(value);
+                  } else {
+                    result.completeExceptionally(thrown);
+                  }
+                });
   }
 }

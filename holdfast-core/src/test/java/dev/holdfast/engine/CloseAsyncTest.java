@@ -1,0 +1,157 @@
+package dev.holdfast.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.Permits;
+import dev.holdfast.ReleaseUnknownException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The test thread is also the store's, so a call that blocked could not succeed. */
+class CloseAsyncTest {
+
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final SteppedTime time = new SteppedTime();
+  private final LockClient client =
+      time.drive(LockClient.builder("memory://" + UUID.randomUUID())).connect();
+  private final DistributedLock a = client.lock("a");
+  private final DistributedLock b = client.lock("b");
+
+  @AfterEach
+  void close() {
+    time.run(client::close);
+  }
+
+  private Throwable failure(CompletableFuture<Void> closed) {
+    return catchThrowable(() -> time.get(closed)).getCause();
+  }
+
+  private void assertFree(DistributedLock lock) {
+    time.get(time.get(lock.acquireAsync(Duration.ZERO)).closeAsync());
+  }
+
+  @Test
+  void lease_endsAtOnce_andTheFutureAwaitsTheStore() {
+    assertFree(a);
+    int idleTimers = time.timers();
+    Lease lease = time.get(a.acquireAsync());
+
+    CompletableFuture<Void> closed = lease.closeAsync();
+
+    assertThat(lease.isHeld()).isFalse();
+    assertThat(closed).isNotDone();
+    assertThat(lease.closeAsync()).isCompleted();
+    time.get(closed);
+    assertThat(time.timers()).isEqualTo(idleTimers);
+    assertFree(a);
+  }
+
+  @Test
+  void localHandoff_isCompleteOnReturn() {
+    Lease lease = time.get(a.acquireAsync());
+    CompletableFuture<Lease> next = a.acquireAsync();
+
+    assertThat(lease.closeAsync()).isCompleted();
+    assertThat(time.get(next).isHeld()).isTrue();
+  }
+
+  @Test
+  void cancelling_doesNotStopTheRelease() {
+    assertThat(time.get(a.acquireAsync()).closeAsync().cancel(true)).isTrue();
+    time.settle();
+
+    assertFree(a);
+  }
+
+  @Test
+  void lostLease_failsOnce_andNamesTheNewHolder() {
+    Lease lease = time.get(a.leaseTime(SECOND).acquireAsync());
+    time.pass(SECOND);
+    time.get(a.acquireAsync());
+
+    assertThat(failure(lease.closeAsync()))
+        .isInstanceOfSatisfying(
+            LockLostException.class, lost -> assertThat(lost.reason()).isEqualTo(LossReason.TAKEN));
+    assertThat(lease.closeAsync()).isCompleted();
+  }
+
+  @Test
+  void silentStore_failsWithReleaseUnknown() {
+    Lease lease = time.get(a.acquireAsync());
+    CompletableFuture<Void> closed = time.withoutResponses(lease::closeAsync);
+    time.pass(SECOND.multipliedBy(2));
+    assertThat(closed).isNotDone();
+
+    time.pass(SECOND);
+    assertThat(failure(closed)).isInstanceOf(ReleaseUnknownException.class);
+  }
+
+  @Test
+  void clientThatClosesMeanwhile_stillConfirms() throws Exception {
+    CompletableFuture<Void> closed = time.get(a.acquireAsync()).closeAsync();
+    Thread closing = new Thread(client::close);
+    closing.start();
+    await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+    time.run(() -> await().until(() -> !closing.isAlive()));
+
+    time.settle();
+    assertThat(closed).isCompleted();
+  }
+
+  @Test
+  void multiLease_releasesEveryMember_andReportsALoss() {
+    Lease lease = time.get(client.multiLock(a, b.leaseTime(SECOND)).acquireAsync());
+    assertThat(failure(lease.members().get(0).closeAsync()))
+        .isInstanceOf(UnsupportedOperationException.class);
+    time.pass(SECOND);
+
+    assertThat(failure(lease.closeAsync())).isInstanceOf(LockLostException.class);
+    assertFree(client.multiLock(a, b));
+  }
+
+  @Test
+  void default_callsCloseOnAnotherThread() {
+    CompletableFuture<Thread> closer = new CompletableFuture<>();
+    InvocationHandler onlyClose =
+        (proxy, method, arguments) ->
+            method.isDefault()
+                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                : closer.complete(Thread.currentThread());
+    Lease foreign =
+        (Lease)
+            Proxy.newProxyInstance(
+                Lease.class.getClassLoader(), new Class<?>[] {Lease.class}, onlyClose);
+
+    assertThat(foreign.closeAsync()).succeedsWithin(Duration.ofSeconds(20));
+    assertThat(closer).isCompletedWithValueMatching(thread -> thread != Thread.currentThread());
+  }
+
+  @Test
+  void permits() {
+    DistributedSemaphore semaphore = client.semaphore("s");
+    time.run(() -> semaphore.trySetPermits(2));
+    Permits permits = time.get(semaphore.acquireAsync(2));
+
+    CompletableFuture<Void> closed = permits.closeAsync();
+
+    assertThat(permits.count()).isZero();
+    assertThat(closed).isNotDone();
+    time.get(closed);
+    assertThat(permits.closeAsync()).isCompleted();
+    assertThat(time.get(semaphore.acquireAsync(2, Duration.ZERO)).count()).isEqualTo(2);
+  }
+}
