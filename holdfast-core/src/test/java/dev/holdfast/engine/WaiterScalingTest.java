@@ -23,7 +23,8 @@ class WaiterScalingTest {
 
   private final String address = "memory://" + UUID.randomUUID();
   private final SteppedTime time = new SteppedTime();
-  private final LockClient client = time.drive(LockClient.builder(address)).connect();
+  private final LockClient client =
+      time.drive(LockClient.builder(address)).maxBacklog(2 * MANY).connect();
   private final LockClient other = time.drive(LockClient.builder(address)).connect();
 
   private final List<CompletableFuture<Lease>> waiters = new ArrayList<>();
