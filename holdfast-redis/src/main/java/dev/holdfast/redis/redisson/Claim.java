@@ -3,6 +3,7 @@ package dev.holdfast.redis.redisson;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.holdfast.redis.flow.KeyRenewals;
 import dev.holdfast.redis.script.ExpireHash;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,7 @@ final class Claim {
   private final SessionParts parts;
   private final StoreSession inner;
   private final Request request;
+  private final BooleanSupplier overloaded;
   private final ReleaseWatch watch;
   private CompletionStage<?> last = completedFuture(true);
   // Null while there is no native grant.
@@ -44,9 +47,10 @@ final class Claim {
   private boolean waking;
   private boolean withdrawn;
 
-  Claim(SessionParts parts, StoreSession inner, Request request) {
+  Claim(SessionParts parts, StoreSession inner, Request request, BooleanSupplier overloaded) {
     this.parts = parts;
     this.inner = inner;
+    this.overloaded = overloaded;
     // The lease time must not run while Redisson still has the hash.
     this.request = request.withoutLeaseTime();
     this.watch = new ReleaseWatch(parts, request.resource().name(), this::wake);
@@ -78,15 +82,17 @@ final class Claim {
 
   /** The native lock or the hash may have become available, or a held hash was deleted. */
   void wake() {
-    if (granted) {
-      verify();
-      return;
+    if (!withdrawn) {
+      parts.inBackground(this, () -> granted ? verify() : retry());
     }
+  }
+
+  private CompletionStage<Boolean> retry() {
     if (waking) {
-      return;
+      return completedFuture(true);
     }
     waking = true;
-    enqueue(
+    return enqueue(
         () -> {
           waking = false;
           return granted || withdrawn || parts.events.hasEnded()
@@ -115,6 +121,9 @@ final class Claim {
    * grant tries the hash first, or Redisson's waiters would always be one round trip ahead.
    */
   private CompletionStage<RequestAnswer> attempt() {
+    if (!granted && overloaded.getAsBoolean()) {
+      return failedFuture(KeyRenewals.refusal(request.resource().name(), parts.hashes.address()));
+    }
     long disconnects = parts.disconnects;
     return hash == null || granted
         ? askNative(disconnects)
@@ -223,22 +232,21 @@ final class Claim {
 
   /** Best effort, like {@link #verify}: after a failure, the next renewal detects the loss. */
   private void watchForcedUnlock() {
-    parts
-        .resume(parts.hashes.link(request.resource().name()))
-        .thenAccept(
-            link -> {
-              if (granted && !withdrawn) {
-                watch.listen(link);
-              }
-            });
+    parts.inBackground(
+        watch,
+        () ->
+            parts
+                .resume(parts.hashes.link(request.resource().name()))
+                .thenCompose(
+                    link -> granted && !withdrawn ? watch.listen(link) : completedFuture(null)));
   }
 
-  private void verify() {
+  private CompletionStage<Boolean> verify() {
     HashLease current = hash;
     if (current == null || withdrawn) {
-      return;
+      return completedFuture(false);
     }
-    current
+    return current
         .verify()
         // The native renewal delivers a revocation first, so that it is reported as such.
         .thenCompose(
@@ -246,11 +254,12 @@ final class Claim {
                 held
                     ? completedFuture(true)
                     : parts.resume(inner.renew()).thenApply(answer -> false))
-        .thenAccept(
+        .thenApply(
             held -> {
               if (!held && holds(current)) {
                 reportLoss();
               }
+              return held;
             });
   }
 
@@ -317,9 +326,17 @@ final class Claim {
     return enqueue(this::releaseHash);
   }
 
+  /** Like {@link #close}, in the background: a failover can end thousands of requests at once. */
+  void abandon() {
+    withdraw();
+    parts.inBackground(this, () -> enqueue(this::releaseHash));
+  }
+
   private void withdraw() {
     withdrawn = true;
     watch.stop();
+    parts.cancel(this);
+    parts.cancel(watch);
   }
 
   private CompletionStage<ExpireHash.Answer> releaseHash() {

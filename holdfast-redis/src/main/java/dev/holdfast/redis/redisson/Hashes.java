@@ -118,6 +118,10 @@ public final class Hashes {
     return router.link(name);
   }
 
+  String address() {
+    return options.address();
+  }
+
   RedisErrors errors() {
     return errors;
   }

@@ -50,7 +50,10 @@ final class NativeEvents extends ForwardingSessionListener {
         engine -> {
           engine.onAttached(beforeOpeningNanos, processChanged, missing);
           // The engine forgets these without releasing them.
-          missing.stream().map(parts.claims::remove).filter(Objects::nonNull).forEach(Claim::close);
+          missing.stream()
+              .map(parts.claims::remove)
+              .filter(Objects::nonNull)
+              .forEach(Claim::abandon);
         });
   }
 }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.flow.KeyRenewals;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -40,10 +41,14 @@ public final class RedissonSession implements StoreSession {
 
   private final StoreSession inner;
   private final SessionParts parts;
+  private final KeyRenewals<Claim> renewals;
 
   private RedissonSession(StoreSession inner, SessionParts parts) {
     this.inner = inner;
     this.parts = parts;
+    this.renewals =
+        new KeyRenewals<>(
+            parts.claims.values(), Claim::renew, parts.events, parts.context.time(), inner.ttl());
   }
 
   /** Opens a native session and wraps it. */
@@ -81,7 +86,7 @@ public final class RedissonSession implements StoreSession {
                   answer ->
                       answer == RenewAnswer.GONE
                           ? completedFuture(answer)
-                          : onEachClaim(Claim::renew).thenApply(renewed -> answer));
+                          : renewals.renew().thenApply(renewed -> answer));
         });
   }
 
@@ -99,7 +104,8 @@ public final class RedissonSession implements StoreSession {
         () ->
             parts
                 .claims
-                .computeIfAbsent(request.id(), id -> new Claim(parts, inner, request))
+                .computeIfAbsent(
+                    request.id(), id -> new Claim(parts, inner, request, renewals::overloaded))
                 .request(request.leaseTime()));
   }
 
@@ -176,15 +182,11 @@ public final class RedissonSession implements StoreSession {
     return parts.call(
         () -> {
           parts.events.close();
-          CompletionStage<Void> hashes = onEachClaim(Claim::close);
+          CompletionStage<Void> hashes = Futures.forEach(parts.claims.values(), Claim::close);
           parts.claims.clear();
           // Releases under way still need the session. A hash that cannot be released expires.
           return hashes.handle((released, failure) -> true).thenCompose(done -> inner.close());
         });
-  }
-
-  private CompletionStage<Void> onEachClaim(Function<Claim, CompletionStage<?>> call) {
-    return Futures.forEach(parts.claims.values(), call);
   }
 
   private <T> CompletionStage<T> unsupported() {

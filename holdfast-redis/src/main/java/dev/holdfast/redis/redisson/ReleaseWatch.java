@@ -3,6 +3,8 @@ package dev.holdfast.redis.redisson;
 import dev.holdfast.redis.connection.Link;
 import dev.holdfast.spi.Scheduler;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Wakes a claim when Redisson may have deleted the hash. Confined to the session's dispatcher. */
@@ -23,13 +25,15 @@ final class ReleaseWatch {
     this.wake = () -> parts.events.execute(wake);
   }
 
-  void listen(Link current) {
-    if (link != current) {
-      stop();
-      link = current;
-      // The release may have come before the subscription.
-      current.watch(channel, wake).thenRun(wake);
+  /** Completes when the subscription is in place. */
+  CompletionStage<Void> listen(Link current) {
+    if (link == current) {
+      return CompletableFuture.completedFuture(null);
     }
+    stop();
+    link = current;
+    // The release may have come before the subscription.
+    return current.watch(channel, wake).thenRun(wake);
   }
 
   /** Listens on the link that found the hash busy, and polls. */

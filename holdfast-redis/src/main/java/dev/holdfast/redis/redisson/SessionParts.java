@@ -1,5 +1,6 @@
 package dev.holdfast.redis.redisson;
 
+import dev.holdfast.redis.flow.Window;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.SessionListener;
@@ -18,10 +19,13 @@ import java.util.function.Supplier;
  */
 final class SessionParts {
 
+  private static final int BACKGROUND_IN_FLIGHT_MAX = 32;
+
   final Hashes hashes;
   final StoreContext context;
   final SessionEventDispatcher events;
   final Map<RequestId, Claim> claims = new HashMap<>();
+  private final Window<Object> background = new Window<>(BACKGROUND_IN_FLIGHT_MAX);
   long renewals;
   long disconnects;
 
@@ -37,6 +41,16 @@ final class SessionParts {
     CompletionStage<T> result = turn.thenCompose(begun -> call.get());
     events.execute(() -> turn.complete(true));
     return result;
+  }
+
+  /** Like {@link #call}, for work that the engine did not ask for. It waits for its turn. */
+  <T> void inBackground(Object key, Supplier<CompletionStage<T>> call) {
+    background.submit(key, () -> call(call));
+  }
+
+  /** Drops the key's background work unless it has started. */
+  void cancel(Object key) {
+    background.cancel(key);
   }
 
   /**

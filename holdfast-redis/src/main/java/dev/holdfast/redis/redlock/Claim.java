@@ -1,5 +1,7 @@
 package dev.holdfast.redis.redlock;
 
+import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.flow.KeyRenewals;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +72,7 @@ final class Claim {
   // Of the last round that has ended.
   private @Nullable OwnKeys keys;
   private boolean waited;
+  private boolean retryQueued;
   // Written before the value is made known to others; read by who looks at the lock.
   private volatile long sinceWallMillis;
 
@@ -77,7 +81,7 @@ final class Claim {
     this.session = session;
     this.request = request;
     String name = request.resource().name();
-    this.next = new NextTry(parts, serial, parts.key(name), this::attempt);
+    this.next = new NextTry(parts, serial, parts.key(name), this::retry);
     this.term = new Term(parts, session.ttl());
     this.cleanup = new Cleanup(parts, serial);
   }
@@ -119,7 +123,46 @@ final class Claim {
     return new RequestAnswer.Queued(0, session.ttl().dividedBy(3));
   }
 
+  private void retry() {
+    if (!asks.isEmpty()) {
+      // The engine's call is still in flight, and counts against its limit.
+      attempt();
+    } else if (!retryQueued) {
+      retryQueued = true;
+      parts.retries().submit(this, this::retryNow);
+    }
+  }
+
+  /** Called by any thread; completes with the end of the round. */
+  private CompletionStage<Boolean> retryNow() {
+    return CompletableFuture.completedFuture(true)
+        .thenComposeAsync(
+            turn -> {
+              if (!retryQueued) {
+                return CompletableFuture.completedFuture(false);
+              }
+              retryQueued = false;
+              attempt();
+              return phase == Phase.TRYING
+                  ? round().stopped()
+                  : CompletableFuture.completedFuture(false);
+            },
+            serial::run);
+  }
+
+  private void cancelRetry() {
+    if (retryQueued) {
+      retryQueued = false;
+      parts.retries().cancel(this);
+    }
+  }
+
   private void attempt() {
+    cancelRetry();
+    if (session.overloaded()) {
+      unreachable(KeyRenewals.refusal(request.resource().name(), parts.options().toString()));
+      return;
+    }
     phase = Phase.TRYING;
     next.begins();
     term = new Term(parts, session.ttl());
@@ -148,7 +191,7 @@ final class Claim {
     }
     keys().drop();
     if (result instanceof Round.Result.NoQuorum none) {
-      unreachable(none);
+      unreachable(none.why());
     } else {
       contended(result instanceof Round.Result.Contended contended ? contended : TOO_LATE);
     }
@@ -227,14 +270,14 @@ final class Claim {
   }
 
   /** The engine asks again after a pause, as it does of any store. */
-  private void unreachable(Round.Result.NoQuorum none) {
+  private void unreachable(HoldfastException why) {
     phase = Phase.IDLE;
     next.end();
     if (asks.isEmpty()) {
       session.askAgain(request.id());
       return;
     }
-    takeAsks().forEach(ask -> ask.completeExceptionally(none.why()));
+    takeAsks().forEach(ask -> ask.completeExceptionally(why));
   }
 
   private void contended(Round.Result.Contended why) {
@@ -352,6 +395,7 @@ final class Claim {
     serial.run(
         () -> {
           Phase before = phase;
+          cancelRetry();
           next.end();
           if (before == Phase.HELD) {
             parts.holdsNoMore(keys().value());

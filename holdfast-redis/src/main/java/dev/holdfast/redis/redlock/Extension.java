@@ -5,8 +5,10 @@ import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.script.ExtendPlain;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
@@ -38,6 +40,9 @@ final class Extension {
     record Failed(HoldfastException why, boolean answered) implements Result {}
   }
 
+  /** As in every store, a renewal gives up after a sixth of the TTL without a reply. */
+  private static final int SILENCES_PER_TTL = 6;
+
   private final RedlockParts parts;
   private final Serial serial;
   private final String lockName;
@@ -48,8 +53,9 @@ final class Extension {
   private final List<HoldfastException> failures = new ArrayList<>();
   private int confirmed;
   private int denied;
-  private int pending;
-  private final NodeTime.Wait limit;
+  private final BitSet pending = new BitSet();
+  private NodeTime.Wait limit;
+  private long patientUntilNanos;
   private boolean ended;
 
   /**
@@ -77,12 +83,12 @@ final class Extension {
 
   /** Asks all nodes. */
   void begin(KeyCommands commands, long millis) {
+    patientUntilNanos = parts.now() + TimeUnit.MILLISECONDS.toNanos(millis) / SILENCES_PER_TTL;
     for (Node node : parts.nodes()) {
       try {
-        Link link = node.link();
-        pending++;
-        commands
-            .extend(link, millis, /* restore= */ false)
+        Link link = node.linkForExtension();
+        pending.set(node.index());
+        node.track(commands.extend(link, millis, /* restore= */ false))
             .whenComplete(
                 (answer, failure) -> serial.run(() -> answered(node, link, answer, failure)));
       } catch (HoldfastException none) {
@@ -94,9 +100,6 @@ final class Extension {
 
   private void answered(
       Node node, Link link, ExtendPlain.@Nullable Answer answer, @Nullable Throwable failure) {
-    if (answer != null) {
-      node.answered();
-    }
     boolean missing = missing(node, answer);
     if (missing) {
       var unused =
@@ -111,7 +114,7 @@ final class Extension {
     if (ended) {
       return;
     }
-    pending--;
+    pending.clear(node.index());
     if (answer == null) {
       failures.add(
           failure == null
@@ -133,11 +136,20 @@ final class Extension {
   }
 
   private void overdue() {
-    if (!ended) {
-      pending = 0;
-      failures.add(parts.reason("Some nodes did not answer in time"));
-      decide();
+    if (ended) {
+      return;
     }
+    // A failure fails the renewal of every lease, so neither a backlog nor a short stall causes
+    // one.
+    boolean queued = confirmed + parts.responsive(pending.stream()) >= parts.quorum();
+    boolean stalled = confirmed + denied < parts.quorum() && parts.now() - patientUntilNanos < 0;
+    if (queued || stalled) {
+      limit = parts.nodeTime().begin(serial, this::overdue);
+      return;
+    }
+    pending.clear();
+    failures.add(parts.reason("Some nodes did not answer in time"));
+    decide();
   }
 
   private void decide() {
@@ -151,8 +163,8 @@ final class Extension {
       succeeded.complete(null);
     } else if (parts.nodes().size() - denied < quorum) {
       finish(new Result.Lost());
-    } else if (confirmed + pending < quorum
-        && (answered >= quorum || answered + pending < quorum)) {
+    } else if (confirmed + pending.cardinality() < quorum
+        && (answered >= quorum || answered + pending.cardinality() < quorum)) {
       // Whether a quorum answers decides if this lease is lost alone or with its session.
       finish(
           new Result.Failed(

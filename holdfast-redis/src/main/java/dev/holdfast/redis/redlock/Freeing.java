@@ -32,7 +32,8 @@ final class Freeing {
   private int freed;
   private int others;
   private int missing;
-  private final NodeTime.Wait limit;
+  private final BitSet pending = new BitSet();
+  private NodeTime.Wait limit;
 
   Freeing(RedlockParts parts, Serial serial, String lockName, IntPredicate unverified) {
     this.parts = parts;
@@ -48,6 +49,7 @@ final class Freeing {
     for (Node node : parts.nodes()) {
       if (nodes.get(node.index())) {
         asked++;
+        pending.set(node.index());
         free.apply(node)
             .whenComplete((answer, failure) -> serial.run(() -> answered(node, answer, failure)));
       }
@@ -57,6 +59,7 @@ final class Freeing {
   }
 
   private void answered(Node node, FreePlain.@Nullable Answer answer, @Nullable Throwable failure) {
+    pending.clear(node.index());
     if (answer == FreePlain.Answer.FREED && !unverified.test(node.index())) {
       freed++;
     } else if (answer == FreePlain.Answer.OTHER) {
@@ -95,9 +98,16 @@ final class Freeing {
   }
 
   private void overdue() {
-    if (!done.isDone()) {
-      failures.add(parts.reason("Some nodes did not answer in time"));
-      decide(true);
+    if (done.isDone()) {
+      return;
     }
+    int missingReplies = parts.quorum() - (parts.nodes().size() - asked + surelyFree());
+    if (missingReplies > 0 && parts.responsive(pending.stream()) >= missingReplies) {
+      // The engine would repeat a failed release, which only lengthens the nodes' backlog.
+      limit = parts.nodeTime().begin(serial, this::overdue);
+      return;
+    }
+    failures.add(parts.reason("Some nodes did not answer in time"));
+    decide(true);
   }
 }

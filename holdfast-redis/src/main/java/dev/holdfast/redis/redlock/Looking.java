@@ -49,7 +49,9 @@ final class Looking {
           for (Node node : parts.nodes()) {
             try {
               pending++;
-              LookPlain.call(node.link(), key, parts.counter(key), parts.holdState(key))
+              node.track(
+                      LookPlain.call(
+                          node.linkWithCapacity(), key, parts.counter(key), parts.holdState(key)))
                   .whenComplete(
                       (found, failure) -> serial.run(() -> answered(node, found, failure)));
             } catch (HoldfastException none) {

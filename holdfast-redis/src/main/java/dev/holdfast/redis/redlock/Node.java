@@ -3,6 +3,7 @@ package dev.holdfast.redis.redlock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.Link;
 import dev.holdfast.redis.connection.LinkKeeper;
+import dev.holdfast.redis.flow.Window;
 import dev.holdfast.redis.script.FreePlain;
 import dev.holdfast.spi.DurationText;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,14 @@ final class Node implements LinkKeeper.Listener {
   /** What can't be freed expires by itself; this bounds memory while a server is away for long. */
   private static final int DEBTS_MAX = 10_000;
 
+  private static final int REPAYMENTS_IN_FLIGHT_MAX = 32;
+
+  /** A quorum sets the pace, so the commands for a slower node would pile up without a limit. */
+  private static final int BACKLOG_MAX = 2048;
+
+  /** Higher, so that acquisitions cannot crowd out extensions. */
+  private static final int EXTENSION_BACKLOG_MAX = 2 * BACKLOG_MAX;
+
   /** A server process, and the latest moment at which it can have started. */
   private record Life(String process, String run, long startedNanos) {}
 
@@ -38,7 +48,9 @@ final class Node implements LinkKeeper.Listener {
   private final int index;
   private final String name;
   private final RedlockParts parts;
-  private final Set<String> channels = ConcurrentHashMap.newKeySet();
+  private final Subscriptions subscriptions;
+  private final AtomicInteger backlog = new AtomicInteger();
+  private final Window<String> repayments = new Window<>(REPAYMENTS_IN_FLIGHT_MAX);
 
   /** The values that may still be set on this node, each with its release. */
   private final Map<String, Release> debts = new ConcurrentHashMap<>();
@@ -56,6 +68,7 @@ final class Node implements LinkKeeper.Listener {
     this.index = index;
     this.name = name;
     this.parts = parts;
+    this.subscriptions = new Subscriptions(parts, this);
   }
 
   void keptBy(LinkKeeper links) {
@@ -91,9 +104,46 @@ final class Node implements LinkKeeper.Listener {
     return keeper().link();
   }
 
-  /** The node has answered. */
-  void answered() {
-    answeredNanos = parts.now();
+  /**
+   * The present link, for a command that other nodes can decide without this one.
+   *
+   * @throws HoldfastException if there is none, or if the node is too far behind
+   */
+  Link linkWithCapacity() {
+    return linkBelow(BACKLOG_MAX);
+  }
+
+  /** As {@link #linkWithCapacity}, with the limit for extensions. */
+  Link linkForExtension() {
+    return linkBelow(EXTENSION_BACKLOG_MAX);
+  }
+
+  private Link linkBelow(int limit) {
+    if (backlog.get() >= limit) {
+      throw parts.reason(name + " is too slow: " + limit + " commands await its reply");
+    }
+    return link();
+  }
+
+  /** Counts a command that was sent, until its reply. */
+  <T> CompletionStage<T> track(CompletionStage<T> reply) {
+    backlog.incrementAndGet();
+    return reply.whenComplete(
+        (value, failure) -> {
+          backlog.decrementAndGet();
+          if (failure == null) {
+            answeredNanos = parts.now();
+          }
+        });
+  }
+
+  /** Whether it has replied within the node timeout, so that a pending command is only queued. */
+  boolean responsive() {
+    return parts.now() - answeredNanos < parts.options().nodeTimeout().toNanos();
+  }
+
+  Subscriptions subscriptions() {
+    return subscriptions;
   }
 
   /** Tells the server process from others; empty before the first connection. */
@@ -149,12 +199,9 @@ final class Node implements LinkKeeper.Listener {
     if (!link.run().isEmpty()) {
       parts.tellTwins(this);
     }
-    answered();
-    for (String channel : channels) {
-      // What was freed in between was told to nobody.
-      var unused = subscribe(link, channel).thenRun(() -> parts.freed(channel, index));
-    }
-    payDebts(link);
+    answeredNanos = parts.now();
+    subscriptions.restore();
+    debts.keySet().forEach(value -> repayments.submit(value, () -> repay(value)));
   }
 
   @Override
@@ -165,29 +212,6 @@ final class Node implements LinkKeeper.Listener {
   @Override
   public void onMessage(String channel, String message) {
     parts.freed(channel, index);
-  }
-
-  /** Listens to a channel from the completion on, and over every later link. */
-  CompletionStage<Void> listen(String channel) {
-    channels.add(channel);
-    try {
-      return subscribe(link(), channel);
-    } catch (HoldfastException none) {
-      return CompletableFuture.failedFuture(none);
-    }
-  }
-
-  private CompletionStage<Void> subscribe(Link link, String channel) {
-    return link.subscribeOrDefer(channel, () -> parts.freed(channel, index));
-  }
-
-  void listenNoMore(String channel) {
-    channels.remove(channel);
-    try {
-      link().unsubscribe(channel);
-    } catch (HoldfastException none) {
-      // Nothing is heard anyway.
-    }
   }
 
   /** Frees a lock here if the value holds it; later, if the node is away. */
@@ -204,14 +228,12 @@ final class Node implements LinkKeeper.Listener {
 
   private CompletionStage<FreePlain.Answer> free(Link link, Release release, String value) {
     CompletionStage<FreePlain.Answer> freed =
-        release
-            .send(link)
+        track(release.send(link))
             .whenComplete(
                 (answer, failure) -> {
                   if (failure != null) {
                     owe(release, value, link);
                   } else {
-                    answered();
                     debts.remove(value);
                   }
                 });
@@ -243,14 +265,9 @@ final class Node implements LinkKeeper.Listener {
     }
   }
 
-  private void payDebts(Link link) {
-    Map.copyOf(debts)
-        .forEach(
-            (value, release) -> {
-              if (debts.remove(value, release)) {
-                CompletionStage<FreePlain.Answer> unused = free(link, release, value);
-              }
-            });
+  private CompletionStage<?> repay(String value) {
+    Release release = debts.remove(value);
+    return release == null ? CompletableFuture.completedFuture(true) : free(release, value);
   }
 
   @Override

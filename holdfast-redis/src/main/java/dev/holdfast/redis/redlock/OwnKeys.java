@@ -139,8 +139,7 @@ final class OwnKeys {
     touched.set(index);
     unverified.set(index);
     restoring.set(index);
-    commands
-        .extend(link, term.nextMillis(), /* restore= */ true)
+    node.track(commands.extend(link, term.nextMillis(), /* restore= */ true))
         .whenComplete((answer, failure) -> serial.run(() -> verify(index, failure == null)));
   }
 

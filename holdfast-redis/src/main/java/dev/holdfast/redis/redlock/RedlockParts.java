@@ -4,6 +4,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.connection.RedisErrors;
+import dev.holdfast.redis.flow.Window;
 import dev.holdfast.redis.script.HoldPlain;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
@@ -12,7 +13,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -37,12 +37,14 @@ final class RedlockParts {
   private static final String COUNTERS = "holdfast:fence:";
   static final String CHANNELS = "holdfast:free:";
   private static final int VALUE_BYTES = 16;
+  private static final int RETRIES_IN_FLIGHT_MAX = 32;
 
   private final RedlockOptions options;
   private final StoreContext context;
   private final RedisErrors errors;
   private final List<Node> nodes;
   private final NodeTime nodeTime;
+  private final Window<Claim> retries = new Window<>(RETRIES_IN_FLIGHT_MAX);
   private final SecureRandom secrets = new SecureRandom();
   private final Random random = new Random();
   private final AtomicBoolean warnedOfHold = new AtomicBoolean();
@@ -80,6 +82,16 @@ final class RedlockParts {
   /** For whoever waits for answers. */
   NodeTime nodeTime() {
     return nodeTime;
+  }
+
+  /** The rounds that waiting claims start by themselves. The engine bounds those that it starts. */
+  Window<Claim> retries() {
+    return retries;
+  }
+
+  /** How many of these nodes are still replying to earlier commands. */
+  int responsive(IntStream indexes) {
+    return (int) indexes.filter(index -> nodes.get(index).responsive()).count();
   }
 
   int quorum() {
@@ -241,17 +253,19 @@ final class RedlockParts {
   /** Tells of releases from the completion on, as far as nodes can be listened to. */
   CompletionStage<Void> listen(String key, NextTry waiter) {
     String channel = CHANNELS + key;
-    List<CompletableFuture<Void>> begun = new ArrayList<>();
+    AtomicBoolean first = new AtomicBoolean();
     waiting.compute(
         channel,
         (same, waiters) -> {
           Set<NextTry> all = waiters == null ? ConcurrentHashMap.newKeySet() : waiters;
           all.add(waiter);
-          if (waiters == null) {
-            nodes.forEach(node -> begun.add(node.listen(channel).toCompletableFuture()));
-          }
+          first.set(waiters == null);
           return all;
         });
+    List<CompletableFuture<Boolean>> begun =
+        first.get()
+            ? nodes.stream().map(node -> node.subscriptions().add(channel)).toList()
+            : List.of();
     CompletableFuture<Void> listening = new CompletableFuture<>();
     var unused =
         CompletableFuture.allOf(begun.toArray(CompletableFuture<?>[]::new))
@@ -264,16 +278,26 @@ final class RedlockParts {
   }
 
   void listenNoMore(String key, NextTry waiter) {
-    waiting.computeIfPresent(
-        CHANNELS + key,
-        (channel, waiters) -> {
-          waiters.remove(waiter);
-          if (!waiters.isEmpty()) {
-            return waiters;
-          }
-          nodes.forEach(node -> node.listenNoMore(channel));
-          return null;
-        });
+    String channel = CHANNELS + key;
+    Set<NextTry> others =
+        waiting.computeIfPresent(
+            channel,
+            (same, waiters) -> {
+              waiters.remove(waiter);
+              return waiters.isEmpty() ? null : waiters;
+            });
+    if (others == null) {
+      nodes.forEach(node -> node.subscriptions().remove(channel));
+    }
+  }
+
+  /** The channels that have waiters. */
+  Set<String> channels() {
+    return waiting.keySet();
+  }
+
+  boolean hasWaiters(String channel) {
+    return waiting.containsKey(channel);
   }
 
   /** A lock was freed on a node. */

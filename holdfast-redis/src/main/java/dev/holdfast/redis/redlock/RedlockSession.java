@@ -1,5 +1,6 @@
 package dev.holdfast.redis.redlock;
 
+import dev.holdfast.redis.flow.KeyRenewals;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
@@ -13,6 +14,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
@@ -21,7 +23,6 @@ import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +44,7 @@ final class RedlockSession implements StoreSession {
   private final Duration ttl;
   private final SessionEventDispatcher events;
   private final Map<RequestId, Claim> claims = new ConcurrentHashMap<>();
+  private final KeyRenewals<Claim> renewals;
   private final AtomicLong renewalSentNanos;
 
   /** When the last renewal was sent that is confirmed. */
@@ -53,6 +55,9 @@ final class RedlockSession implements StoreSession {
     this.id = id;
     this.ttl = ttl;
     this.events = new SessionEventDispatcher(listener);
+    this.renewals =
+        new KeyRenewals<>(
+            claims.values(), this::extend, new Serial()::run, parts.context().time(), ttl);
     this.renewalSentNanos = new AtomicLong(parts.now());
     this.renewedNanos = new AtomicLong(parts.now());
   }
@@ -95,35 +100,31 @@ final class RedlockSession implements StoreSession {
     }
     long sentNanos = parts.now();
     raise(renewalSentNanos, sentNanos);
-    Set<RequestId> lost = ConcurrentHashMap.newKeySet();
-    List<CompletableFuture<Void>> renewals = new ArrayList<>();
-    for (Claim claim : claims.values()) {
-      renewals.add(
-          claim
-              .renew()
-              .thenAccept(
-                  renewed -> {
-                    if (renewed == Claim.Renewed.LOST) {
-                      lost.add(claim.request().id());
-                    }
-                  }));
-    }
     CompletableFuture<RenewAnswer> answer = new CompletableFuture<>();
-    var unused =
-        CompletableFuture.allOf(renewals.toArray(CompletableFuture<?>[]::new))
-            .whenComplete(
-                (done, failure) -> events.execute(() -> renewed(sentNanos, answer, lost, failure)));
+    renewals
+        .renew()
+        .whenComplete((done, failure) -> events.execute(() -> renewed(sentNanos, answer, failure)));
     return answer;
   }
 
+  private CompletionStage<Void> extend(Claim claim) {
+    return claim
+        .renew()
+        .thenAccept(
+            renewed -> {
+              if (renewed == Claim.Renewed.LOST) {
+                events.onMissing(Set.of(claim.request().id()));
+              }
+            });
+  }
+
+  /** Whether acquisitions are refused, because renewals barely keep up. */
+  boolean overloaded() {
+    return renewals.overloaded();
+  }
+
   private void renewed(
-      long sentNanos,
-      CompletableFuture<RenewAnswer> answer,
-      Set<RequestId> lost,
-      @Nullable Throwable failure) {
-    if (!lost.isEmpty()) {
-      events.deliverNow(listener -> listener.onMissing(Set.copyOf(lost)));
-    }
+      long sentNanos, CompletableFuture<RenewAnswer> answer, @Nullable Throwable failure) {
     if (failure == null) {
       raise(renewedNanos, sentNanos);
       answer.complete(RenewAnswer.RENEWED);

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,7 @@ final class Round {
   private final List<TakePlain.Answer.Held> others = new ArrayList<>();
   private final List<HoldfastException> failures = new ArrayList<>();
   private final Map<Node, CompletionStage<TakePlain.Answer>> unanswered = new HashMap<>();
+  private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private @Nullable Link[] links;
   private NodeTime.Wait limit;
   private boolean ended;
@@ -116,7 +119,7 @@ final class Round {
       if (link != null) {
         tally.asked(node.index(), node.votes(link));
         CompletionStage<TakePlain.Answer> reply =
-            TakePlain.call(link, key, parts.counter(key), value, millis);
+            node.track(TakePlain.call(link, key, parts.counter(key), value, millis));
         unanswered.put(node, reply);
         reply.whenComplete((answer, failure) -> serial.run(() -> answered(node, answer, failure)));
       }
@@ -126,7 +129,7 @@ final class Round {
 
   private boolean canVote(Node node) {
     try {
-      Link link = node.link();
+      Link link = node.linkWithCapacity();
       links[node.index()] = link;
       if (node.votes(link)) {
         return true;
@@ -141,9 +144,6 @@ final class Round {
   private void answered(Node node, TakePlain.@Nullable Answer answer, @Nullable Throwable failure) {
     unanswered.remove(node);
     contested |= answer instanceof TakePlain.Answer.Held;
-    if (answer != null) {
-      node.answered();
-    }
     if (ended) {
       return;
     }
@@ -198,7 +198,7 @@ final class Round {
         throw new IllegalStateException("Node " + node + " was never asked");
       }
       long number = tally.number();
-      RaisePlain.call(link, key, parts.counter(key), value, number)
+      node.track(RaisePlain.call(link, key, parts.counter(key), value, number))
           .whenComplete(
               (answer, failure) -> serial.run(() -> raised(node, number, answer, failure)));
     }
@@ -224,6 +224,10 @@ final class Round {
     if (ended) {
       return;
     }
+    if (onlyQueued()) {
+      limit = parts.nodeTime().begin(serial, this::overdue);
+      return;
+    }
     for (int index : tally.overdue()) {
       failures.add(parts.reason(parts.nodes().get(index).name() + " did not answer in time"));
     }
@@ -232,6 +236,15 @@ final class Round {
       // Nothing is on its way that could change it.
       finish(lost());
     }
+  }
+
+  /** Whether a quorum is missing only because nodes are replying to earlier commands first. */
+  private boolean onlyQueued() {
+    Tally now = tally.copy();
+    int queued = parts.responsive(now.overdue().stream().mapToInt(Integer::intValue));
+    return now.reachable() < parts.quorum()
+        && now.reachable() + queued >= parts.quorum()
+        && parts.now() - startNanos < TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
   private Result lost() {
@@ -265,6 +278,12 @@ final class Round {
   private void stop() {
     ended = true;
     limit.end();
+    stopped.complete(true);
+  }
+
+  /** Completes when it has ended or was abandoned. */
+  CompletionStage<Boolean> stopped() {
+    return stopped;
   }
 
   /** Gives up; the end is not told. */

@@ -1,0 +1,152 @@
+package dev.holdfast.redis.flow;
+
+import dev.holdfast.ClientOverloadedException;
+import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Renews a session whose locks each have a key to extend. One pass over the keys runs at a time,
+ * with a bounded number in flight. The engine repeats a slow renewal; those that arrive during a
+ * pass share the next one.
+ *
+ * <p>Thread-safe; the fields are confined to the executor, except where noted.
+ */
+public final class KeyRenewals<T> {
+
+  private static final int WINDOW = 256;
+
+  /** A lease must last for two passes and the pause between them, with room for a retry. */
+  private static final int PASSES_PER_TTL_MIN = 4;
+
+  private final Collection<T> locks;
+  private final Function<T, CompletionStage<?>> extend;
+  private final Executor executor;
+  private final TimeSource time;
+  private final long slowNanos;
+  private @Nullable Pass running;
+  private @Nullable Pass next;
+  // Read by any thread.
+  private volatile boolean overloaded;
+
+  /**
+   * Renews nothing yet.
+   *
+   * @param locks a live view, which is read on the executor
+   * @param extend called on the executor
+   * @param executor runs one task at a time, and never nests them
+   */
+  public KeyRenewals(
+      Collection<T> locks,
+      Function<T, CompletionStage<?>> extend,
+      Executor executor,
+      TimeSource time,
+      Duration ttl) {
+    this.locks = locks;
+    this.extend = extend;
+    this.executor = executor;
+    this.time = time;
+    this.slowNanos = ttl.toNanos() / PASSES_PER_TTL_MIN;
+  }
+
+  /** Completes when a pass that began after this call has extended every lock. */
+  public CompletionStage<Void> renew() {
+    CompletableFuture<Void> renewed = new CompletableFuture<>();
+    executor.execute(
+        () -> {
+          Pass pass = next == null ? new Pass() : next;
+          next = pass;
+          Futures.pass(() -> pass.done, renewed);
+          startNext();
+        });
+    return renewed;
+  }
+
+  /** Whether passes are so slow that more locks would endanger those that are held. */
+  public boolean overloaded() {
+    return overloaded;
+  }
+
+  /** The failure of an acquisition while {@link #overloaded}. */
+  public static ClientOverloadedException refusal(String lockName, String store) {
+    return new ClientOverloadedException(
+        "The lock client is overloaded: renewing its locks takes over a quarter of the session TTL,"
+            + " so it acquires no more. Release locks, or raise the TTL",
+        lockName,
+        store,
+        null);
+  }
+
+  private void startNext() {
+    Pass pass = next;
+    if (running == null && pass != null) {
+      running = pass;
+      next = null;
+      pass.start();
+    }
+  }
+
+  private final class Pass {
+
+    private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private Iterator<T> remaining = List.<T>of().iterator();
+    private long startNanos;
+    private boolean large;
+    private int inFlight;
+    private int failures;
+    private @Nullable Throwable firstFailure;
+
+    void start() {
+      List<T> all = List.copyOf(locks);
+      remaining = all.iterator();
+      large = all.size() > WINDOW;
+      startNanos = time.nanos();
+      advance();
+    }
+
+    private void advance() {
+      // One failure must not let the other keys expire. A window of them means an outage.
+      while (inFlight < WINDOW && failures < WINDOW && remaining.hasNext()) {
+        T lock = remaining.next();
+        inFlight++;
+        CompletableFuture<Boolean> extended = new CompletableFuture<>();
+        Futures.pass(() -> extend.apply(lock).thenApply(result -> true), extended);
+        var unused =
+            extended.whenComplete((result, failure) -> executor.execute(() -> extended(failure)));
+      }
+      boolean slow = large && time.nanos() - startNanos > slowNanos;
+      if (inFlight == 0) {
+        overloaded = slow;
+        finish();
+      } else if (slow) {
+        overloaded = true;
+      }
+    }
+
+    private void extended(@Nullable Throwable failure) {
+      inFlight--;
+      if (failure != null && failures++ == 0) {
+        firstFailure = failure;
+      }
+      advance();
+    }
+
+    private void finish() {
+      running = null;
+      if (firstFailure == null) {
+        done.complete(null);
+      } else {
+        done.completeExceptionally(firstFailure);
+      }
+      startNext();
+    }
+  }
+}
