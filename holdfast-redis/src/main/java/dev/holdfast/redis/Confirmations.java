@@ -2,6 +2,7 @@ package dev.holdfast.redis;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.TooFewReplicasException;
+import dev.holdfast.redis.flow.Window;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
@@ -15,6 +16,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -35,6 +37,10 @@ import org.jspecify.annotations.Nullable;
  * by its successor. A grant that too few replicas have is released before the client hears of the
  * refusal.
  *
+ * <p>The engine does not know of that poll, so its release can overtake it, and the poll then
+ * enters the request again. Such an orphan is released here: at once, and after a failure with each
+ * reconnect and renewal. Only polls that were sent can leave one, and a window bounds those.
+ *
  * <p>A renewal that is not confirmed fails, though it has extended the session where it arrived.
  * Replicas take all writes in one order, so that whoever has a grant has the renewals before it:
  * the session lives there as long as the last confirmed renewal says.
@@ -43,8 +49,15 @@ final class Confirmations {
 
   private static final Logger LOGGER = System.getLogger(Confirmations.class.getName());
 
+  private static final int CALLS_IN_FLIGHT_MAX = 256;
+
   private final StoreParts parts;
   private final Map<RequestId, Mark> marks = new ConcurrentHashMap<>();
+  private final Map<RequestId, Supplier<CompletionStage<?>>> orphans = new ConcurrentHashMap<>();
+
+  /** Polls by their mark, and releases of orphans by their id. */
+  private final Window<Object> calls = new Window<>(CALLS_IN_FLIGHT_MAX);
+
   private final AtomicLong renewedNanos;
 
   /**
@@ -73,7 +86,7 @@ final class Confirmations {
   /** What is known of a request that was made and not released. */
   private static final class Mark {
 
-    private final Runnable again;
+    private final Supplier<CompletionStage<?>> again;
     private final AtomicReference<Verdict> verdict = new AtomicReference<>(Verdict.OPEN);
 
     // Each written by one thread at a time, in the order of the answers and messages.
@@ -81,7 +94,7 @@ final class Confirmations {
     private volatile @Nullable Throwable refusal;
 
     /** Asks the store again, for what it says now. */
-    private Mark(Runnable again) {
+    private Mark(Supplier<CompletionStage<?>> again) {
       this.again = again;
     }
 
@@ -103,6 +116,7 @@ final class Confirmations {
     if (!parts.confirmed || answer != RenewAnswer.RENEWED) {
       return CompletableFuture.completedFuture(answer);
     }
+    releaseOrphans();
     return at.link()
         .confirmKey(parts.keys.sign())
         .thenApply(
@@ -141,19 +155,34 @@ final class Confirmations {
       mark.refusal = null;
       return CompletableFuture.failedFuture(refusal);
     }
-    return ask.apply(lease);
+    return ask.apply(lease)
+        .thenApply(
+            answer -> {
+              // Only the engine's own call ends a request, so one without a mark has no owner.
+              if (!entered(answer)) {
+                forget(request.id());
+              }
+              return answer;
+            });
   }
 
   /** A message says that the request was granted. */
-  private void askAgain(
+  private CompletionStage<?> askAgain(
       RedisSession session, Request request, Supplier<CompletionStage<RequestAnswer>> ask) {
     SessionState asked = session.state();
     Mark mark = marks.get(request.id());
-    ask.get()
+    if (mark == null) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return ask.get()
         .whenComplete(
             (answer, failure) -> {
-              if (mark == null || marks.get(request.id()) != mark) {
-                takeBack(session, request, answer);
+              if (marks.get(request.id()) != mark) {
+                if (failure != null || entered(answer)) {
+                  orphans.put(
+                      request.id(), () -> session.release(request.resource(), request.id()));
+                  releaseOrphan(request.id());
+                }
               } else if (answer instanceof RequestAnswer.Granted granted) {
                 session
                     .events()
@@ -171,24 +200,43 @@ final class Confirmations {
             });
   }
 
-  /** The request was released while it was asked for, and must not come to life again. */
-  private static void takeBack(
-      RedisSession session, Request request, @Nullable RequestAnswer answer) {
-    if (answer instanceof RequestAnswer.Granted || answer instanceof RequestAnswer.Queued) {
-      session
-          .release(request.resource(), request.id())
-          .whenComplete(
-              (released, failure) -> {
-                if (failure != null) {
-                  LOGGER.log(Level.DEBUG, "Releasing request " + request.id() + " failed", failure);
-                }
-              });
-    }
+  private static boolean entered(@Nullable RequestAnswer answer) {
+    return answer instanceof RequestAnswer.Granted || answer instanceof RequestAnswer.Queued;
+  }
+
+  private void releaseOrphans() {
+    orphans.keySet().forEach(this::releaseOrphan);
+  }
+
+  private void releaseOrphan(RequestId id) {
+    calls.submit(
+        id,
+        () -> {
+          Supplier<CompletionStage<?>> release = orphans.get(id);
+          // With a mark, the request was made again and has an owner.
+          if (release == null || marks.containsKey(id)) {
+            orphans.remove(id);
+            return CompletableFuture.completedFuture(true);
+          }
+          return release
+              .get()
+              .whenComplete(
+                  (released, failure) -> {
+                    if (failure == null) {
+                      orphans.remove(id, release);
+                    } else {
+                      LOGGER.log(Level.DEBUG, "Releasing request " + id + " failed", failure);
+                    }
+                  });
+        });
   }
 
   /** The request is being released. */
   void forget(RequestId id) {
-    marks.remove(id);
+    Mark mark = marks.remove(id);
+    if (mark != null) {
+      calls.cancel(mark);
+    }
   }
 
   /**
@@ -205,11 +253,7 @@ final class Confirmations {
       // This call may have entered the request again.
       return refused(rejection, release);
     }
-    if (!parts.confirmed || answer instanceof RequestAnswer.Queued) {
-      return CompletableFuture.completedFuture(answer);
-    }
-    if (!(answer instanceof RequestAnswer.Granted granted)) {
-      forget(id);
+    if (!parts.confirmed || !(answer instanceof RequestAnswer.Granted granted)) {
       return CompletableFuture.completedFuture(answer);
     }
     if (mark != null && mark.verdict().sequence() == granted.grant().sequence()) {
@@ -287,7 +331,13 @@ final class Confirmations {
         super.onGrant(id, resource, grant);
         return;
       }
-      mark.again.run();
+      calls.submit(mark, mark.again);
+    }
+
+    @Override
+    public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
+      releaseOrphans();
+      super.onAttached(sentNanos, processChanged, missing);
     }
 
     @Override
