@@ -1,0 +1,72 @@
+package dev.holdfast.redis.simulation;
+
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A real Redis that executes each command while virtual time stands still. Its keys expire in real
+ * time, so a simulation cannot rely on any expiry.
+ */
+final class RealServer extends Server {
+
+  private static final String END_OF_MESSAGES = "simulation:end";
+
+  /** Stretched to an hour, so that nothing expires however slowly the simulation runs. */
+  private static final String TTL_MILLIS = "30000";
+
+  private final RawRedis redis;
+
+  /** Empties the server. */
+  RealServer(RedisServer server) {
+    redis = server.raw();
+    redis.command("HELLO", "3");
+    redis.command("FLUSHALL");
+    Script.ALL.forEach(script -> redis.command("SCRIPT", "LOAD", script.text()));
+    onSubscribed(END_OF_MESSAGES, true);
+  }
+
+  @Override
+  Object evaluate(Script script, List<String> keys, List<String> arguments) {
+    List<String> words = new ArrayList<>(List.of("EVALSHA", script.digest(), "" + keys.size()));
+    words.addAll(keys);
+    arguments.forEach(word -> words.add(word.equals(TTL_MILLIS) ? "3600000" : word));
+    redis.send(words.toArray(String[]::new));
+    redis.send("PUBLISH", END_OF_MESSAGES, "");
+    Object reply = Objects.requireNonNull(redis.receive());
+    redis.receive();
+    for (List<?> push = nextPush(); !push.get(1).equals(END_OF_MESSAGES); push = nextPush()) {
+      publish((String) push.get(1), (String) push.get(2));
+    }
+    return reply;
+  }
+
+  private List<?> nextPush() {
+    return redis.awaitPush(Duration.ofSeconds(30)).orElseThrow();
+  }
+
+  @Override
+  void onSubscribed(String channel, boolean subscribed) {
+    redis.send(subscribed ? "SUBSCRIBE" : "UNSUBSCRIBE", channel);
+    nextPush();
+  }
+
+  void command(String... words) {
+    redis.command(words);
+  }
+
+  /** The replica is simulated: see {@link Route#replicaLag}. */
+  @Override
+  String info() {
+    return "run_id:real\nmaster_replid:data\nslave0:ip=127.0.0.1,port=1,state=online,lag=0";
+  }
+
+  @Override
+  public void close() {
+    redis.close();
+  }
+}

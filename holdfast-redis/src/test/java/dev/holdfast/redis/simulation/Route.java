@@ -1,0 +1,93 @@
+package dev.holdfast.redis.simulation;
+
+import dev.holdfast.tck.time.VirtualTime;
+import io.lettuce.core.RedisConnectionException;
+import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** The network between one client and one server, and its faults. */
+public final class Route {
+
+  final VirtualTime time;
+  final Random random;
+  final Server server;
+  final List<Connection> connections = new ArrayList<>();
+
+  /** In each direction; a message takes between half of it and all of it. */
+  Duration latency = Duration.ofMillis(1);
+
+  /** For each connection and direction. */
+  long bytesPerSecond = Long.MAX_VALUE;
+
+  /** The longest time that the replica takes to acknowledge a write. */
+  Duration replicaLag = Duration.ZERO;
+
+  /** How likely the server has forgotten a script, so that later commands overtake its resend. */
+  double unknownScripts;
+
+  /** How likely a command breaks its connection before the reply. */
+  double breaks;
+
+  /** Sees each message that reaches the client. */
+  Consumer<String> onMessage = message -> {};
+
+  long commands;
+  int inFlightMax;
+  long stalledUntilNanos;
+  private long downUntilNanos;
+
+  Route(VirtualTime time, Random random, Server server) {
+    this.time = time;
+    this.random = random;
+    this.server = server;
+  }
+
+  public CompletionStage<StatefulRedisPubSubConnection<String, String>> connect() {
+    var connected = new CompletableFuture<StatefulRedisPubSubConnection<String, String>>();
+    Runnable handshake =
+        () -> {
+          if (time.elapsedNanos() < Math.max(downUntilNanos, stalledUntilNanos)) {
+            connected.completeExceptionally(new RedisConnectionException("Connection refused"));
+          } else {
+            Connection connection = new Connection(this);
+            connections.add(connection);
+            connected.complete(connection.driver());
+          }
+        };
+    var unused = time.schedule(handshake, 2 * latencyNanos());
+    return connected;
+  }
+
+  public String info() {
+    return server.info();
+  }
+
+  long latencyNanos() {
+    return (long) (latency.toNanos() * (1 + random.nextDouble()) / 2);
+  }
+
+  /** Closes the connections, and refuses new ones for a time. */
+  void cut(Duration down) {
+    downUntilNanos = time.elapsedNanos() + down.toNanos();
+    List.copyOf(connections).forEach(Connection::close);
+  }
+
+  /** Delivers nothing for a time, without closing anything. */
+  void stall(Duration duration) {
+    stalledUntilNanos = time.elapsedNanos() + duration.toNanos();
+  }
+
+  void heal() {
+    latency = Duration.ofMillis(1);
+    bytesPerSecond = Long.MAX_VALUE;
+    replicaLag = Duration.ZERO;
+    unknownScripts = 0;
+    breaks = 0;
+  }
+}

@@ -1,0 +1,158 @@
+package dev.holdfast.redis.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.redis.simulation.World.Client;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Clients acquire, cancel and release at random, first under faults and then without. After every
+ * event at most one lease per lock is valid. Tokens rise, every call ends, and no lock stays held.
+ */
+final class Workload {
+
+  private static final Duration FAULTY = Duration.ofSeconds(30);
+  private static final Duration CALM = Duration.ofSeconds(40);
+
+  private final World world;
+  private final Duration holdMax;
+  private final double leaseTimes;
+  private final List<String> names;
+  private final List<Lease> leases = new ArrayList<>();
+  private final Map<String, Long> tokens = new HashMap<>();
+  private final List<CompletableFuture<?>> calls = new ArrayList<>();
+  // By the name of their lock, and by that of their client.
+  private final Map<String, List<CompletableFuture<?>>> requests = new HashMap<>();
+  private final List<String> events = new ArrayList<>();
+  private int grants;
+
+  /**
+   * Prepares a run.
+   *
+   * @param leaseTimes the share of acquisitions that have a lease time
+   */
+  Workload(World world, Duration holdMax, double leaseTimes) {
+    this.world = world;
+    this.holdMax = holdMax;
+    this.leaseTimes = leaseTimes;
+    this.names = List.of("a", "b", "c", "d", "e", "f").subList(0, 1 + world.random.nextInt(6));
+  }
+
+  void run(Runnable fault) {
+    for (Client client : world.clients) {
+      client.routes().forEach(route -> route.onMessage = text -> cancelOnGrant(client, text));
+    }
+    Duration pause = Duration.ofMillis(world.happens(0.5) ? 400 : 1500);
+    for (Duration at = Duration.ZERO; at.compareTo(FAULTY) < 0; at = at.plus(world.upTo(pause))) {
+      world.later(at, world.happens(0.15) ? fault : this::acquire);
+    }
+    advance(FAULTY);
+    world.clients.forEach(client -> client.routes().forEach(Route::heal));
+    advance(CALM);
+    assertThat(calls).allMatch(CompletableFuture::isDone, "has ended");
+    assertThat(leases).isEmpty();
+    names.forEach(this::assertFree);
+    assertThat(world.loggedErrors).isEmpty();
+  }
+
+  private void assertFree(String name) {
+    CompletableFuture<Lease> probe =
+        world.clients.get(0).locks().lock(name).acquireAsync(Duration.ZERO);
+    advance(Duration.ofSeconds(1));
+    assertThat(probe).as("acquiring %s, which has no owner", name).isCompleted();
+  }
+
+  private void acquire() {
+    Client client = world.oneOf(world.clients);
+    DistributedLock lock = client.locks().lock(world.oneOf(names));
+    Duration leaseTime =
+        world.happens(leaseTimes)
+            ? Duration.ofNanos(1_000_000 + (long) (holdMax.toNanos() * world.random.nextDouble()))
+            : Duration.ZERO;
+    Duration wait = world.happens(0.15) ? Duration.ZERO : world.upTo(Duration.ofSeconds(15));
+    log(client.name() + " requests " + lock.name() + ", wait " + wait + ", lease " + leaseTime);
+    CompletableFuture<Lease> call =
+        (leaseTime.isZero() ? lock : lock.leaseTime(leaseTime)).acquireAsync(wait);
+    calls.add(call);
+    for (String key : List.of(lock.name(), client.name())) {
+      requests.computeIfAbsent(key, same -> new ArrayList<>()).add(call);
+    }
+    calls.add(call.thenAccept(lease -> hold(client, lease)));
+    if (world.happens(0.2)) {
+      world.later(world.upTo(Duration.ofSeconds(2)), () -> call.cancel(false));
+    }
+  }
+
+  private void hold(Client client, Lease lease) {
+    log(client.name() + " acquires " + lease.name());
+    leases.add(lease);
+    if (lease.isHeld()) {
+      grants++;
+      Long before = tokens.put(lease.name(), lease.fencingToken());
+      // An exception here would only fail the dependent future.
+      world.time.execute(
+          () -> assertThat(lease.fencingToken()).isGreaterThan(before == null ? 0 : before));
+    }
+    Duration hold =
+        world.happens(0.6)
+            ? world.upTo(Duration.ofMillis(300))
+            : holdMax.minus(world.upTo(holdMax));
+    world.later(
+        hold,
+        () -> {
+          log(client.name() + " releases " + lease.name());
+          leases.remove(lease);
+          calls.add(World.release(lease));
+          if (world.happens(0.4)) {
+            cancelDuringHandoff(lease.name());
+          }
+        });
+  }
+
+  /** A cancellation races with the poll that a grant message starts. */
+  private void cancelOnGrant(Client client, String message) {
+    if (message.startsWith("grant") && world.happens(0.5)) {
+      log("the waiters of " + client.name() + " cancel");
+      List.copyOf(requests.get(client.name())).forEach(call -> call.cancel(false));
+    }
+  }
+
+  private void cancelDuringHandoff(String name) {
+    List<CompletableFuture<?>> waiting = List.copyOf(requests.get(name));
+    world.later(
+        Duration.ofMillis(world.random.nextInt(1000)),
+        () -> {
+          log("the earlier waiters for " + name + " cancel");
+          waiting.forEach(call -> call.cancel(false));
+        });
+  }
+
+  private void advance(Duration duration) {
+    boolean overlap = world.time.runUntil(this::overlaps, duration);
+    assertThat(overlap).as("two valid leases of one lock among %s", leases).isFalse();
+  }
+
+  private boolean overlaps() {
+    List<String> held = leases.stream().filter(Lease::isHeld).map(Lease::name).toList();
+    return held.stream().distinct().count() < held.size();
+  }
+
+  void log(String event) {
+    events.add(Duration.ofNanos(world.time.elapsedNanos()) + " " + event);
+  }
+
+  List<String> events() {
+    return events;
+  }
+
+  int grants() {
+    return grants;
+  }
+}
