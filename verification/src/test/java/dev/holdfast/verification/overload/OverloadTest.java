@@ -127,7 +127,6 @@ class OverloadTest {
     long commandsBefore = rig.commands();
     long bytesBefore = rig.traffic(TcpProxy::bytes);
     long connectionsBefore = rig.traffic(TcpProxy::connectionsMade);
-    long threadsBefore = rig.application().threads().live();
 
     scenario.run(rig, store, size);
     rig.awaitOutcomes();
@@ -145,7 +144,7 @@ class OverloadTest {
     long commands = rig.commands() - commandsBefore;
     long bytes = rig.traffic(TcpProxy::bytes) - bytesBefore;
     long connections = rig.traffic(TcpProxy::connectionsMade) - connectionsBefore;
-    long threads = rig.application().threads().peak() - threadsBefore;
+    long threads = rig.addedThreads();
     Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
     Heap heap = duringOutage == null ? settledHeap(rig, baseline, size, SETTLING) : duringOutage;
     System.out.printf(

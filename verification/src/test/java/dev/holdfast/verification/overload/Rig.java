@@ -40,6 +40,7 @@ final class Rig implements AutoCloseable {
   private final LockClient rival;
   private final MeasuredJvm application;
   private final Set<String> idleKeys;
+  private final long idleThreads;
   private Counts status = new Counts(Map.of());
   private long rivalTriedNanos = System.nanoTime();
 
@@ -58,6 +59,7 @@ final class Rig implements AutoCloseable {
       cleanup.push(application::close);
       send(Command.STATUS);
       idleKeys = Set.copyOf(servers.keys().locks());
+      idleThreads = application.threads().live();
     } catch (RuntimeException | Error e) {
       cleanup.forEach(Runnable::run);
       throw e;
@@ -71,6 +73,11 @@ final class Rig implements AutoCloseable {
   /** Applies a fault to all of the application's connections. */
   void network(Consumer<TcpProxy> fault) {
     network.each(fault);
+  }
+
+  /** The peak of threads since the previous call, beyond those of the idle application. */
+  long addedThreads() {
+    return application.threads().peak() - idleThreads;
   }
 
   long commands() {
