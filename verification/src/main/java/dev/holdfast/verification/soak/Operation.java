@@ -49,7 +49,7 @@ enum Operation {
   ASYNC(Features.LOCKS) {
     @Override
     boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      turn.client().lock(turn.name()).acquireAsync(LONG).thenAccept(Lease::close).get();
+      turn.client().lock(turn.name()).acquireAsync(LONG).thenCompose(Lease::closeAsync).get();
       return true;
     }
   },
@@ -159,7 +159,7 @@ enum Operation {
       semaphore.trySetPermits(3);
       CompletableFuture<Void> waiter;
       try (Permits held = turn.rival().semaphore(turn.name()).acquire(2, WAIT)) {
-        waiter = semaphore.acquireAsync(held.count(), WAIT).thenAccept(Permits::close);
+        waiter = semaphore.acquireAsync(held.count(), WAIT).thenCompose(Permits::closeAsync);
       }
       waiter.get();
       return true;

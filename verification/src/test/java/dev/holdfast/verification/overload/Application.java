@@ -26,6 +26,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The child process: one client with default settings, which holds the bystander lease and makes
@@ -59,8 +60,10 @@ final class Application {
 
   enum Command {
     STATUS,
-    /** Requests new names at once. Each lease is closed in its callback, which blocks. */
+    /** Requests new names at once. Each callback closes its lease asynchronously. */
     BURST,
+    /** Requests new names at once. Each callback closes its lease, and blocks meanwhile. */
+    BLOCKING_BURST,
     /** Requests new names at once. Worker threads close the leases. */
     REQUEST,
     /** Acquires new names, a few at a time, and keeps them until {@link #RELEASE}. */
@@ -111,7 +114,9 @@ final class Application {
     switch (Command.valueOf(words.get(0))) {
       case STATUS -> waiters.removeIf(CompletableFuture::isDone);
       case BURST ->
-          repeat(count, () -> track(newLock().leaseTime(LONG).acquireAsync(LONG), this::close));
+          repeat(
+              count, () -> track(newLock().leaseTime(LONG).acquireAsync(LONG), this::closeAsync));
+      case BLOCKING_BURST -> repeat(count, () -> track(newLock().acquireAsync(LONG), this::close));
       case REQUEST -> repeat(count, () -> track(newLock().acquireAsync(LONG), this::closeLater));
       case HOLD -> hold(count);
       case RELEASE -> release();
@@ -219,7 +224,7 @@ final class Application {
   }
 
   private static String outcome(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = unwrap(failure);
     if (cause instanceof CancellationException) {
       return CANCELLED;
     }
@@ -237,17 +242,32 @@ final class Application {
     workers.execute(() -> close(grant));
   }
 
+  private void closeAsync(Lease lease) {
+    var unused = lease.closeAsync().whenComplete((nothing, failure) -> onClosed(failure));
+  }
+
   private void close(AutoCloseable grant) {
     try {
       grant.close();
-    } catch (ReleaseUnknownException e) {
+      onClosed(null);
+    } catch (Exception e) {
+      onClosed(e);
+    }
+  }
+
+  private void onClosed(@Nullable Throwable failure) {
+    if (failure != null && unwrap(failure) instanceof ReleaseUnknownException) {
       // The client keeps retrying, and the test checks the store afterwards.
       tally.add("release-unknown");
-    } catch (Exception e) {
-      log(e);
+    } else if (failure != null) {
+      log(failure);
       tally.add(UNEXPECTED);
     }
     tally.add(PENDING, -1);
+  }
+
+  private static Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
   private static void log(Throwable failure) {

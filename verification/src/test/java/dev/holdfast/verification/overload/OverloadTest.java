@@ -44,8 +44,6 @@ class OverloadTest {
   private static final long COMMANDS_PER_RENEWAL = 8;
   private static final long BYTES_PER_RENEWAL = 600;
 
-  private static final int ADDED_THREADS_MAX = 100;
-
   /** For each open connection. An outage needs one; discovery and a busy machine add some. */
   private static final int RECONNECTS_MAX = 10;
 
@@ -112,7 +110,7 @@ class OverloadTest {
       long connections = current.traffic(TcpProxy::connectionsOpen);
       Cost small = run(current, store, scenario, store.burst() / FACTOR, null);
       Cost large = run(current, store, scenario, store.burst(), small.heap);
-      compare(store + " " + scenario, small, large, connections);
+      compare(store, scenario, small, large, connections);
     } catch (Exception | AssertionError e) {
       closeRig();
       throw e;
@@ -132,9 +130,10 @@ class OverloadTest {
     rig.awaitOutcomes();
     Counts outcomes =
         rig.send(Command.STATUS).increaseOver(before, 0).without(Application.BYSTANDER_MILLIS);
+    int tolerance = scenario.retainedMax(size);
     // Failed calls must not be retained until an outage ends.
     Heap duringOutage =
-        scenario == Scenario.OUTAGE ? settledHeap(rig, baseline, size, OUTAGE_SETTLING) : null;
+        scenario == Scenario.OUTAGE ? settledHeap(rig, baseline, tolerance, OUTAGE_SETTLING) : null;
     rig.network(TcpProxy::restore);
     rig.awaitNewAcquisition();
     rig.awaitOutcomes();
@@ -146,7 +145,8 @@ class OverloadTest {
     long connections = rig.traffic(TcpProxy::connectionsMade) - connectionsBefore;
     long threads = rig.addedThreads();
     Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
-    Heap heap = duringOutage == null ? settledHeap(rig, baseline, size, SETTLING) : duringOutage;
+    Heap heap =
+        duringOutage == null ? settledHeap(rig, baseline, tolerance, SETTLING) : duringOutage;
     System.out.printf(
         Locale.ROOT,
         "%s %s %d: %d commands, %d KB, %d connections, %d more threads, heap %d KB, %d s; %s%n",
@@ -173,11 +173,11 @@ class OverloadTest {
   }
 
   /** Measures until nothing is retained or the time is over, since short timers may remain. */
-  private static Heap settledHeap(Rig rig, @Nullable Heap baseline, int size, Duration max) {
+  private static Heap settledHeap(Rig rig, @Nullable Heap baseline, int tolerance, Duration max) {
     long end = System.nanoTime() + max.toNanos();
     Heap heap = rig.application().heap();
     while (baseline != null
-        && !retained(baseline, heap, size).isEmpty()
+        && !retained(baseline, heap, tolerance).isEmpty()
         && System.nanoTime() - end < 0) {
       rig.pass(Duration.ofSeconds(1));
       heap = rig.application().heap();
@@ -186,11 +186,13 @@ class OverloadTest {
   }
 
   /** The classes with many more instances than after the smaller run, which was the warm-up. */
-  private static Map<String, Long> retained(Heap baseline, Heap heap, int size) {
-    return heap.instances().increaseOver(baseline.instances(), size / 4).values();
+  private static Map<String, Long> retained(Heap baseline, Heap heap, int tolerance) {
+    return heap.instances().increaseOver(baseline.instances(), tolerance).values();
   }
 
-  private static void compare(String name, Cost small, Cost large, long connections) {
+  private static void compare(
+      LoadStore store, Scenario scenario, Cost small, Cost large, long connections) {
+    String name = store + " " + scenario;
     SoftAssertions softly = new SoftAssertions();
     // The floors cover background traffic in runs that send next to nothing.
     softly
@@ -217,10 +219,10 @@ class OverloadTest {
       softly
           .assertThat(cost.addedThreads)
           .as("%s: added threads at size %d", name, cost.size)
-          .isLessThanOrEqualTo(ADDED_THREADS_MAX);
+          .isLessThanOrEqualTo(scenario.addedThreadsMax(cost.size));
     }
     softly
-        .assertThat(retained(small.heap, large.heap, large.size))
+        .assertThat(retained(small.heap, large.heap, scenario.retainedMax(large.size)))
         .as("%s: retained objects", name)
         .isEmpty();
     softly.assertAll();

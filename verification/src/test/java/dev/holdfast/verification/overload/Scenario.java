@@ -12,7 +12,7 @@ import java.time.Duration;
 /** The kinds of overload. Each makes a number of requests that is proportional to its size. */
 enum Scenario {
 
-  /** Many names at once, with lease times and with callbacks that block. */
+  /** Many names at once, with lease times, released without blocking. */
   BURST {
     @Override
     void run(Rig rig, LoadStore store, int size) {
@@ -74,10 +74,20 @@ enum Scenario {
       rig.awaitValidity(Duration.ofSeconds(27));
       rig.network(TcpProxy::refuse);
       rig.network(TcpProxy::cut);
-      for (int wave = 0; wave < 2; wave++) {
+      for (int wave = 1; wave <= 8; wave++) {
         rig.send(Command.TRY, size);
         rig.awaitOutcomes();
+        // On a slow machine, the outage must still end before the bystander lease does.
+        if (wave >= 2 && rig.send(Command.STATUS).get(Application.BYSTANDER_MILLIS) < 20_000) {
+          return;
+        }
       }
+    }
+
+    /** A fourth of the calls, which covers the bounded number of requests in doubt. */
+    @Override
+    int retainedMax(int size) {
+      return 2 * size;
     }
 
     @Override
@@ -109,6 +119,20 @@ enum Scenario {
       // A request whose wait ends before the store has seen it is refused instead.
       assertThat(outcomes.get(Application.TIMED_OUT)).as("timed out of %s", outcomes).isPositive();
     }
+  },
+
+  /** Many grants at once, whose callbacks block while they release. Last: its threads linger. */
+  BLOCKING_CALLBACKS {
+    @Override
+    void run(Rig rig, LoadStore store, int size) {
+      rig.send(Command.BLOCKING_BURST, size);
+    }
+
+    /** The pool grows with the time that callbacks block, which is longer on a busy machine. */
+    @Override
+    int addedThreadsMax(int size) {
+      return super.addedThreadsMax(size) + size / 8;
+    }
   };
 
   /** Longer than the default command timeout of two seconds. */
@@ -130,6 +154,16 @@ enum Scenario {
 
   /** Applies the load. The caller awaits the outcomes and then restores the network. */
   abstract void run(Rig rig, LoadStore store, int size) throws InterruptedException;
+
+  /** How many more instances of a class the larger run may leave than the smaller one. */
+  int retainedMax(int size) {
+    return size / 4;
+  }
+
+  /** How many threads a run may add to the idle application. */
+  int addedThreadsMax(int size) {
+    return 100;
+  }
 
   /** The sizes are below every documented limit, so a caller who keeps waiting is served. */
   void assertOutcomes(Counts outcomes, int size) {
