@@ -1,5 +1,6 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.LockStore;
@@ -89,7 +90,8 @@ public final class OutageTracker {
         reason == null
             ? store.description() + " can't be reached: no response"
             : reason.getMessage();
-    return new StoreUnavailableException(
-        problem + suffix, resource.name(), store.address(), reason);
+    return reason instanceof ClientOverloadedException
+        ? new ClientOverloadedException(problem + suffix, resource.name(), store.address(), reason)
+        : new StoreUnavailableException(problem + suffix, resource.name(), store.address(), reason);
   }
 }

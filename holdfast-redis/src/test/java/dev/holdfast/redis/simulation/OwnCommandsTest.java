@@ -2,8 +2,8 @@ package dev.holdfast.redis.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.Lease;
-import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.simulation.World.Client;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.testing.server.RedisServer;
@@ -113,7 +113,7 @@ class OwnCommandsTest {
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .havingCause()
-        .isInstanceOf(StoreUnavailableException.class)
+        .isInstanceOf(ClientOverloadedException.class)
         .withMessageContaining("renewing its locks");
     assertAllHeld();
     var released = releaseAll();

@@ -33,6 +33,12 @@ class RedisSimulationTest {
     }
   }
 
+  /** In this seed, a claim that keeps its lease time after a failed extension gives two holders. */
+  @Test
+  void failedExtensionBeforeAGrant_keepsTheGuarantees() {
+    assertThat(redlock(192).grants()).isPositive();
+  }
+
   @Test
   void sameSeed_givesTheSameEvents() {
     assertThat(redlock(2).events()).isEqualTo(redlock(2).events());
