@@ -36,6 +36,11 @@ public final class CallException extends RuntimeException {
         && (call.code == Code.NOAUTH || call.code == Code.QUOTAEXCEEDED);
   }
 
+  /** Whether the server reports the session as expired. */
+  public static boolean isExpiry(Throwable failure) {
+    return Futures.cause(failure) instanceof CallException call && call.code == Code.SESSIONEXPIRED;
+  }
+
   /** Whether a request failed together with its connection. */
   public static boolean isConnectionLoss(@Nullable Throwable failure) {
     return failure != null

@@ -2,11 +2,13 @@ package dev.holdfast.zookeeper.session;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.connection.Connector;
 import dev.holdfast.zookeeper.connection.Handle;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.WatchedEvent;
@@ -39,6 +42,8 @@ public final class Sessions {
 
   private final Function<Handle, Calls> wrap;
   private final Set<ZooKeeperSession> open = ConcurrentHashMap.newKeySet();
+  // Consecutive sessions that expired at their first write.
+  private final AtomicInteger expiredAtOnce = new AtomicInteger();
   private @Nullable CompletableFuture<Calls> spare;
   private int spareUsers;
 
@@ -62,8 +67,9 @@ public final class Sessions {
                         (zxid, failure) -> {
                           if (failure != null) {
                             var unused = calls.handle().close();
-                            throw calls.translate(failure, "");
+                            throw registrationFailed(calls, failure);
                           }
+                          expiredAtOnce.set(0);
                           ZooKeeperSession session =
                               new ZooKeeperSession(
                                   calls, new ZooKeeperEntries(calls), this, listener, zxid);
@@ -74,6 +80,17 @@ public final class Sessions {
                           closeIdleSpare();
                           return session;
                         }));
+  }
+
+  /** Only the leader reports a local session as such. A follower reports it as expired. */
+  private HoldfastException registrationFailed(Calls calls, Throwable failure) {
+    return CallException.isExpiry(failure) && expiredAtOnce.incrementAndGet() > 1
+        ? calls
+            .errors()
+            .unavailable(
+                "expires each new session at its first write; if the servers have localSessionsEnabled=true, also set localSessionsUpgradingEnabled=true",
+                "")
+        : calls.translate(failure, "");
   }
 
   private static void warnIfShortened(Duration ttl, Duration granted) {
