@@ -12,8 +12,12 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
@@ -70,7 +74,40 @@ public abstract class ServerFixture {
   }
 
   protected static String uri(int port, String options) {
-    return "zookeeper://127.0.0.1:" + port + "?connectTimeout=1m&timeout=10s&" + options;
+    return address(port) + "?connectTimeout=1m&timeout=10s&" + options;
+  }
+
+  protected static String address(int port) {
+    return "zookeeper://127.0.0.1:" + port;
+  }
+
+  /** A client with the default TTL and request timeout. */
+  protected final LockClient defaultClient(int port) {
+    return closing(LockClient.connect(address(port) + "?connectTimeout=1m"));
+  }
+
+  /** A proxy that adds up the bytes of both directions. */
+  protected final TcpProxy countingProxy(AtomicLong bytes) {
+    TcpProxy proxy = proxy();
+    proxy.rewriteChunks(
+        chunk -> {
+          bytes.addAndGet(chunk.length);
+          return chunk;
+        });
+    return proxy;
+  }
+
+  /** The number of ephemeral nodes that belong to requests. */
+  protected final int entries() {
+    return server.tree().getEphemeralsCount() - children("/hf/session").size();
+  }
+
+  protected static <T> List<T> times(int count, IntFunction<T> each) {
+    return IntStream.range(0, count).mapToObj(each).toList();
+  }
+
+  protected static CompletableFuture<Void> all(List<? extends CompletableFuture<?>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
   protected final TcpProxy proxy() {

@@ -123,7 +123,6 @@ final class AcquireOperation {
       return store.delete(resource, own, deadlineNanos).thenCompose(deleted -> refuse(queue));
     }
     session.waiters.add(resource, own, queue, startNanos);
-    notifyHolders(queue);
     return completedFuture(
         new RequestAnswer.Queued(
             queue.position(request.id()), queue.partial() ? POLL_LONG_QUEUE : POLL));
@@ -138,17 +137,5 @@ final class AcquireOperation {
         request.units() > queue.capacity()
             ? new RequestAnswer.TooLarge(queue.capacity())
             : new RequestAnswer.Refused());
-  }
-
-  /** The first waiter of another session notifies a lock's holder, again with each poll. */
-  private void notifyHolders(QueueSnapshot queue) {
-    if (resource.kind() == ResourceKind.LOCK && store.notifiesHolders()) {
-      for (QueueEntry holder : queue.holders()) {
-        QueueEntry first = queue.firstWaiterOutside(holder.session());
-        if (first != null && first.id().equals(request.id())) {
-          store.notifyHolder(resource, holder);
-        }
-      }
-    }
   }
 }

@@ -73,7 +73,10 @@ public interface EntryStore {
   /** Reads the whole queue. The entry of the given request, if there is one, must be loaded. */
   CompletableFuture<QueueSnapshot> read(ResourceId resource, RequestId id, long deadlineNanos);
 
-  /** Reads a known entry again. Every waiter does so periodically. */
+  /**
+   * Reads a known entry again. One of the session's waiters in each queue does so periodically. If
+   * the result omits the queue, the following {@link #watch} must check the other waiters.
+   */
   default CompletableFuture<Position> refresh(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
     return read(resource, entry.id(), deadlineNanos)
@@ -94,6 +97,24 @@ public interface EntryStore {
   default CompletableFuture<ReleaseAnswer> release(
       ResourceId resource, QueueEntry holder, long deadlineNanos) {
     return delete(resource, holder, deadlineNanos);
+  }
+
+  /**
+   * Deletes the entry of a request, if it has one: its enqueue had no response, or it belongs to
+   * another session and is being revoked.
+   */
+  default CompletableFuture<ReleaseAnswer> findAndDelete(
+      ResourceId resource, RequestId id, long deadlineNanos) {
+    return read(resource, id, deadlineNanos)
+        .thenCompose(
+            queue -> {
+              Optional<QueueEntry> entry = queue.find(id);
+              return entry.isPresent()
+                  ? delete(resource, entry.get(), deadlineNanos)
+                  : CompletableFuture.completedFuture(
+                      new ReleaseAnswer(
+                          ReleaseAnswer.Outcome.NOT_HOLDING, !queue.holders().isEmpty()));
+            });
   }
 
   /** Deletes an entry of any session; false if it has changed or is gone. */

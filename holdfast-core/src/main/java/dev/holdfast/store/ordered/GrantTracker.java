@@ -3,12 +3,14 @@ package dev.holdfast.store.ordered;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,19 +23,27 @@ import org.jspecify.annotations.Nullable;
  * therefore needs a read of the entry, unless a call sent within {@link #FRESH_NANOS} has seen it:
  * the response to that read could be just as old.
  *
+ * <p>The engine polls about one waiter per queue, so each poll checks them all.
+ *
  * <p>Any thread may call. All state is confined to tasks of the serial.
  */
 final class GrantTracker {
   private static final long FRESH_NANOS = Duration.ofMillis(100).toNanos();
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
+  // A deleted waiter usually means that its session has ended, which is reported within this time.
+  private static final long REPEAT_NANOS = Duration.ofSeconds(1).toNanos();
   private static final int CONFIRM_BATCH = 100;
 
-  private record Waiter(QueueEntry entry, long seenNanos) {}
+  /**
+   * A call sent at or after {@code seenNanos} saw the entry, and was over by {@code addedNanos}.
+   */
+  private record Waiter(QueueEntry entry, long seenNanos, long addedNanos) {}
 
   private final EntryStore store;
   private final StoreContext context;
   private final RequestTable table;
   private final SessionEventDispatcher events;
+  private final CallLimiter background;
   private final Serial serial = new Serial();
   private final Map<ResourceId, WaitQueue> queues = new HashMap<>();
 
@@ -41,11 +51,16 @@ final class GrantTracker {
   private final Map<RequestId, Boolean> notified = new HashMap<>();
 
   GrantTracker(
-      EntryStore store, StoreContext context, RequestTable table, SessionEventDispatcher events) {
+      EntryStore store,
+      StoreContext context,
+      RequestTable table,
+      SessionEventDispatcher events,
+      CallLimiter background) {
     this.store = store;
     this.context = context;
     this.table = table;
     this.events = events;
+    this.background = background;
   }
 
   /** Adds or refreshes a waiter, which a call sent at or after {@code seenNanos} has seen. */
@@ -54,9 +69,14 @@ final class GrantTracker {
         () -> {
           if (!events.hasEnded()) {
             WaitQueue queue = queues.computeIfAbsent(resource, WaitQueue::new);
-            queue.waiters.put(entry.id(), new Waiter(entry, seenNanos));
+            Waiter waiter = new Waiter(entry, seenNanos, context.time().nanos());
+            boolean polled = queue.waiters.put(entry.id(), waiter) != null;
             notified.putIfAbsent(entry.id(), false);
             store.watch(resource, entry, seen, queue);
+            if (polled) {
+              queue.checkAll(seen, seenNanos);
+            }
+            queue.notifyHolders(polled && seen.isUnread() ? queue.latest : seen, entry, polled);
           }
         });
   }
@@ -80,8 +100,8 @@ final class GrantTracker {
   /** The waiters for one resource. Discarded with the last of them. */
   private final class WaitQueue implements EntryStore.Observer {
     private final ResourceId resource;
-    private final Map<RequestId, Waiter> waiters = new HashMap<>();
-    private final LeaseExpiry expiry = new LeaseExpiry(store, context.scheduler());
+    private final Map<RequestId, Waiter> waiters = new LinkedHashMap<>();
+    private final LeaseExpiry expiry = new LeaseExpiry(store, context.scheduler(), background);
     private QueueSnapshot latest;
     private boolean confirming;
 
@@ -102,18 +122,65 @@ final class GrantTracker {
           });
     }
 
-    /** If the request can still be satisfied, its next periodic check enqueues it again. */
     @Override
     public void onDeleted(QueueEntry waiter, QueueSnapshot queue) {
       serial.run(
           () -> {
             if (find(waiter) != null) {
-              drop(waiter.id());
-              if (queue.isUnsatisfiable(waiter.units())) {
-                events.onRefused(waiter.id());
-              }
+              repeat(waiter, queue);
             }
           });
+    }
+
+    /** Prompts the engine to repeat a request, which is then enqueued again or refused. */
+    private void repeat(QueueEntry waiter, QueueSnapshot queue) {
+      drop(waiter.id());
+      if (queue.isUnsatisfiable(waiter.units())) {
+        events.onRefused(waiter.id());
+      } else {
+        var unused =
+            context.scheduler().schedule(() -> events.onRefused(waiter.id()), REPEAT_NANOS);
+      }
+    }
+
+    /** Settles every waiter from one poll, in case the watch has missed a change. */
+    void checkAll(QueueSnapshot seen, long seenNanos) {
+      if (seen.partial()) {
+        return;
+      }
+      Map<RequestId, Waiter> unsettled = new LinkedHashMap<>(waiters);
+      for (QueueEntry entry : seen.waiters()) {
+        if (find(entry) != null && !seen.isUnsatisfiable(entry.units())) {
+          unsettled.remove(entry.id());
+        }
+      }
+      for (QueueEntry entry : seen.holders()) {
+        Waiter waiter = find(entry);
+        if (waiter != null) {
+          unsettled.remove(entry.id());
+          if (!confirming) {
+            grant(waiter.entry(), seen);
+          }
+        }
+      }
+      for (Waiter waiter : unsettled.values()) {
+        if (waiter.addedNanos() - seenNanos < 0) {
+          repeat(waiter.entry(), seen);
+        }
+      }
+    }
+
+    /** The first waiter of another session notifies a lock's holder, and so does each poll. */
+    void notifyHolders(QueueSnapshot queue, QueueEntry added, boolean polled) {
+      if (resource.kind() == ResourceKind.LOCK && store.notifiesHolders()) {
+        for (QueueEntry holder : queue.holders()) {
+          QueueEntry first = queue.firstWaiterOutside(holder.session());
+          if (first != null
+              && (polled ? waiters.containsKey(first.id()) : first.id().equals(added.id()))) {
+            store.notifyHolder(resource, holder);
+          }
+        }
+      }
     }
 
     private @Nullable Waiter find(QueueEntry entry) {
@@ -133,7 +200,7 @@ final class GrantTracker {
         }
         boolean fresh = current || context.time().nanos() - waiter.seenNanos() < FRESH_NANOS;
         if (fresh && unconfirmed.isEmpty()) {
-          grant(waiter.entry());
+          grant(waiter.entry(), latest);
         } else if (unconfirmed.size() < CONFIRM_BATCH) {
           unconfirmed.add(waiter.entry());
         }
@@ -141,8 +208,8 @@ final class GrantTracker {
       if (!unconfirmed.isEmpty()) {
         confirming = true;
         var unused =
-            store
-                .missing(unconfirmed, store.deadline())
+            background
+                .submit(() -> store.missing(unconfirmed, store.deadline()))
                 .whenComplete(
                     (missing, failure) ->
                         serial.run(
@@ -163,19 +230,19 @@ final class GrantTracker {
       for (QueueEntry entry : entries) {
         if (find(entry) != null) {
           if (missing.contains(entry)) {
-            drop(entry.id());
+            repeat(entry, latest);
           } else {
-            grant(entry);
+            grant(entry, latest);
           }
         }
       }
       grantHolders(false);
     }
 
-    private void grant(QueueEntry entry) {
+    private void grant(QueueEntry entry, QueueSnapshot queue) {
       boolean othersWait =
           !store.notifiesHolders()
-              || latest.othersWait(store.session())
+              || queue.othersWait(store.session())
               || notified.getOrDefault(entry.id(), false);
       drop(entry.id());
       if (table.promote(entry)) {

@@ -26,11 +26,13 @@ final class LeaseExpiry {
 
   private final EntryStore store;
   private final Scheduler scheduler;
+  private final CallLimiter background;
   private final Map<RequestId, Deletion> deletions = new ConcurrentHashMap<>();
 
-  LeaseExpiry(EntryStore store, Scheduler scheduler) {
+  LeaseExpiry(EntryStore store, Scheduler scheduler, CallLimiter background) {
     this.store = store;
     this.scheduler = scheduler;
+    this.background = background;
   }
 
   /** Schedules the deletion of an entry of this session, once. */
@@ -69,8 +71,12 @@ final class LeaseExpiry {
   }
 
   private void run(QueueEntry entry, Supplier<CompletableFuture<?>> delete) {
-    delete
-        .get()
+    background
+        .submit(
+            () ->
+                deletions.containsKey(entry.id())
+                    ? delete.get().thenRun(() -> {})
+                    : CompletableFuture.<Void>completedFuture(null))
         .exceptionally(
             failure -> {
               deletions.computeIfPresent(

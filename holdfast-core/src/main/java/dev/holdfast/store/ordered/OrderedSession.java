@@ -61,8 +61,9 @@ public abstract class OrderedSession implements StoreSession {
     this.releases = releases;
     this.events = events;
     this.revocations = new PendingRevocations(events::onRevoked);
-    this.expiry = new LeaseExpiry(store, context.scheduler());
-    this.waiters = new GrantTracker(store, context, table, events);
+    CallLimiter background = new CallLimiter();
+    this.expiry = new LeaseExpiry(store, context.scheduler(), background);
+    this.waiters = new GrantTracker(store, context, table, events, background);
   }
 
   /** Maps a driver's failure to a {@link SessionGoneException} or an exception of the API. */
@@ -115,36 +116,19 @@ public abstract class OrderedSession implements StoreSession {
             () -> remove(resource, id)));
   }
 
-  /**
-   * Deletes a request's entry. One that is not known is searched for: its enqueue had no response,
-   * or it belongs to another session and is being revoked.
-   */
+  /** Deletes a request's entry. One that is not known is searched for. */
   protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
     waiters.remove(resource, id);
     long deadlineNanos = store.deadline();
     return held(id)
         .map(entry -> store.release(resource, entry, deadlineNanos))
         .or(() -> table.entry(id).map(entry -> store.delete(resource, entry, deadlineNanos)))
-        .orElseGet(() -> findAndDelete(resource, id, deadlineNanos))
+        .orElseGet(() -> store.findAndDelete(resource, id, deadlineNanos))
         .thenApply(
             answer -> {
               forget(id);
               store.finished(id);
               return answer;
-            });
-  }
-
-  private CompletableFuture<ReleaseAnswer> findAndDelete(
-      ResourceId resource, RequestId id, long deadlineNanos) {
-    return store
-        .read(resource, id, deadlineNanos)
-        .thenCompose(
-            queue -> {
-              Optional<QueueEntry> entry = queue.find(id);
-              return entry.isPresent()
-                  ? store.delete(resource, entry.get(), deadlineNanos)
-                  : completedFuture(
-                      new ReleaseAnswer(Outcome.NOT_HOLDING, !queue.holders().isEmpty()));
             });
   }
 

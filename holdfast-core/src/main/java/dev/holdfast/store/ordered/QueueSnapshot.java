@@ -93,6 +93,16 @@ public record QueueSnapshot(
     return new QueueSnapshot(capacity, permits, holders, waiters, free, partial, readAt);
   }
 
+  /** Whether no entry was read. */
+  public boolean isUnread() {
+    return partial && holders.isEmpty() && waiters.isEmpty();
+  }
+
+  /** The same, with entries at the tail possibly omitted. */
+  public QueueSnapshot asPartial() {
+    return new QueueSnapshot(capacity, permits, holders, waiters, free, true, revision);
+  }
+
   /** Whether permits are set; always true for a lock. */
   public boolean isSet() {
     return permits.isPresent() ? !permits.get().deleted() : capacity > 0;

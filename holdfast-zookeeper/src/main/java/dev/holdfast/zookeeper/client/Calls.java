@@ -6,6 +6,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.ordered.CallLimiter;
+import dev.holdfast.store.ordered.SharedReads;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.connection.DirectWrites;
 import dev.holdfast.zookeeper.connection.Handle;
@@ -14,6 +16,7 @@ import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.apache.zookeeper.AsyncCallback.Create2Callback;
 import org.apache.zookeeper.AsyncCallback.VoidCallback;
@@ -45,13 +49,14 @@ public final class Calls {
   /** Matches any version of a node. */
   public static final int ANY_VERSION = -1;
 
+  private static final int PIPELINE_MAX = 128;
   private static final Set<Code> RESULTS =
       EnumSet.of(Code.OK, Code.NONODE, Code.NODEEXISTS, Code.BADVERSION);
 
   /**
-   * Children and another node, read atomically.
+   * Some nodes and the data of another, read atomically.
    *
-   * @param names the children
+   * @param names the names of children, or the paths that were found
    * @param node the other node, if it exists
    */
   public record Children(List<String> names, Optional<Node> node) {}
@@ -64,6 +69,9 @@ public final class Calls {
   private final Deadlines deadlines;
   private final ServerClock clock;
   private final ListingGuard listings = new ListingGuard(this);
+  private final SharedReads<String, List<String>> childLists = new SharedReads<>();
+  private final SharedReads<String, Children> siblingLists = new SharedReads<>();
+  private final CallLimiter background = new CallLimiter();
 
   /** Wraps a connected session. */
   public Calls(Handle handle, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
@@ -72,7 +80,10 @@ public final class Calls {
     this.options = options;
     this.paths = paths;
     this.context = context;
-    this.deadlines = new Deadlines(context);
+    this.deadlines =
+        new Deadlines(
+            context,
+            Collections.min(List.of(options.timeout(), handle.sessionTimeout().dividedBy(6))));
     this.clock = new ServerClock(context.time());
   }
 
@@ -109,6 +120,16 @@ public final class Calls {
   /** The deadline of an operation that starts now. */
   public long deadline() {
     return context.time().nanos() + options.timeout().toNanos();
+  }
+
+  /** Runs an operation that no caller waits for, with a deadline that starts when it does. */
+  public <T> CompletableFuture<T> background(LongFunction<CompletableFuture<T>> operation) {
+    return background.submit(() -> operation.apply(deadline()));
+  }
+
+  /** Records a watch event. Replies share its connection, and may be queued behind more of them. */
+  public void eventArrived() {
+    deadlines.received();
   }
 
   /** Lets the connected server catch up with the leader, then reads. */
@@ -152,15 +173,54 @@ public final class Calls {
     zk.removeAllWatches(path, Watcher.WatcherType.Data, true, (rc, same, ctx) -> {}, null);
   }
 
-  /** Reads nodes in a pipeline; returns those that exist, by path. */
+  /**
+   * Reads nodes in a pipeline of bounded length; returns those that exist, by path. Each refill has
+   * a deadline of its own.
+   */
   public CompletableFuture<Map<String, Node>> getAll(Collection<String> all, long deadlineNanos) {
-    Map<String, Node> found = new ConcurrentHashMap<>();
+    return getAll(List.copyOf(all), new ConcurrentHashMap<>(), deadlineNanos);
+  }
+
+  private CompletableFuture<Map<String, Node>> getAll(
+      List<String> left, Map<String, Node> found, long deadlineNanos) {
+    int count = Math.min(left.size(), PIPELINE_MAX);
     return Futures.forEach(
-            all,
+            left.subList(0, count),
             path ->
                 get(path, deadlineNanos)
                     .thenAccept(read -> read.ifPresent(node -> found.put(path, node))))
-        .thenApply(done -> found);
+        .thenCompose(
+            done ->
+                count == left.size()
+                    ? completedFuture(found)
+                    : getAll(left.subList(count, left.size()), found, deadline()));
+  }
+
+  /** Finds out atomically which of some childless nodes exist, and reads another node. */
+  public CompletableFuture<Children> existing(
+      List<String> leaves, Optional<String> other, long deadlineNanos) {
+    // A transaction cannot contain exists(). An empty list of children is as small.
+    List<Op> ops = new ArrayList<>(leaves.stream().map(Op::getChildren).toList());
+    other.ifPresent(path -> ops.add(Op.getData(path)));
+    return multi(ops, deadlineNanos)
+        .thenApply(
+            read -> {
+              List<String> found = new ArrayList<>();
+              for (int i = 0; i < leaves.size(); i++) {
+                if (!(read.results().get(i) instanceof OpResult.ErrorResult error
+                    && error.getErr() == Code.NONODE.intValue())) {
+                  found.add(leaves.get(i));
+                }
+              }
+              return new Children(
+                  found, other.flatMap(path -> nodeOf(path, read.results().get(leaves.size()))));
+            });
+  }
+
+  private static Optional<Node> nodeOf(String path, OpResult result) {
+    return result instanceof OpResult.GetDataResult data
+        ? Optional.of(Node.of(path, data.getData(), data.getStat()))
+        : Optional.empty();
   }
 
   /** Counts children; 0 if the node is missing. */
@@ -179,47 +239,80 @@ public final class Calls {
 
   /** Lists children; empty if the node is missing. */
   public CompletableFuture<List<String>> children(String path, long deadlineNanos) {
-    return listings.list(
+    return list(
+        childLists,
         path,
         deadlineNanos,
-        () ->
-            send(
+        reply ->
+            zk.getChildren(
                 path,
-                deadlineNanos,
-                reply ->
-                    zk.getChildren(
-                        path,
-                        false,
-                        (rc, same, ctx, names) ->
-                            reply.accept(rc, () -> rc == 0 ? names : List.of()),
-                        null)));
+                false,
+                (rc, same, ctx, names) ->
+                    reply.accept(rc, () -> rc == 0 ? List.copyOf(names) : List.of()),
+                null));
   }
 
-  /** Reads a node and lists its parent atomically. */
+  /** Reads a node and lists its parent atomically. The node must be the same for all callers. */
   public CompletableFuture<Children> getWithSiblings(String path, long deadlineNanos) {
     String parent = NodePaths.parent(path);
-    return listings
-        .list(
-            parent,
-            deadlineNanos,
-            () -> multi(List.of(Op.getChildren(parent), Op.getData(path)), deadlineNanos))
-        .thenApply(
-            read ->
-                new Children(
-                    read.results().get(0) instanceof OpResult.GetChildrenResult listed
-                        ? listed.getChildren()
-                        : List.of(),
-                    read.results().get(1) instanceof OpResult.GetDataResult data
-                        ? Optional.of(Node.of(path, data.getData(), data.getStat()))
-                        : Optional.empty()));
+    return list(
+        siblingLists,
+        parent,
+        deadlineNanos,
+        reply ->
+            zk.multi(
+                List.of(Op.getChildren(parent), Op.getData(path)),
+                (rc, same, ctx, results) ->
+                    reply.accept(
+                        rc,
+                        () ->
+                            new Children(
+                                results.get(0) instanceof OpResult.GetChildrenResult listed
+                                    ? List.copyOf(listed.getChildren())
+                                    : List.of(),
+                                nodeOf(path, results.get(1)))),
+                null));
   }
 
-  /** The paths of this session's ephemeral nodes, which may include the chroot. */
-  public CompletableFuture<List<String>> ephemerals(long deadlineNanos) {
+  /**
+   * Shares a listing between callers. Only they time out: the listing ends with its reply or its
+   * connection, so that retries cannot pile up large replies on a slow link.
+   */
+  private <T> CompletableFuture<T> list(
+      SharedReads<String, T> shared, String path, long deadlineNanos, Consumer<Reply<T>> request) {
+    Supplier<CompletableFuture<T>> unlimited =
+        () -> {
+          Reply<T> reply = new Reply<>(path);
+          request.accept(reply);
+          return reply.future;
+        };
     return send(
-        "/",
+        path,
         deadlineNanos,
-        reply -> zk.getEphemerals((rc, ctx, owned) -> reply.accept(rc, () -> owned), null));
+        reply -> reply.follow(shared.read(path, () -> listings.list(path, deadline(), unlimited))));
+  }
+
+  /** The name of an ephemeral node of this session whose path starts with a prefix. */
+  public CompletableFuture<Optional<String>> findEphemeral(String prefix, long deadlineNanos) {
+    CompletableFuture<Optional<String>> absolute =
+        ephemeral(options.chroot() + prefix, deadlineNanos);
+    // Unlike its other methods, the client's search does not add the chroot. That may change.
+    return options.chroot().isEmpty()
+        ? absolute
+        : absolute.thenCombine(
+            ephemeral(prefix, deadlineNanos), (first, second) -> first.or(() -> second));
+  }
+
+  private CompletableFuture<Optional<String>> ephemeral(String prefix, long deadlineNanos) {
+    return send(
+        prefix,
+        deadlineNanos,
+        reply ->
+            zk.getEphemerals(
+                prefix,
+                (rc, ctx, owned) ->
+                    reply.accept(rc, () -> owned.stream().findFirst().map(NodePaths::name)),
+                null));
   }
 
   /** Creates an ephemeral sequential node; empty if its parent is missing. */
@@ -373,9 +466,14 @@ public final class Calls {
       this.path = path;
     }
 
+    void follow(CompletableFuture<T> source) {
+      Futures.pass(() -> source.whenComplete((value, failure) -> deadlines.remove(future)), future);
+    }
+
     void accept(int rc, Supplier<T> value) {
       Code code = Code.get(rc);
       if (RESULTS.contains(code)) {
+        deadlines.received();
         T result = value.get();
         // Before completing, since the caller may send its next request at once.
         deadlines.remove(future);

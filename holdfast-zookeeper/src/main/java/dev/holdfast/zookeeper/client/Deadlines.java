@@ -10,7 +10,8 @@ import org.apache.zookeeper.KeeperException.Code;
 
 /**
  * Times out requests with one periodic check, since a timer per request would wake the timer thread
- * each time. Thread-safe.
+ * each time. Replies arrive in order, so a request does not time out while they keep arriving: it
+ * is only behind a backlog. Thread-safe.
  */
 final class Deadlines {
   private static final long PERIOD_NANOS = Duration.ofMillis(50).toNanos();
@@ -20,9 +21,18 @@ final class Deadlines {
   private final StoreContext context;
   private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final long silenceNanos;
+  private volatile long receivedNanos;
 
-  Deadlines(StoreContext context) {
+  /** A request times out after its deadline, once nothing has arrived for {@code silence}. */
+  Deadlines(StoreContext context, Duration silence) {
     this.context = context;
+    this.silenceNanos = silence.toNanos();
+    this.receivedNanos = context.time().nanos() - silenceNanos;
+  }
+
+  void received() {
+    receivedNanos = context.time().nanos();
   }
 
   void add(CompletableFuture<?> reply, String path, long deadlineNanos) {
@@ -48,13 +58,15 @@ final class Deadlines {
   private void check() {
     scheduled.set(false);
     long now = context.time().nanos();
-    pending.forEach(
-        (reply, call) -> {
-          if (now - call.deadlineNanos() >= 0) {
-            remove(reply);
-            reply.completeExceptionally(new CallException(Code.OPERATIONTIMEOUT, call.path()));
-          }
-        });
+    if (now - receivedNanos >= silenceNanos) {
+      pending.forEach(
+          (reply, call) -> {
+            if (now - call.deadlineNanos() >= 0) {
+              remove(reply);
+              reply.completeExceptionally(new CallException(Code.OPERATIONTIMEOUT, call.path()));
+            }
+          });
+    }
     if (!pending.isEmpty()) {
       schedule();
     }

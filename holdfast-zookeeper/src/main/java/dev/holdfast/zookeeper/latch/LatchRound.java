@@ -144,7 +144,10 @@ public record LatchRound(Node node) {
                 Futures.forEach(
                     names.stream().filter(this::isObsolete).toList(),
                     name ->
-                        calls.delete(bucket + "/" + name, Calls.ANY_VERSION, calls.deadline())));
+                        calls.background(
+                            deadlineNanos ->
+                                calls.delete(
+                                    bucket + "/" + name, Calls.ANY_VERSION, deadlineNanos))));
   }
 
   private boolean isObsolete(String tally) {

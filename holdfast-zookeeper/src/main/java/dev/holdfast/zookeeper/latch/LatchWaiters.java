@@ -14,6 +14,7 @@ import dev.holdfast.zookeeper.queue.NodeBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.zookeeper.CreateMode;
@@ -34,6 +35,8 @@ public final class LatchWaiters implements Watcher {
   private final NodeBudget budget;
   private final SessionListener events;
   private final Map<RequestId, Wait> waits = new ConcurrentHashMap<>();
+  // The keys of waits by their marker. A set changes only within compute.
+  private final Map<String, Set<RequestId>> byMarker = new ConcurrentHashMap<>();
 
   /** Creates the waiters of a session. */
   public LatchWaiters(Calls calls, NodeBudget budget, SessionListener events) {
@@ -61,6 +64,13 @@ public final class LatchWaiters implements Watcher {
       return CompletableFuture.failedFuture(budget.exhausted());
     }
     waits.put(id, wait);
+    byMarker.compute(
+        wait.marker(),
+        (marker, known) -> {
+          Set<RequestId> ids = known == null ? ConcurrentHashMap.newKeySet() : known;
+          ids.add(id);
+          return ids;
+        });
     // The watch comes first: once its node exists, a waiter must be notified of the round's end.
     return calls
         .get(wait.marker(), this, deadlineNanos)
@@ -119,6 +129,8 @@ public final class LatchWaiters implements Watcher {
             deleted -> {
               if (waits.remove(id, wait)) {
                 budget.free(id);
+                byMarker.computeIfPresent(
+                    wait.marker(), (marker, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
               }
               return deleted;
             });
@@ -126,20 +138,27 @@ public final class LatchWaiters implements Watcher {
 
   @Override
   public void process(WatchedEvent event) {
-    waits.forEach(
-        (id, wait) -> {
-          if (wait.marker().equals(event.getPath())) {
-            var unused = endOf(wait, event).thenCompose(end -> deliver(id, wait, end));
-          }
-        });
+    if (event.getType() == EventType.None) {
+      return;
+    }
+    calls.eventArrived();
+    for (RequestId id : byMarker.getOrDefault(event.getPath(), Set.of())) {
+      Wait wait = waits.get(id);
+      if (wait != null && wait.marker().equals(event.getPath())) {
+        var unused =
+            calls.background(
+                deadlineNanos ->
+                    endOf(wait, event, deadlineNanos).thenCompose(end -> deliver(id, wait, end)));
+      }
+    }
   }
 
   /** After a disconnect, a deletion can hide the write that preceded it. */
-  private CompletableFuture<LatchEnd> endOf(Wait wait, WatchedEvent event) {
+  private CompletableFuture<LatchEnd> endOf(Wait wait, WatchedEvent event, long deadlineNanos) {
     return event.getType() == EventType.NodeDataChanged
         ? completedFuture(LatchEnd.COUNTED_DOWN)
         : calls
-            .get(wait.state(), calls.deadline())
+            .get(wait.state(), deadlineNanos)
             .thenApply(
                 node ->
                     LatchRound.stateOf(node.map(LatchRound::new)).standingOf(wait.round())

@@ -21,18 +21,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a request's node and finds its position. The steps run one after the other. */
+/**
+ * Creates a request's node and finds its position. Behind another waiter of the session in a long
+ * queue, that is left to the queue's watch. The steps run one after the other.
+ */
 final class Enqueue {
   // Twice a typical name, so that a full queue can still be listed.
   private static final int BYTES_PER_ENTRY = 128;
+  // The permits and the marker.
+  private static final int OTHER_SEMAPHORE_NODES = 2;
 
   private final Calls calls;
+  private final NodeBudget budget;
   private final QueueHistory history;
   private final ResourceId resource;
   private final RequestId id;
@@ -40,16 +47,20 @@ final class Enqueue {
   private final String data;
   private final String parent;
   private final String prefix;
+  private final boolean lists;
   private final long deadlineNanos;
 
   Enqueue(
       Calls calls,
+      NodeBudget budget,
       QueueHistory history,
       ResourceId resource,
       RequestId id,
       EntryText text,
+      boolean lists,
       long deadlineNanos) {
     this.calls = calls;
+    this.budget = budget;
     this.history = history;
     this.resource = resource;
     this.id = id;
@@ -57,17 +68,21 @@ final class Enqueue {
     this.data = text.format();
     this.parent = calls.paths().of(resource);
     this.prefix = parent + "/" + EntryName.prefix(calls.session(), text.units(), id);
+    // Curator's layout needs the listing to detect an overflow.
+    this.lists = lists || calls.paths().curator();
     this.deadlineNanos = deadlineNanos;
-  }
-
-  String prefix() {
-    return prefix;
   }
 
   /** Creates the node. If others are expected in the queue, the listing is pipelined behind it. */
   CompletableFuture<Position> create() {
+    if (!budget.reserve(id, prefix)) {
+      return CompletableFuture.failedFuture(budget.exhausted());
+    }
     if (resource.kind() == ResourceKind.SEMAPHORE) {
       return createPermit();
+    }
+    if (!lists) {
+      return createAndCount(null);
     }
     // Curator's users own the parent's data.
     if (calls.paths().curator() || history.wasContended(resource)) {
@@ -81,7 +96,25 @@ final class Enqueue {
   CompletableFuture<Position> adopt(String path) {
     return calls
         .get(path, deadlineNanos)
-        .thenCompose(node -> node.isPresent() ? locate(node.get(), reader().list()) : create());
+        .thenCompose(node -> node.isPresent() ? locate(node.get()) : create());
+  }
+
+  private CompletableFuture<Position> locate(Node own) {
+    return lists
+        ? locate(own, reader().list())
+        : calls
+            .countChildren(parent, deadlineNanos)
+            .thenCombine(reader().capacity(), (children, queue) -> unlisted(own, children, queue));
+  }
+
+  private Position unlisted(Node own, int children, QueueSnapshot unread) {
+    boolean semaphore = resource.kind() == ResourceKind.SEMAPHORE;
+    checkLimits(own, semaphore ? children - OTHER_SEMAPHORE_NODES : children);
+    return new Position(Optional.of(entry(own)), unread);
+  }
+
+  private QueueEntry entry(Node own) {
+    return new QueueEntry(id, own.path(), calls.session(), own.stat().getCzxid(), 0, text);
   }
 
   /**
@@ -95,9 +128,12 @@ final class Enqueue {
               Node node = created(result);
               int children = result.lastStat().getNumChildren();
               checkLimits(node, children);
-              return children > 1
-                  ? locate(node, reader().list())
-                  : onlyChild(node, last != null && last.isFollowedBy(node));
+              if (children == 1) {
+                return onlyChild(node, last != null && last.isFollowedBy(node));
+              }
+              return lists
+                  ? locate(node)
+                  : reader().capacity().thenApply(queue -> unlisted(node, children, queue));
             });
   }
 
@@ -112,16 +148,13 @@ final class Enqueue {
               }
               Node node = created.get();
               checkLimits(node, 1);
-              return last.isFollowedBy(node)
-                  ? onlyChild(node, true)
-                  : locate(node, reader().list());
+              return last.isFollowedBy(node) ? onlyChild(node, true) : locate(node);
             });
   }
 
   private CompletableFuture<Position> onlyChild(Node node, boolean repeated) {
-    long czxid = node.stat().getCzxid();
-    history.created(resource, new OnlyChild(node.path(), czxid, repeated));
-    QueueEntry own = new QueueEntry(id, node.path(), calls.session(), czxid, 0, text);
+    QueueEntry own = entry(node);
+    history.created(resource, new OnlyChild(node.path(), own.sequence(), repeated));
     return completedFuture(
         new Position(Optional.of(own), QueueSnapshot.of(resource, Optional.empty(), List.of(own))));
   }
@@ -143,11 +176,21 @@ final class Enqueue {
     Op isSet = Op.check(calls.paths().permits(resource), Calls.ANY_VERSION);
     CompletableFuture<WriteResult> written =
         calls.multi(List.of(creation(), isSet, Calls.touch(parent)), deadlineNanos);
-    CompletableFuture<QueueListing> listing = reader().list();
+    Function<WriteResult, CompletableFuture<Position>> position;
+    if (lists) {
+      CompletableFuture<QueueListing> listing = reader().list();
+      position = result -> locate(created(result), listing);
+    } else {
+      CompletableFuture<QueueSnapshot> capacity = reader().capacity();
+      position =
+          result ->
+              capacity.thenApply(
+                  queue -> unlisted(created(result), result.lastStat().getNumChildren(), queue));
+    }
     return written.thenCompose(
         result ->
             result.ok()
-                ? locate(created(result), listing)
+                ? position.apply(result)
                 : completedFuture(
                     new Position(
                         Optional.empty(), QueueSnapshot.unread(resource, Optional.empty()))));
@@ -176,8 +219,11 @@ final class Enqueue {
           "its leader epoch %s does not fit into a fencing token (at most %s); use another ensemble"
               .formatted(zxid >>> 32, Token.SEQUENCE_MAX >>> 32));
     }
-    if (children > calls.options().maxBuffer() / BYTES_PER_ENTRY) {
-      throw calls.tooManyChildren(parent, children);
+    int waitersMax = calls.options().maxBuffer() / BYTES_PER_ENTRY;
+    if (children - 1 > waitersMax) {
+      throw CallException.refused(
+          "%s is full: with a jute.maxbuffer of %s bytes it has room for one holder and %s waiters; reduce the waiters, or raise the limit on all servers and here"
+              .formatted(parent, calls.options().maxBuffer(), waitersMax));
     }
   }
 

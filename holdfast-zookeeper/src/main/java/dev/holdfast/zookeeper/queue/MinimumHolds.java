@@ -138,7 +138,10 @@ public final class MinimumHolds {
                       cleanups.remove(id);
                       if (calls.clock().hasPassed(end)) {
                         var unused =
-                            new QueueReader(calls, resource, calls.deadline()).deleteExpiredHolds();
+                            calls.background(
+                                deadlineNanos ->
+                                    new QueueReader(calls, resource, deadlineNanos)
+                                        .deleteExpiredHolds());
                       } else {
                         cleanUpAt(resource, id, end);
                       }

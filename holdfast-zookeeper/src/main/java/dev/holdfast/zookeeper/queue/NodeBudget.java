@@ -6,6 +6,7 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -19,21 +20,23 @@ public final class NodeBudget {
   private static final int OVERHEAD_BYTES = 16;
 
   private final ZooKeeperOptions options;
-  private final Map<RequestId, Integer> sizes = new ConcurrentHashMap<>();
+  private final Map<RequestId, String> paths = new ConcurrentHashMap<>();
   private final AtomicLong total = new AtomicLong();
 
   NodeBudget(ZooKeeperOptions options) {
     this.options = options;
   }
 
-  boolean contains(RequestId id) {
-    return sizes.containsKey(id);
+  /** The path, or its prefix, under which a request last tried to create its node. */
+  Optional<String> path(RequestId id) {
+    return Optional.ofNullable(paths.get(id));
   }
 
-  /** Registers a new request; false if the session has too many. */
+  /** Registers a request that has no node yet; false if the session has too many. */
   public boolean reserve(RequestId id, String path) {
-    int bytes = (options.chroot() + path).getBytes(UTF_8).length + OVERHEAD_BYTES;
-    sizes.put(id, bytes);
+    free(id);
+    int bytes = bytes(path);
+    paths.put(id, path);
     // A tenth is left for the session's own nodes and the transaction's header.
     if (total.addAndGet(bytes) > options.maxBuffer() * 9L / 10) {
       free(id);
@@ -44,16 +47,20 @@ public final class NodeBudget {
 
   /** Unregisters a request that has no node. */
   public void free(RequestId id) {
-    Integer bytes = sizes.remove(id);
-    if (bytes != null) {
-      total.addAndGet(-bytes);
+    String path = paths.remove(id);
+    if (path != null) {
+      total.addAndGet(-bytes(path));
     }
+  }
+
+  private int bytes(String path) {
+    return (options.chroot() + path).getBytes(UTF_8).length + OVERHEAD_BYTES;
   }
 
   /** The refusal of a request that does not fit. */
   public CallException exhausted() {
     return CallException.refused(
         "this client holds or awaits %s locks and latches, as many as one session can with a jute.maxbuffer of %s bytes; use more clients, or raise the limit on all servers and here"
-            .formatted(sizes.size(), options.maxBuffer()));
+            .formatted(paths.size(), options.maxBuffer()));
   }
 }

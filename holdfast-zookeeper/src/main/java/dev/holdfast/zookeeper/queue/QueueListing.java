@@ -116,7 +116,7 @@ record QueueListing(
         : text;
   }
 
-  private static QueueEntry entry(EntryName name, String path, @Nullable Node node) {
+  static QueueEntry entry(EntryName name, String path, @Nullable Node node) {
     if (node == null) {
       return QueueEntry.unloaded(name.id(), path, name.session(), name.units());
     }

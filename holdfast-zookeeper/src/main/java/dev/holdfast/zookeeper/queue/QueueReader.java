@@ -56,6 +56,15 @@ public final class QueueReader {
             .thenApply(names -> QueueListing.of(resource, parent, names, Optional.empty()));
   }
 
+  /** Reads only a semaphore's permits. */
+  CompletableFuture<QueueSnapshot> capacity() {
+    return resource.kind() == ResourceKind.SEMAPHORE
+        ? calls
+            .get(calls.paths().permits(resource), deadlineNanos)
+            .thenApply(node -> QueueSnapshot.unread(resource, node.map(QueueListing::permitsOf)))
+        : completedFuture(QueueSnapshot.unread(resource, Optional.empty()));
+  }
+
   /** Deletes the minimum holds that have ended. */
   public CompletableFuture<Void> deleteExpiredHolds() {
     return list().thenCompose(listing -> resolve(listing, Map.of(), null)).thenAccept(queue -> {});

@@ -14,7 +14,6 @@ import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.WriteResult;
-import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.zookeeper.Op;
 
 /**
  * One session's queue entries, as ephemeral sequential nodes. Thread-safe.
@@ -37,6 +37,8 @@ public final class ZooKeeperEntries implements EntryStore {
   private final QueueHistory history = new QueueHistory();
   // Requests that had to wait, or still may, and whose nodes are unchanged. Only a hint.
   private final Set<RequestId> signalling = ConcurrentHashMap.newKeySet();
+  // Holders whose notification is not sent yet.
+  private final Set<RequestId> notifying = ConcurrentHashMap.newKeySet();
 
   /** Creates the entry store of a session. */
   public ZooKeeperEntries(Calls calls) {
@@ -64,25 +66,21 @@ public final class ZooKeeperEntries implements EntryStore {
   public CompletableFuture<Position> enqueue(
       ResourceId resource, EntryText text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
-    Enqueue enqueue = new Enqueue(calls, history, resource, id, text, deadlineNanos);
-    CompletableFuture<Position> position;
-    if (budget.contains(id)) {
-      position =
-          findOwn(resource, id, deadlineNanos)
-              .thenCompose(path -> path.map(enqueue::adopt).orElseGet(enqueue::create));
-    } else if (budget.reserve(id, enqueue.prefix())) {
+    if (budget.path(id).isEmpty()) {
       signalling.add(id);
-      position = enqueue.create();
-    } else {
-      return failedFuture(budget.exhausted());
     }
+    boolean lists = condition != ALWAYS || !watches.isLong(resource);
+    Enqueue enqueue = new Enqueue(calls, budget, history, resource, id, text, lists, deadlineNanos);
+    CompletableFuture<Position> position =
+        findOwn(id, deadlineNanos)
+            .thenCompose(path -> path.map(enqueue::adopt).orElseGet(enqueue::create));
     // A refusal promises that nothing is left behind.
     return position
         .thenApply(found -> noteContention(resource, id, found))
         .exceptionallyCompose(
             failure ->
                 calls.translate(failure, "") instanceof StoreRefusedException
-                    ? discard(resource, id).thenCompose(deleted -> failedFuture(failure))
+                    ? discard(id).thenCompose(deleted -> failedFuture(failure))
                     : failedFuture(failure));
   }
 
@@ -94,27 +92,39 @@ public final class ZooKeeperEntries implements EntryStore {
     return position;
   }
 
-  /** Searches this session's own nodes, which works even if the queue cannot be listed. */
-  private CompletableFuture<Optional<String>> findOwn(
+  /**
+   * Searches for the node of an earlier attempt. The server filters the session's nodes, so the
+   * reply is small, and the search works even if the queue cannot be listed.
+   */
+  private CompletableFuture<Optional<String>> findOwn(RequestId id, long deadlineNanos) {
+    String prefix = budget.path(id).orElse(null);
+    return prefix == null
+        ? completedFuture(Optional.empty())
+        : calls
+            .synced(deadlineNanos, () -> calls.findEphemeral(prefix, deadlineNanos))
+            .thenApply(found -> found.map(name -> NodePaths.parent(prefix) + "/" + name));
+  }
+
+  @Override
+  public CompletableFuture<ReleaseAnswer> findAndDelete(
       ResourceId resource, RequestId id, long deadlineNanos) {
-    return calls
-        .synced(deadlineNanos, () -> calls.ephemerals(deadlineNanos))
-        .thenApply(
-            paths ->
-                paths.stream()
-                    .flatMap(path -> EntryName.parse(NodePaths.name(path)).stream())
-                    .filter(name -> name.id().equals(id))
-                    .findFirst()
-                    .map(name -> calls.paths().of(resource) + "/" + name.name()));
+    if (budget.path(id).isEmpty()) {
+      return EntryStore.super.findAndDelete(resource, id, deadlineNanos);
+    }
+    return discard(id)
+        .thenCompose(
+            deleted ->
+                isHeld(calls, resource, deadlineNanos)
+                    .thenApply(
+                        held ->
+                            new ReleaseAnswer(
+                                deleted ? Outcome.RELEASED : Outcome.NOT_HOLDING, held)));
   }
 
   /** Deletes the node of a request that failed for good; false if it has none. */
-  public CompletableFuture<Boolean> discard(ResourceId resource, RequestId id) {
-    if (!budget.contains(id)) {
-      return completedFuture(false);
-    }
+  public CompletableFuture<Boolean> discard(RequestId id) {
     long deadlineNanos = deadline();
-    return findOwn(resource, id, deadlineNanos)
+    return findOwn(id, deadlineNanos)
         .thenCompose(
             path ->
                 path.isPresent()
@@ -145,6 +155,20 @@ public final class ZooKeeperEntries implements EntryStore {
     return calls
         .synced(deadlineNanos, reader::list)
         .thenCompose(listing -> reader.resolve(listing, Map.of(), id));
+  }
+
+  @Override
+  public CompletableFuture<Position> refresh(
+      ResourceId resource, QueueEntry entry, long deadlineNanos) {
+    if (!watches.isLong(resource)) {
+      return EntryStore.super.refresh(resource, entry, deadlineNanos);
+    }
+    // After a reconnect every waiter is refreshed, so a long queue is left to its watch.
+    return calls
+        .get(entry.key(), deadlineNanos)
+        .thenCombine(
+            new QueueReader(calls, resource, deadlineNanos).capacity(),
+            (node, queue) -> new Position(node.map(found -> entry), queue));
   }
 
   @Override
@@ -230,16 +254,17 @@ public final class ZooKeeperEntries implements EntryStore {
 
   @Override
   public void notifyHolder(ResourceId resource, QueueEntry holder) {
-    if (holder.owner() != 0) {
-      // The waiter's next poll repeats a notification that fails.
+    if (holder.owner() != 0 && notifying.add(holder.id())) {
+      Op write =
+          Calls.set(
+              calls.paths().contention(holder.session()), holder.id().value(), Calls.ANY_VERSION);
+      // The next poll repeats a notification that fails.
       var unused =
-          calls.multi(
-              List.of(
-                  Calls.set(
-                      calls.paths().contention(holder.session()),
-                      holder.id().value(),
-                      Calls.ANY_VERSION)),
-              deadline());
+          calls.background(
+              deadlineNanos -> {
+                notifying.remove(holder.id());
+                return calls.multi(List.of(write), deadlineNanos);
+              });
     }
   }
 

@@ -168,7 +168,7 @@ public final class ZooKeeperSession extends OrderedSession {
             failure ->
                 CallException.isRefusal(failure)
                     ? entries
-                        .discard(resource, id)
+                        .discard(id)
                         .thenCompose(
                             deleted ->
                                 deleted ? completedFuture(released(true)) : failedFuture(failure))

@@ -1,0 +1,70 @@
+package dev.holdfast.store.ordered;
+
+import dev.holdfast.store.support.Futures;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one read per key in flight. Callers that arrive meanwhile share the next one, so every
+ * caller gets a read that was sent after its call, and observes its own earlier writes. They also
+ * share a failure of the read in flight, which keeps their wait within about one timeout.
+ *
+ * <p>Thread-safe. The monitor guards the map, and is not held while calling out.
+ *
+ * @param <K> what is read
+ * @param <V> the result, which must be immutable
+ */
+public final class SharedReads<K, V> {
+  // A key is present while its read is in flight. The value is the next read, if anybody awaits it.
+  private final Map<K, @Nullable CompletableFuture<V>> running = new HashMap<>();
+
+  /** Starts without reads. */
+  public SharedReads() {}
+
+  /** Reads a key. All callers must pass equivalent reads, which compute their own deadlines. */
+  public CompletableFuture<V> read(K key, Supplier<CompletableFuture<V>> read) {
+    synchronized (this) {
+      if (running.containsKey(key)) {
+        return running.computeIfAbsent(key, same -> new CompletableFuture<>()).copy();
+      }
+      running.put(key, null);
+    }
+    CompletableFuture<V> result = new CompletableFuture<>();
+    start(key, read, result);
+    return result;
+  }
+
+  private void start(K key, Supplier<CompletableFuture<V>> read, CompletableFuture<V> result) {
+    CompletableFuture<V> sent = new CompletableFuture<>();
+    Futures.pass(read, sent);
+    var unused =
+        sent.whenComplete(
+            (value, failure) -> {
+              if (failure != null) {
+                CompletableFuture<V> next = takeNext(key, false);
+                result.completeExceptionally(failure);
+                if (next != null) {
+                  next.completeExceptionally(failure);
+                }
+                return;
+              }
+              // First, so that callers who read again share the next read.
+              result.complete(value);
+              CompletableFuture<V> next = takeNext(key, true);
+              if (next != null) {
+                start(key, read, next);
+              }
+            });
+  }
+
+  private synchronized @Nullable CompletableFuture<V> takeNext(K key, boolean continues) {
+    CompletableFuture<V> next = running.remove(key);
+    if (next != null && continues) {
+      running.put(key, null);
+    }
+    return next;
+  }
+}

@@ -1,0 +1,183 @@
+package dev.holdfast.zookeeper.queue;
+
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.layout.EntryName;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The listing of a long queue, kept up to date by probing a few nodes instead of listing it again.
+ *
+ * <p>New entries join at the tail, so those that were listed and are not known to be deleted
+ * include all that are ahead of a listed waiter. A waiter that holds among them holds in the queue,
+ * with two exceptions that each probe rules out: a deleted holder has left a minimum hold, or the
+ * permits have changed.
+ *
+ * <p>Confined to the serial of {@link QueueWatches}.
+ */
+final class CachedListing {
+  private static final int REACH_MIN = 1;
+  // Beyond this many departures that no watch has reported, listing is faster.
+  private static final int REACH_MAX = 128;
+  private static final int CHANGES_MAX = 128;
+  private static final int OP_OVERHEAD_BYTES = 20;
+
+  private final QueueListing listing;
+  private final Optional<PermitsText> permits;
+  // The remaining entries by their index in the listing, and the other way round.
+  private final NavigableMap<Integer, String> paths = new TreeMap<>();
+  private final Map<String, Integer> indexes = new HashMap<>();
+  // Entries that may have been deleted since their last probe.
+  private final Set<String> changed = new LinkedHashSet<>();
+  // How many unwatched entries to probe at the head, and ahead of a changed entry.
+  private int reach = REACH_MIN;
+
+  /**
+   * The nodes that one request checks.
+   *
+   * @param entries the entries
+   * @param reported how many of them, from the first on, a watch has reported
+   */
+  record Probe(List<String> entries, int reported) {
+    /** The entries and their minimum holds. */
+    List<String> nodes() {
+      List<String> nodes = new ArrayList<>(entries);
+      entries.forEach(path -> nodes.add(EntryName.holdPath(path)));
+      return nodes;
+    }
+  }
+
+  private CachedListing(QueueListing listing) {
+    this.listing = listing;
+    this.permits = listing.permits().map(QueueListing::permitsOf);
+    for (int i = 0; i < listing.names().size(); i++) {
+      EntryName name = listing.names().get(i);
+      if (!name.isHold()) {
+        String path = listing.path(name);
+        paths.put(i, path);
+        indexes.put(path, i);
+      }
+    }
+  }
+
+  /** Empty if the names do not determine the queue. */
+  static Optional<CachedListing> of(QueueListing listing) {
+    boolean unset =
+        listing.resource().kind() == ResourceKind.SEMAPHORE && listing.permits().isEmpty();
+    return unset
+            || listing.overflowed()
+            || listing.names().stream().anyMatch(listing::isDetachedHold)
+        ? Optional.empty()
+        : Optional.of(new CachedListing(listing));
+  }
+
+  /** Whether probes can find out when a waiter holds, at less cost than a listing. */
+  boolean covers(QueueEntry waiter) {
+    return reach <= REACH_MAX && indexes.containsKey(waiter.key());
+  }
+
+  void mayBeDeleted(String path) {
+    if (indexes.containsKey(path)) {
+      changed.add(path);
+    }
+  }
+
+  /** Chooses what to check next, so that the request stays well below {@code maxBytes}. */
+  Probe nextProbe(Predicate<String> watched, int maxBytes) {
+    Set<String> entries = new LinkedHashSet<>();
+    changed.stream().limit(CHANGES_MAX).forEach(entries::add);
+    int reported = entries.size();
+    int last = entries.stream().mapToInt(path -> indexes.getOrDefault(path, 0)).max().orElse(0);
+    for (Collection<String> run :
+        List.of(paths.values(), paths.headMap(last, false).descendingMap().values())) {
+      int left = reach;
+      for (String path : run) {
+        if (!watched.test(path) && entries.add(path) && --left == 0) {
+          break;
+        }
+      }
+    }
+    if (entries.isEmpty()) {
+      entries.add(paths.firstEntry().getValue());
+    }
+    List<String> fitting = new ArrayList<>();
+    long bytes = 0;
+    for (String path : entries) {
+      bytes += 2L * (path.length() + OP_OVERHEAD_BYTES);
+      if (bytes > maxBytes && !fitting.isEmpty()) {
+        break;
+      }
+      fitting.add(path);
+      changed.remove(path);
+    }
+    return new Probe(fitting, Math.min(reported, fitting.size()));
+  }
+
+  /** Removes the entries that a probe did not find; false if the queue must be listed again. */
+  boolean apply(Probe probe, Calls.Children found) {
+    if (!writeOf(found.node()).equals(writeOf(listing.permits()))) {
+      return false;
+    }
+    Set<String> existing = new HashSet<>(found.names());
+    int unreported = 0;
+    for (int i = 0; i < probe.entries().size(); i++) {
+      String path = probe.entries().get(i);
+      if (!existing.contains(path)) {
+        if (existing.contains(EntryName.holdPath(path))) {
+          return false;
+        }
+        paths.remove(indexes.remove(path));
+        changed.remove(path);
+        unreported += i < probe.reported() ? 0 : 1;
+      }
+    }
+    reach = Math.max(REACH_MIN, 2 * unreported);
+    return true;
+  }
+
+  private static Optional<Long> writeOf(Optional<Node> node) {
+    return node.map(read -> read.stat().getMzxid());
+  }
+
+  /** Whether another probe is likely to find more deletions. */
+  boolean isBehind() {
+    return reach > REACH_MIN || !changed.isEmpty();
+  }
+
+  /**
+   * The head of the queue. That of a lock includes a waiter, whose blocker may be anywhere.
+   *
+   * @param known nodes that were read before the last probe
+   */
+  QueueSnapshot snapshot(Map<String, Node> known, Predicate<QueueEntry> isOwn) {
+    QueueSnapshot head = QueueSnapshot.front(listing.resource(), permits, entries(known));
+    boolean suffices = permits.isPresent() || head.waiters().stream().anyMatch(isOwn);
+    return (suffices ? head : QueueSnapshot.of(listing.resource(), permits, entries(known)))
+        .asPartial();
+  }
+
+  private Iterable<QueueEntry> entries(Map<String, Node> known) {
+    return () ->
+        paths.entrySet().stream()
+            .map(
+                at ->
+                    QueueListing.entry(
+                        listing.names().get(at.getKey()), at.getValue(), known.get(at.getValue())))
+            .iterator();
+  }
+}

@@ -1,0 +1,423 @@
+package dev.holdfast.zookeeper.queue;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.store.ordered.CallLimiter;
+import dev.holdfast.store.ordered.EntryStore.Observer;
+import dev.holdfast.store.ordered.QueueEntry;
+import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.Node;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.Watcher.Event.EventType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Watches the nodes that block a session's waiters in one queue. Grants are FIFO, so only the
+ * oldest waiter needs watches. When one fires, a short queue is listed again, and a long one is
+ * probed: see {@link CachedListing}.
+ *
+ * <p>Confined to the serial of {@link QueueWatches}, and discarded with the last waiter.
+ */
+final class QueueWatch {
+  private static final int SHORT_QUEUE_MAX = 32;
+  private static final long RETRY_NANOS = Duration.ofMillis(200).toNanos();
+  // Polls within this time after a listing share it.
+  private static final long POLL_GAP_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private record Listed(QueueListing listing, QueueSnapshot queue) {}
+
+  private final Calls calls;
+  private final Serial serial;
+  private final CallLimiter longListings;
+  private final Watcher watcher;
+  private final ResourceId resource;
+  private final Observer observer;
+  private final Map<RequestId, QueueEntry> waiters = new HashMap<>();
+  private final NavigableMap<Long, QueueEntry> bySequence = new TreeMap<>();
+  // The reads that have set a watch. Each result is current until that watch fires.
+  private final Map<String, CompletableFuture<Optional<Node>>> armed = new HashMap<>();
+  private @Nullable CachedListing cache;
+  private @Nullable ReleaseSignal signal;
+  // The waiter whose blockers are watched.
+  private @Nullable QueueEntry followed;
+  private long listedNanos;
+  private boolean reading;
+  private boolean outdated;
+  private boolean listingDue;
+  private Scheduler.Timer holdTimer = () -> {};
+  private Scheduler.Timer retryTimer = () -> {};
+
+  // Read by any thread. A stale value only changes the cost of a call.
+  private volatile boolean isLong;
+  private volatile boolean ended;
+
+  QueueWatch(
+      Calls calls,
+      Serial serial,
+      CallLimiter longListings,
+      Watcher watcher,
+      ResourceId resource,
+      Observer observer) {
+    this.calls = calls;
+    this.serial = serial;
+    this.longListings = longListings;
+    this.watcher = watcher;
+    this.resource = resource;
+    this.observer = observer;
+    this.listedNanos = now() - POLL_GAP_NANOS;
+  }
+
+  boolean isLong() {
+    return isLong;
+  }
+
+  /** Adds a waiter, or takes note of its poll. */
+  void add(QueueEntry waiter, QueueSnapshot seen) {
+    QueueEntry before = waiters.put(waiter.id(), waiter);
+    if (before != null) {
+      bySequence.remove(before.sequence());
+    }
+    bySequence.put(waiter.sequence(), waiter);
+    if (!seen.isUnread()) {
+      measure(seen);
+      follow(seen, true, !seen.partial());
+    } else if (before != null && now() - listedNanos >= POLL_GAP_NANOS) {
+      listedNanos = now();
+      relist();
+    } else if (followed == null || waiter.sequence() < followed.sequence()) {
+      update();
+    }
+  }
+
+  /** Returns whether that was the last waiter. */
+  boolean remove(QueueEntry waiter) {
+    QueueEntry known = waiters.remove(waiter.id());
+    if (known != null) {
+      bySequence.remove(known.sequence());
+    }
+    if (signal != null && signal.waiter().id().equals(waiter.id())) {
+      cancelSignal();
+    }
+    if (waiters.isEmpty()) {
+      ended = true;
+      holdTimer.cancel();
+      retryTimer.cancel();
+    } else if (followed == null || waiter.sequence() <= followed.sequence()) {
+      update();
+    }
+    return ended;
+  }
+
+  void changed(String path, EventType type) {
+    ReleaseSignal expected = signal;
+    if (type == EventType.NodeCreated && expected != null && expected.marker().equals(path)) {
+      signal = null;
+      armed.remove(expected.predecessor());
+      mayBeDeleted(expected.predecessor());
+      // Not current: the signal does not show that the waiter's own node still exists.
+      observer.onQueue(expected.queue(), false);
+    } else if (armed.remove(path) != null) {
+      mayBeDeleted(path);
+      update();
+    }
+  }
+
+  private void mayBeDeleted(String path) {
+    if (cache != null) {
+      cache.mayBeDeleted(path);
+    }
+  }
+
+  private void measure(QueueSnapshot queue) {
+
+    isLong = queue.holders().size() + queue.waiters().size() > SHORT_QUEUE_MAX;
+  }
+
+  /**
+   * Reports a queue and watches its blockers. If it is outdated, setting the watches shows that.
+   *
+   * @param ordered whether no entry is omitted between those that it has
+   */
+  private void follow(QueueSnapshot queue, boolean current, boolean ordered) {
+    observer.onQueue(queue, current);
+    followed = null;
+    int index = 0;
+    while (index < queue.waiters().size() && !isOwn(queue.waiters().get(index))) {
+      index++;
+    }
+    if (index < queue.waiters().size()) {
+      QueueEntry listed = queue.waiters().get(index);
+      QueueEntry own = waiters.getOrDefault(listed.id(), listed);
+      followed = own;
+      // Only a request that had to wait signals its release.
+      if (index > 0 && ordered && own.isSame(listed)) {
+        awaitSignal(queue.waiters().get(index - 1), own);
+      }
+    } else if (!current && queue.permits().isPresent() && !queue.waiters().isEmpty()) {
+      // Beyond the head of a semaphore's queue. All its waiters have the same blockers.
+      followed = bySequence.firstEntry().getValue();
+      index = 0;
+    } else {
+      return;
+    }
+    blockers(queue, index).forEach(entry -> arm(entry.key(), node -> matches(entry, node)));
+    queue
+        .permits()
+        .ifPresent(
+            permits ->
+                arm(
+                    calls.paths().permits(resource),
+                    node -> QueueListing.permitsOf(node).equals(permits)));
+    awaitHolds(queue);
+  }
+
+  private boolean isOwn(QueueEntry entry) {
+    return waiters.containsKey(entry.id());
+  }
+
+  /**
+   * The entries of which one must change before a waiter can hold: a writer's predecessor, or the
+   * last writer ahead of a reader. Permits can come from any holder, or from the first waiter
+   * giving up.
+   */
+  private List<QueueEntry> blockers(QueueSnapshot queue, int index) {
+    List<QueueEntry> ahead = new ArrayList<>(queue.holders());
+    ahead.addAll(queue.waiters().subList(0, index));
+    boolean exclusive = QueueReader.isExclusive(resource, queue.waiters().get(index));
+    for (int i = ahead.size() - 1; i >= 0; i--) {
+      if (exclusive || QueueReader.isExclusive(resource, ahead.get(i))) {
+        // Next in line, it must see the lease times of all holders.
+        return index == 0 ? ahead : List.of(ahead.get(i));
+      }
+    }
+    ahead.add(queue.waiters().get(index));
+    return ahead.subList(0, queue.holders().size() + 1);
+  }
+
+  private void awaitSignal(QueueEntry predecessor, QueueEntry waiter) {
+    ReleaseSignal next = new ReleaseSignal(predecessor.key(), waiter);
+    if (!calls.paths().curator()
+        && QueueReader.isExclusive(resource, predecessor)
+        && QueueReader.isExclusive(resource, waiter)
+        && !next.equals(signal)) {
+      cancelSignal();
+      signal = next;
+      calls.watchCreation(next.marker(), watcher);
+    }
+  }
+
+  private void cancelSignal() {
+    if (signal != null) {
+      calls.unwatchCreation(signal.marker());
+      signal = null;
+    }
+  }
+
+  private void awaitHolds(QueueSnapshot queue) {
+    long end = Long.MAX_VALUE;
+    for (QueueEntry holder : queue.holders()) {
+      if (holder.owner() == 0) {
+        end = Math.min(end, MinimumHolds.end(holder.text()));
+      }
+    }
+    if (end != Long.MAX_VALUE) {
+      holdTimer.cancel();
+      holdTimer = later(this::relist, calls.clock().nanosUntil(end));
+    }
+  }
+
+  /** Whether a node's data adds nothing to what the queue was derived from. */
+  private boolean matches(QueueEntry entry, Node node) {
+    return entry.isLoaded()
+        ? entry.version() == node.version()
+        : node.version() == 0 && resource.kind() == ResourceKind.LOCK;
+  }
+
+  private void arm(String path, Predicate<Node> expected) {
+    CompletableFuture<Optional<Node>> pending = armed.get(path);
+    CompletableFuture<Optional<Node>> read =
+        pending != null
+            ? pending
+            : calls.background(
+                deadlineNanos ->
+                    ended
+                        ? completedFuture(Optional.empty())
+                        : calls.get(path, watcher, deadlineNanos));
+    armed.put(path, read);
+    var unused =
+        read.whenComplete(
+            (node, failure) ->
+                serial.run(
+                    () -> {
+                      if (failure != null) {
+                        armed.remove(path, read);
+                        retry();
+                      } else if (node.isEmpty()) {
+                        armed.remove(path, read);
+                        mayBeDeleted(path);
+                        update();
+                      } else if (!expected.test(node.get())) {
+                        update();
+                      }
+                    }));
+  }
+
+  private void relist() {
+    listingDue = true;
+    update();
+  }
+
+  /** Reads the queue, after the read in flight if there is one. */
+  private void update() {
+    outdated = reading;
+    if (reading || ended) {
+      return;
+    }
+    reading = true;
+    Map<String, Node> known = new HashMap<>();
+    armed.forEach(
+        (path, read) ->
+            read.exceptionally(failure -> Optional.empty())
+                .getNow(Optional.empty())
+                .ifPresent(node -> known.put(path, node)));
+    // For a lock's only waiter, one listing is faster than catching up with the queue.
+    boolean recurs = waiters.size() > 1 || resource.kind() == ResourceKind.SEMAPHORE;
+    if (cache != null
+        && !listingDue
+        && recurs
+        && cache.covers(bySequence.firstEntry().getValue())) {
+      probe(cache, known);
+    } else {
+      list(known);
+    }
+  }
+
+  private void probe(CachedListing cached, Map<String, Node> known) {
+    CachedListing.Probe probe =
+        cached.nextProbe(armed::containsKey, calls.options().maxBuffer() / 4);
+    Optional<String> permits =
+        resource.kind() == ResourceKind.SEMAPHORE
+            ? Optional.of(calls.paths().permits(resource))
+            : Optional.empty();
+    var unused =
+        calls
+            .background(deadlineNanos -> calls.existing(probe.nodes(), permits, deadlineNanos))
+            .whenComplete(
+                (found, failure) -> serial.run(() -> probed(cached, probe, found, known)));
+  }
+
+  private void probed(
+      CachedListing cached,
+      CachedListing.Probe probe,
+      Calls.@Nullable Children found,
+      Map<String, Node> known) {
+    reading = false;
+    if (found == null) {
+      probe.entries().forEach(cached::mayBeDeleted);
+      retry();
+    } else if (!cached.apply(probe, found)) {
+      relist();
+    } else if (!ended) {
+      boolean again = outdated || cached.isBehind();
+      if (cached.covers(bySequence.firstEntry().getValue())) {
+        follow(cached.snapshot(known, this::isOwn), false, true);
+      } else {
+        again = true;
+      }
+      if (again) {
+        update();
+      }
+    }
+  }
+
+  private void list(Map<String, Node> known) {
+    listingDue = false;
+    cache = null;
+    List<QueueEntry> expected = List.copyOf(bySequence.values());
+    // On a slow link, a long listing may need more than the timeout of a request.
+    long patienceNanos = calls.handle().sessionTimeout().toNanos();
+    CompletableFuture<Optional<Listed>> read =
+        isLong
+            ? longListings.submit(() -> read(known, calls.deadline() + patienceNanos))
+            : calls.background(deadlineNanos -> read(known, deadlineNanos));
+    var unused =
+        read.exceptionally(failure -> Optional.empty())
+            .thenAccept(result -> serial.run(() -> listed(result, expected)));
+  }
+
+  /** Runs on any thread. */
+  private CompletableFuture<Optional<Listed>> read(Map<String, Node> known, long deadlineNanos) {
+    if (ended) {
+      return completedFuture(Optional.empty());
+    }
+    QueueReader reader = new QueueReader(calls, resource, deadlineNanos);
+    return reader
+        .list()
+        .thenCompose(
+            names ->
+                reader
+                    .resolve(names, known, null)
+                    .thenApply(queue -> Optional.of(new Listed(names, queue))));
+  }
+
+  private void listed(Optional<Listed> result, List<QueueEntry> expected) {
+    reading = false;
+    if (result.isEmpty() || ended) {
+      retry();
+      return;
+    }
+    QueueSnapshot queue = result.get().queue();
+    listedNanos = now();
+    measure(queue);
+    cache = isLong ? CachedListing.of(result.get().listing()).orElse(null) : null;
+    follow(queue, true, !queue.partial());
+    Set<String> viable = new HashSet<>();
+    queue.holders().forEach(entry -> viable.add(entry.key()));
+    for (QueueEntry entry : queue.waiters()) {
+      if (!queue.isUnsatisfiable(entry.units())) {
+        viable.add(entry.key());
+      }
+    }
+    for (QueueEntry waiter : expected) {
+      if (!viable.contains(waiter.key())) {
+        observer.onDeleted(waiter, queue);
+      }
+    }
+    if (outdated) {
+      update();
+    }
+  }
+
+  private void retry() {
+    retryTimer.cancel();
+    if (!ended) {
+      retryTimer = later(this::update, RETRY_NANOS);
+    }
+  }
+
+  private Scheduler.Timer later(Runnable task, long nanos) {
+    return calls.context().scheduler().schedule(() -> serial.run(task), nanos);
+  }
+
+  private long now() {
+    return calls.context().time().nanos();
+  }
+}

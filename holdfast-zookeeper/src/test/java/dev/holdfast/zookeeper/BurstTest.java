@@ -1,0 +1,104 @@
+package dev.holdfast.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.proxy.TcpProxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Many locks at once, with the default timeouts. */
+@Tag("slow")
+class BurstTest extends ServerFixture {
+  private static final Duration LONG = Duration.ofMinutes(2);
+
+  @Test
+  void stall_losesNothing_andItsCostDoesNotDependOnWhatIsHeld() throws Exception {
+    long few = bytesToRecover(50);
+    long many = bytesToRecover(5000);
+    assertThat(many).isLessThan(3 * few).isLessThan(500 * 5_000);
+  }
+
+  private long bytesToRecover(int count) throws Exception {
+    AtomicLong bytes = new AtomicLong();
+    TcpProxy proxy = countingProxy(bytes);
+    LockClient client = defaultClient(proxy.port());
+    List<CompletableFuture<Lease>> held = acquire(client, "held" + count, count);
+    assertThat(all(held)).succeedsWithin(LONG);
+    bytes.set(0);
+    proxy.blackHole();
+    List<CompletableFuture<Lease>> more = acquire(client, "more" + count, 500);
+    Thread.sleep(2500);
+    proxy.heal();
+    assertThat(all(more)).succeedsWithin(LONG);
+    assertThat(held).allMatch(lease -> lease.join().isHeld());
+    assertThat(entries()).isEqualTo(count + 500);
+    long total = bytes.get();
+    client.close();
+    await(() -> entries() == 0);
+    return total;
+  }
+
+  @Test
+  void moreRequestsThanASessionHasRoomFor_areGrantedOrRefused() throws Exception {
+    LockClient client = defaultClient(server.getClientPort());
+    Lease bystander = client.lock("bystander").acquire(WAIT);
+    List<CompletableFuture<Lease>> waits = acquire(client, "twenty-byte-name", 20_000);
+    assertThat(all(waits).exceptionally(refused -> null)).succeedsWithin(LONG);
+    int granted = 0;
+    for (CompletableFuture<Lease> wait : waits) {
+      try {
+        assertThat(wait.join().isHeld()).isTrue();
+        granted++;
+      } catch (CompletionException failure) {
+        assertThat(failure.getCause())
+            .isInstanceOf(StoreRefusedException.class)
+            .hasMessageContaining("use more clients");
+      }
+    }
+    assertThat(granted).isBetween(8000, 10_000);
+    assertThat(entries()).isEqualTo(1 + granted);
+    assertThat(bystander.isHeld()).isTrue();
+    client.close();
+    await(() -> entries() == 0);
+  }
+
+  /** Each holder's departure makes the client read a queue, and nobody else limits those reads. */
+  @Test
+  void manyHandoffsOverASlowLink_letRenewalsPass() throws Exception {
+    LockClient first = client();
+    assertThat(all(acquire(first, "k", 2000))).succeedsWithin(LONG);
+    TcpProxy proxy = proxy();
+    LockClient second = closing(LockClient.connect(address(proxy.port()) + "?ttl=15s"));
+    Lease bystander = second.lock("bystander").acquire(WAIT);
+    List<CompletableFuture<Lease>> waits = acquire(second, "k", 2000);
+    await(() -> server.tree().getWatchCount() >= 2000);
+    AtomicLong requests = new AtomicLong();
+    server.observe(request -> requests.incrementAndGet());
+    // At most 50 kB per second.
+    proxy.rewriteChunks(
+        chunk -> {
+          LockSupport.parkNanos(chunk.length * 20_000L);
+          return chunk;
+        });
+    first.close();
+    assertThat(all(waits)).succeedsWithin(LONG);
+    assertThat(bystander.isHeld()).isTrue();
+    assertThat(proxy.connectionsOpen()).isOne();
+    assertThat(requests.get()).isLessThan(2000 * 10);
+    proxy.rewriteChunks(chunk -> chunk);
+  }
+
+  private static List<CompletableFuture<Lease>> acquire(
+      LockClient client, String prefix, int count) {
+    return times(count, i -> client.lock(prefix + i).acquireAsync(LONG));
+  }
+}

@@ -1,0 +1,238 @@
+package dev.holdfast.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.zookeeper.layout.EntryName;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The cost and the correctness of queues that are too long to list for each waiter. */
+@Timeout(300)
+class LongQueueTest extends ServerFixture {
+  private static final Duration LONG = Duration.ofMinutes(4);
+  private static final int WAITERS = 100;
+
+  enum Kind {
+    SEMAPHORE,
+    FAIR,
+    READERS,
+    LATCH
+  }
+
+  enum Ending {
+    SERVED,
+    CANCELLED_OLDEST_FIRST,
+    CANCELLED_NEWEST_FIRST
+  }
+
+  private record Cost(long requests, long bytes) {}
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({
+    "SEMAPHORE,SERVED",
+    "SEMAPHORE,CANCELLED_OLDEST_FIRST",
+    "FAIR,SERVED",
+    "FAIR,CANCELLED_OLDEST_FIRST",
+    "FAIR,CANCELLED_NEWEST_FIRST",
+    "READERS,SERVED",
+    "LATCH,SERVED"
+  })
+  void fourTimesTheWaiters_costAboutFourTimesAsMuch(Kind kind, Ending ending) throws Exception {
+    Cost small = cost(kind, ending, 250);
+    Cost large = cost(kind, ending, 1000);
+    assertThat(large.requests()).isLessThan(6 * small.requests()).isLessThan(1000 * 15);
+    assertThat(large.bytes()).isLessThan(6 * small.bytes()).isLessThan(1000 * 8_000);
+  }
+
+  /** Two clients take turns to queue behind a third. */
+  private Cost cost(Kind kind, Ending ending, int count) throws Exception {
+    String name = "q" + count;
+    AtomicLong bytes = new AtomicLong();
+    AtomicLong requests = new AtomicLong();
+    TcpProxy proxy = countingProxy(bytes);
+    List<LockClient> clients = List.of(client(proxy.port(), QUIET), client(proxy.port(), QUIET));
+    AutoCloseable blocker = block(kind, name);
+    int before = entries();
+    server.observe(request -> requests.incrementAndGet());
+    List<CompletableFuture<?>> waits = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      waits.add(waitFor(kind, clients.get(i % 2), name));
+    }
+    // A client's latch waiters share a node.
+    int nodes = kind == Kind.LATCH ? 2 : count;
+    await(() -> entries() >= before + nodes);
+    if (ending == Ending.CANCELLED_NEWEST_FIRST) {
+      Collections.reverse(waits);
+    }
+    if (ending != Ending.SERVED) {
+      for (int i = 0; i < count; i++) {
+        waits.get(i).cancel(false);
+      }
+      await(() -> entries() == before);
+    }
+    blocker.close();
+    if (ending == Ending.SERVED) {
+      assertThat(all(waits)).succeedsWithin(LONG);
+    }
+    await(() -> entries() == 0);
+    return new Cost(requests.get(), bytes.get());
+  }
+
+  private AutoCloseable block(Kind kind, String name) throws InterruptedException {
+    LockClient client = client();
+    return switch (kind) {
+      case SEMAPHORE -> semaphore(client, name, 4).acquire(4, WAIT);
+      case FAIR -> client.lock(name).acquire(WAIT);
+      case READERS -> client.readWriteLock(name).writeLock().acquire(WAIT);
+      case LATCH -> {
+        client.countDownLatch(name).trySetCount(1);
+        yield client.countDownLatch(name)::countDown;
+      }
+    };
+  }
+
+  private static CompletableFuture<?> waitFor(Kind kind, LockClient client, String name) {
+    return switch (kind) {
+      case SEMAPHORE ->
+          closeWhenGranted(client.semaphore(name).acquireAsync(1, LONG), Permits::close);
+      case FAIR -> closeWhenGranted(client.fairLock(name).acquireAsync(LONG), Lease::close);
+      case READERS ->
+          closeWhenGranted(
+              client.readWriteLock(name).readLock().note("own node").acquireAsync(LONG),
+              Lease::close);
+      case LATCH -> client.countDownLatch(name).awaitAsync();
+    };
+  }
+
+  private static <T> CompletableFuture<T> closeWhenGranted(
+      CompletableFuture<T> wait, Consumer<T> close) {
+    var unused = wait.thenAcceptAsync(close);
+    return wait;
+  }
+
+  @Tag("slow")
+  @Test
+  void fullQueue_isServed_andRefusesTheNextWaiter() throws Exception {
+    AtomicLong bytes = new AtomicLong();
+    LockClient client = defaultClient(countingProxy(bytes).port());
+    Lease bystander = client.lock("bystander").acquire(WAIT);
+    Permits holder = semaphore(client(), "s", 16).acquire(16, WAIT);
+    List<CompletableFuture<?>> waits = times(8191, i -> waitFor(Kind.SEMAPHORE, client, "s"));
+    Patience.await("a full queue").atMost(LONG).until(() -> entries() == 2 + 8191);
+    for (LockClient late : List.of(client, client())) {
+      assertThatThrownBy(() -> late.semaphore("s").acquire(1, WAIT))
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("8191 waiters");
+    }
+    assertThat(entries()).isEqualTo(2 + 8191);
+    holder.close();
+    assertThat(all(waits)).succeedsWithin(LONG);
+    assertThat(bystander.isHeld()).isTrue();
+    assertThat(bytes.get()).isLessThan(8191 * 12_000L);
+  }
+
+  @Test
+  void reducedPermits_applyToWaitersThatWereListedBefore() throws Exception {
+    DistributedSemaphore semaphore = semaphore(client(), "s", 3);
+    List<Permits> held = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      held.add(semaphore.acquire(1, WAIT));
+    }
+    DistributedSemaphore other = client().semaphore("s");
+    List<CompletableFuture<Permits>> waits = inOrder(i -> other.acquireAsync(1, LONG));
+    held.get(0).close();
+    held.set(0, waits.get(0).get());
+    semaphore.addPermits(-2);
+    held.forEach(Permits::close);
+    for (int i = 1; i < 10; i++) {
+      Permits only = waits.get(i).get();
+      assertThat(semaphore.inspect().holders()).hasSize(1);
+      assertThat(waits.get(i + 1)).isNotDone();
+      only.close();
+    }
+  }
+
+  @Test
+  void morePermitsThanExist_areRefusedAtOnce() throws Exception {
+    semaphore(client(), "s", 1).acquire(1, WAIT);
+    DistributedSemaphore other = client().semaphore("s");
+    List<CompletableFuture<Permits>> waits = inOrder(i -> other.acquireAsync(1, LONG));
+    assertThat(other.acquireAsync(2))
+        .failsWithin(WAIT)
+        .withThrowableThat()
+        .withMessageContaining("permits");
+    await(() -> entries() == 1 + waits.size());
+  }
+
+  @Test
+  void minimumHold_thatBeganAfterTheListing_blocksTheNextWaiter() throws Exception {
+    Lease holder = client().lock("k").acquire(WAIT);
+    DistributedLock lock = client().fairLock("k");
+    List<CompletableFuture<Lease>> waits =
+        inOrder(i -> (i == 2 ? lock.atLeast(Duration.ofHours(1)) : lock).acquireAsync(LONG));
+    holder.close();
+    for (int i = 0; i < 3; i++) {
+      waits.get(i).get().close();
+    }
+    assertThat(lock.tryAcquire(Duration.ofSeconds(1))).isEmpty();
+    assertThat(waits.get(3)).isNotDone();
+  }
+
+  @Test
+  void deletedWaiters_areEnqueuedAgain() throws Exception {
+    Lease holder = client().lock("k").acquire(WAIT);
+    LockClient client = client("ttl=9s");
+    List<CompletableFuture<?>> waits = inOrder(i -> waitFor(Kind.FAIR, client, "k"));
+    List<EntryName> queue =
+        children(path("k")).stream()
+            .map(name -> EntryName.parse(name).orElseThrow())
+            .sorted(Comparator.comparingInt(EntryName::counter))
+            .toList();
+    var raw = raw();
+    for (int i = 40; i < 80; i++) {
+      raw.delete(path("k") + "/" + queue.get(i).name(), -1);
+    }
+    awaitChildren(path("k"), 1 + WAITERS);
+    holder.close();
+    assertThat(all(waits)).succeedsWithin(WAIT);
+  }
+
+  private <T> List<T> inOrder(IntFunction<T> request) {
+    int before = entries();
+    List<T> waits = new ArrayList<>();
+    for (int i = 0; i < WAITERS; i++) {
+      waits.add(request.apply(i));
+      Patience.await("a node")
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> entries() == before + waits.size());
+    }
+    return waits;
+  }
+
+  private static DistributedSemaphore semaphore(LockClient client, String name, int permits) {
+    client.semaphore(name).trySetPermits(permits);
+    return client.semaphore(name);
+  }
+}
