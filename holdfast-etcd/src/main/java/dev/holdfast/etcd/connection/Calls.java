@@ -5,6 +5,7 @@ import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -111,6 +112,11 @@ public final class Calls {
     return at(members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptNanos()), true);
   }
 
+  /** Makes a call one time, with a limit that may exceed the timeout. */
+  public <T> CompletableFuture<T> within(Rpc<T> rpc, Duration limit) {
+    return at(members.choose(), rpc, limit.toNanos(), true);
+  }
+
   /**
    * Makes a call one time, to each member in turn.
    *
@@ -127,6 +133,10 @@ public final class Calls {
 
   private <T> CompletableFuture<T> at(
       Member member, Rpc<T> rpc, long limitNanos, boolean loginAgain) {
+    if (limitNanos <= 0) {
+      // Earlier steps have used up the time, which says nothing about this member.
+      return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
+    }
     long deadlineNanos = context.time().nanos() + limitNanos;
     CompletableFuture<String> token = login.token(member, limitNanos);
     CompletableFuture<T> done = new CompletableFuture<>();

@@ -8,6 +8,7 @@ import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.ordered.CallLimiter;
 import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The connections to a cluster, from the first to the end. */
@@ -30,6 +32,7 @@ public final class Cluster {
   private final Members members;
   private final Calls calls;
   private final Watches watches;
+  private final CallLimiter background = new CallLimiter();
 
   // Written once, by the network thread that completes the check.
   private volatile List<String> warnings = List.of();
@@ -69,6 +72,11 @@ public final class Cluster {
   /** Makes an idempotent call with a deadline of its own. */
   public <T> CompletableFuture<T> call(Rpc<T> rpc) {
     return calls.repeat(rpc, calls.deadline());
+  }
+
+  /** Runs an operation that no caller waits for, once few enough of them are in flight. */
+  public <T> CompletableFuture<T> background(Supplier<CompletableFuture<T>> operation) {
+    return background.submit(operation);
   }
 
   /** Runs a task on the timer; it cannot be cancelled. */

@@ -12,6 +12,9 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -25,11 +28,17 @@ final class Member {
   private final Connector connector;
   private final Scheduler scheduler;
   private final TimeSource time;
+  private final ScheduledExecutorService loop;
+  // Written by the thread of the connections.
+  private volatile @Nullable Reply lastReply;
   // Written whenever a call ends, by whichever thread; a stale value costs a failed attempt.
   private volatile boolean failed;
   private volatile long failedNanos;
 
-  Member(String name, Connector connector, StoreContext context) {
+  private record Reply(long sentNanos, long receivedNanos) {}
+
+  Member(String name, Connector connector, StoreContext context, ScheduledExecutorService loop) {
+    this.loop = loop;
     this.name = name;
     this.connector = connector;
     this.scheduler = context.scheduler();
@@ -60,10 +69,21 @@ final class Member {
   }
 
   /**
-   * Makes a call, once.
+   * Whether the last reply is that of a call sent before {@code sentNanos}, and has arrived after
+   * {@code sinceNanos}. A message sent then is probably just behind a backlog.
+   */
+  boolean isDraining(long sentNanos, long sinceNanos) {
+    Reply last = lastReply;
+    return last != null
+        && last.sentNanos() - sentNanos < 0
+        && last.receivedNanos() - sinceNanos > 0;
+  }
+
+  /**
+   * Makes a call, once. The limit restarts with each reply to an earlier call.
    *
-   * @return the answer, or fails with a {@link CallFailedException}, at the latest after the limit;
-   *     completes on the thread of the connections, the resolver or the timer
+   * @return the answer, or fails with a {@link CallFailedException}, after the limit; completes on
+   *     the thread of the connections, the resolver or the timer
    */
   <T> CompletableFuture<T> call(Rpc<T> rpc, Metadata headers, long limitNanos) {
     ManagedChannel ready = connector.ready();
@@ -81,27 +101,92 @@ final class Member {
 
   private <T> CompletableFuture<T> callOn(
       ManagedChannel channel, Rpc<T> rpc, Metadata headers, long limitNanos) {
-    return send(channel, rpc, headers, limitNanos)
-        .whenComplete(
-            (answer, failure) -> {
-              if (failure != null && CallFailedException.passes(failure)) {
-                connector.suspect(channel);
-              }
-            });
+    if (limitNanos <= 0) {
+      return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
+    }
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    Timeout timeout = new Timeout(reply, limitNanos);
+    timeout.start(start(channel, rpc, headers, CallOptions.DEFAULT, reply));
+    return reply.whenComplete(
+        (answer, failure) -> {
+          timeout.cancel();
+          if (failure == null) {
+            lastReply = new Reply(timeout.sentNanos, time.nanos());
+          } else if (CallFailedException.passes(failure)) {
+            connector.suspect(channel);
+          }
+        });
   }
 
   static <T> CompletableFuture<T> send(
       ManagedChannel channel, Rpc<T> rpc, Metadata headers, long limitNanos) {
-    ClientCall<byte[], byte[]> call =
-        channel.newCall(
-            Methods.of(rpc.method()),
-            CallOptions.DEFAULT.withDeadlineAfter(limitNanos, TimeUnit.NANOSECONDS));
     CompletableFuture<T> answer = new CompletableFuture<>();
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(limitNanos, TimeUnit.NANOSECONDS);
+    start(channel, rpc, headers, options, answer);
+    return answer;
+  }
+
+  private static <T> ClientCall<byte[], byte[]> start(
+      ManagedChannel channel,
+      Rpc<T> rpc,
+      Metadata headers,
+      CallOptions options,
+      CompletableFuture<T> answer) {
+    ClientCall<byte[], byte[]> call = channel.newCall(Methods.of(rpc.method()), options);
     call.start(new OneAnswer<>(rpc, answer), headers);
     call.request(2);
     call.sendMessage(rpc.request());
     call.halfClose();
-    return answer;
+    return call;
+  }
+
+  /** Replaces gRPC's deadline, which cannot be extended. Fires on the thread of the connections. */
+  private final class Timeout {
+    private final CompletableFuture<?> reply;
+    private final long limitNanos;
+    private final long sentNanos = time.nanos();
+    private volatile @Nullable Future<?> timer;
+
+    Timeout(CompletableFuture<?> reply, long limitNanos) {
+      this.reply = reply;
+      this.limitNanos = limitNanos;
+    }
+
+    void start(ClientCall<?, ?> call) {
+      schedule(call, sentNanos, limitNanos);
+    }
+
+    private void schedule(ClientCall<?, ?> call, long sinceNanos, long delayNanos) {
+      try {
+        timer = loop.schedule(() -> check(call, sinceNanos), delayNanos, TimeUnit.NANOSECONDS);
+      } catch (RejectedExecutionException closed) {
+        expire(call);
+      }
+    }
+
+    private void check(ClientCall<?, ?> call, long sinceNanos) {
+      Reply last = lastReply;
+      if (reply.isDone()) {
+        return;
+      }
+      if (last != null && isDraining(sentNanos, sinceNanos)) {
+        schedule(call, last.receivedNanos(), last.receivedNanos() + limitNanos - time.nanos());
+      } else {
+        expire(call);
+      }
+    }
+
+    private void expire(ClientCall<?, ?> call) {
+      reply.completeExceptionally(new CallFailedException(Status.DEADLINE_EXCEEDED));
+      call.cancel("no response in time", null);
+    }
+
+    void cancel() {
+      Future<?> pending = timer;
+      if (pending != null) {
+        pending.cancel(false);
+      }
+    }
   }
 
   /** Waits for one message and for the end of the call. */

@@ -48,7 +48,7 @@ final class Members {
     for (Endpoint endpoint : options.endpoints()) {
       Routes routes = new Routes(endpoint, options, context.tlsFor(options.tls()), loop, names);
       Connector connector = new Connector(routes, options.connectTimeout(), context);
-      members.add(new Member(endpoint.toString(), connector, context));
+      members.add(new Member(endpoint.toString(), connector, context, loop));
     }
   }
 

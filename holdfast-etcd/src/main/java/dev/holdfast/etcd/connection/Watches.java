@@ -307,6 +307,8 @@ public final class Watches {
     private Scheduler.Timer timer = () -> {};
     private boolean heard;
     private boolean asked;
+    private long askedNanos;
+    private long checkedNanos;
     private boolean refused;
     private int unconfirmed;
 
@@ -335,13 +337,15 @@ public final class Watches {
       }
       if (heard) {
         asked = false;
-      } else if (asked) {
+      } else if (!asked) {
+        asked = true;
+        askedNanos = context.time().nanos();
+        send(WatchMessage.progress());
+      } else if (!member.isDraining(askedNanos, checkedNanos)) {
         ended(this, Status.DEADLINE_EXCEEDED.withDescription("no response to a progress request"));
         return;
-      } else {
-        asked = true;
-        send(WatchMessage.progress());
       }
+      checkedNanos = context.time().nanos();
       heard = false;
       listen();
     }

@@ -20,10 +20,13 @@ import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.store.ordered.SharedReads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 
 /**
@@ -37,6 +40,9 @@ public final class EtcdEntryStore implements EntryStore {
   private final SessionEpoch epoch;
   private final KeySlots slots;
   private final QueueWatches watches;
+  private final SharedReads<ResourceId, QueueSnapshot> reads = new SharedReads<>();
+  // Holders whose notification is not sent yet.
+  private final Set<RequestId> notifying = ConcurrentHashMap.newKeySet();
 
   /** For a session whose key was last written at the revision {@code epoch}. */
   public EtcdEntryStore(Cluster cluster, long lease, long epoch) {
@@ -93,14 +99,17 @@ public final class EtcdEntryStore implements EntryStore {
       QueueLayout layout, EntryText text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
     String key = slots.take(layout.resource(), id);
+    // A waiter in a long queue gets its position from the mirror.
+    boolean isLong = condition == ALWAYS && watches.isLong(layout.resource());
+    Op queueRead = isLong ? Op.get(layout.permitsKey()) : layout.limited().get(0);
     long[] sentEpoch = new long[1];
     LongFunction<Rpc<TxnAnswer>> txn =
         current -> {
           sentEpoch[0] = current;
           return Rpcs.txn(
               conditions(layout, key, condition, current),
-              layout.limited(Op.put(key, text.format(), lease)),
-              layout.limited(Op.look(sessionKey), Op.get(key)));
+              List.of(Op.put(key, text.format(), lease), queueRead),
+              List.of(Op.look(sessionKey), Op.get(key), queueRead));
         };
     return epoch
         .write(txn, calls.attempts(), deadlineNanos)
@@ -109,11 +118,11 @@ public final class EtcdEntryStore implements EntryStore {
               long revision = answer.revision();
               if (answer.held()) {
                 QueueEntry own = new QueueEntry(id, key, lease, revision, revision, text);
-                QueueSnapshot queue = layout.snapshot(answer.steps(), 1).at(revision);
+                QueueSnapshot queue = queue(layout, answer, 1, isLong);
                 return completedFuture(
                     new Position(Optional.of(own), queue, condition != ALWAYS || queue.holds(id)));
               }
-              Position found = position(layout, answer, false);
+              Position found = position(layout, answer, isLong);
               boolean raised = answer.steps().get(0).modRevision() != sentEpoch[0];
               if (found.own().isPresent() || (condition == IF_EMPTY && !raised)) {
                 return completedFuture(found);
@@ -144,23 +153,29 @@ public final class EtcdEntryStore implements EntryStore {
   private static Position position(QueueLayout layout, TxnAnswer answer, boolean permitsOnly) {
     List<Found> steps = answer.steps();
     SessionEpoch.requireAlive(steps.get(0));
-    QueueSnapshot queue =
-        permitsOnly ? layout.unread(steps.get(2).keys()) : layout.snapshot(steps, 2);
-    return new Position(steps.get(1).key().map(layout::entry), queue.at(answer.revision()));
+    return new Position(
+        steps.get(1).key().map(layout::entry), queue(layout, answer, 2, permitsOnly));
+  }
+
+  private static QueueSnapshot queue(
+      QueueLayout layout, TxnAnswer answer, int at, boolean permitsOnly) {
+    List<Found> steps = answer.steps();
+    return (permitsOnly ? layout.unread(steps.get(at).keys()) : layout.snapshot(steps, at))
+        .at(answer.revision());
   }
 
   @Override
   public CompletableFuture<Position> refresh(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
     QueueLayout layout = layout(resource);
-    // Every waiter polls, so a long queue is left to the mirror.
+    // After a reconnect every waiter is refreshed, so a long queue is left to the mirror.
     boolean isLong = watches.isLong(resource);
     Op session = Op.look(sessionKey);
     Op own = Op.get(entry.key());
-    List<Op> reads =
+    List<Op> steps =
         isLong ? List.of(session, own, Op.get(layout.permitsKey())) : layout.limited(session, own);
     return calls
-        .repeat(Rpcs.read(reads), deadlineNanos)
+        .repeat(Rpcs.read(steps), deadlineNanos)
         .thenApply(answer -> position(layout, answer, isLong));
   }
 
@@ -170,8 +185,38 @@ public final class EtcdEntryStore implements EntryStore {
     QueueLayout layout = layout(resource);
     return epoch
         .current(deadlineNanos)
-        .thenCompose(fenced -> readWithSession(layout, deadlineNanos))
+        .thenCompose(fenced -> reads.read(resource, () -> readQueue(layout)));
+  }
+
+  private CompletableFuture<QueueSnapshot> readQueue(QueueLayout layout) {
+    return readWithSession(layout, deadline())
         .thenApply(answer -> layout.snapshot(answer.steps(), 1).at(answer.revision()));
+  }
+
+  /** A request of this session can only have the key that it was assigned. */
+  @Override
+  public CompletableFuture<ReleaseAnswer> findAndDelete(
+      ResourceId resource, RequestId id, long deadlineNanos) {
+    Optional<String> key = slots.find(id);
+    if (key.isEmpty()) {
+      return EntryStore.super.findAndDelete(resource, id, deadlineNanos);
+    }
+    QueueLayout layout = layout(resource);
+    Rpc<TxnAnswer> read = Rpcs.read(Op.look(sessionKey), Op.get(key.get()), layout.anyEntry());
+    return epoch
+        .current(deadlineNanos)
+        .thenCompose(fenced -> calls.repeat(read, deadlineNanos))
+        .thenCompose(
+            answer -> {
+              List<Found> steps = answer.steps();
+              SessionEpoch.requireAlive(steps.get(0));
+              Optional<QueueEntry> own =
+                  steps.get(1).key().map(layout::entry).filter(entry -> entry.id().equals(id));
+              return own.isPresent()
+                  ? delete(resource, own.get(), deadlineNanos)
+                  : completedFuture(
+                      new ReleaseAnswer(Outcome.NOT_HOLDING, !steps.get(2).keys().isEmpty()));
+            });
   }
 
   /** Reads the session's key, then the whole queue. Fails if the session has ended. */
@@ -249,9 +294,15 @@ public final class EtcdEntryStore implements EntryStore {
   @Override
   public void notifyHolder(ResourceId resource, QueueEntry holder) {
     Op put = Op.put(cluster.keys().waitOf(holder.session()), holder.id().value(), holder.session());
-    var unused =
-        calls.once(
-            Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put), deadline());
+    Rpc<TxnAnswer> txn = Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put);
+    if (notifying.add(holder.id())) {
+      var unused =
+          cluster.background(
+              () -> {
+                notifying.remove(holder.id());
+                return calls.once(txn, deadline());
+              });
+    }
   }
 
   @Override

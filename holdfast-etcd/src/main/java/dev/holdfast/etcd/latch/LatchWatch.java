@@ -110,7 +110,7 @@ final class LatchWatch implements Watches.Watcher {
     }
     var unused =
         cluster
-            .call(Rpcs.read(LatchSnapshot.steps(keys)))
+            .background(() -> cluster.call(Rpcs.read(LatchSnapshot.steps(keys))))
             .whenComplete(
                 (answer, failure) ->
                     serial.run(
@@ -131,8 +131,8 @@ final class LatchWatch implements Watches.Watcher {
   private void seen(TxnAnswer answer) {
     LatchSnapshot snapshot = LatchSnapshot.of(answer.steps(), 0);
     if (snapshot.isDone()) {
-      latches
-          .completeRound(latch, snapshot, cluster.calls().deadline())
+      cluster
+          .background(() -> latches.completeRound(latch, snapshot, cluster.calls().deadline()))
           // On failure, the next reader completes it.
           .exceptionally(failure -> false);
     }

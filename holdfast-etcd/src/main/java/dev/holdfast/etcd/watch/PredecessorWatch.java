@@ -92,7 +92,7 @@ final class PredecessorWatch {
             : Op.inOrder(layout.range(), QueueLayout.READ_LIMIT);
     var unused =
         cluster
-            .call(Rpcs.read(read))
+            .background(() -> cluster.call(Rpcs.read(read)))
             .whenComplete(
                 (answer, failure) -> serial.run(() -> onRead(current, answer, changedAt, local)));
   }

@@ -3,6 +3,7 @@ package dev.holdfast.etcd.watch;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.Watches;
 import dev.holdfast.etcd.layout.QueueLayout;
+import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnAnswer;
 import dev.holdfast.etcd.wire.WatchMessage.Event;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueWatch implements Watches.Watcher {
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
+  private static final int DOUBLINGS_MAX = 4;
 
   private final Cluster cluster;
   private final QueueLayout layout;
@@ -44,8 +47,12 @@ final class QueueWatch implements Watches.Watcher {
 
   // Identifies the read that may load the mirror.
   private int generation;
+  // The last generation for which the watch has begun.
+  private int wanted;
+  private boolean reading;
+  private int failures;
 
-  // Read by any thread; a stale value only changes the size of a read.
+  // Used by any thread; a stale value only changes the size of a read.
   private volatile boolean isLong;
 
   QueueWatch(Cluster cluster, QueueLayout layout, Serial serial, Observer observer) {
@@ -119,6 +126,7 @@ final class QueueWatch implements Watches.Watcher {
 
   @Override
   public void onBroken() {
+    isLong = false;
     serial.run(this::invalidate);
   }
 
@@ -148,22 +156,45 @@ final class QueueWatch implements Watches.Watcher {
 
   private void reload() {
     invalidate();
-    read(generation);
+    read();
   }
 
-  private void read(int forGeneration) {
-    if (forGeneration == generation && watch != null) {
+  /** One read at a time, however often the watch restarts while it awaits its turn. */
+  private void read() {
+    wanted = generation;
+    if (!reading && watch != null) {
+      reading = true;
+      int forGeneration = generation;
+      int failed = failures;
       var unused =
           cluster
-              .call(Rpcs.read(layout.whole()))
+              .background(() -> readAll(failed))
               .whenComplete((answer, failure) -> serial.run(() -> load(forGeneration, answer)));
     }
   }
 
+  /** On a slow link, a long queue may need more than the timeout of a call. Runs on any thread. */
+  private CompletableFuture<TxnAnswer> readAll(int failed) {
+    Rpc<TxnAnswer> read = Rpcs.read(layout.whole());
+    Duration limit = cluster.calls().timeout().multipliedBy(1L << Math.min(failed, DOUBLINGS_MAX));
+    return failed == 0 ? cluster.call(read) : cluster.calls().within(read, limit);
+  }
+
+  private void readIfWanted() {
+    reading = false;
+    if (wanted == generation) {
+      read();
+    }
+  }
+
   private void load(int forGeneration, @Nullable TxnAnswer answer) {
+    failures = answer == null && forGeneration == generation ? failures + 1 : 0;
     if (answer == null) {
-      cluster.schedule(() -> serial.run(() -> read(forGeneration)), RETRY_NANOS);
-    } else if (forGeneration == generation) {
+      cluster.schedule(() -> serial.run(this::readIfWanted), RETRY_NANOS);
+    } else if (forGeneration != generation) {
+      readIfWanted();
+    } else {
+      reading = false;
       mirror.begin(answer.revision(), answer.steps().get(0).keys());
       applyBuffered();
       loaded = true;

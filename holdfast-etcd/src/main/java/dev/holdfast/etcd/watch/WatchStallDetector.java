@@ -29,6 +29,7 @@ final class WatchStallDetector {
   private final Runnable reload;
   private final Random random = new Random();
   private boolean scheduled;
+  private boolean probing;
 
   WatchStallDetector(
       Cluster cluster,
@@ -61,17 +62,22 @@ final class WatchStallDetector {
     }
     start();
     List<QueueEntry> holders = mirror.front().holders();
-    if (mirror.revision() != revision || holders.isEmpty()) {
+    if (mirror.revision() != revision || holders.isEmpty() || probing) {
       return;
     }
     List<QueueEntry> probed = holders.subList(0, Math.min(holders.size(), PROBE_LIMIT));
-
-    cluster
-        .calls()
-        .readEach(QueueLayout.lookUp(probed), cluster.calls().deadline())
-        .thenAccept(answer -> serial.run(() -> compare(probed, answer)))
-        // The next check retries.
-        .exceptionally(failure -> null);
+    probing = true;
+    var unused =
+        cluster
+            .background(
+                () ->
+                    cluster
+                        .calls()
+                        .readEach(QueueLayout.lookUp(probed), cluster.calls().deadline()))
+            .thenAccept(answer -> serial.run(() -> compare(probed, answer)))
+            // The next check retries.
+            .exceptionally(failure -> null)
+            .thenRun(() -> serial.run(() -> probing = false));
   }
 
   private void compare(List<QueueEntry> probed, List<Found> answer) {
