@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class CallbackPool {
 
   static final int PARALLELISM = 8;
+  static final int URGENT_PARALLELISM = 128;
 
   private static final Logger LOGGER = System.getLogger(CallbackPool.class.getName());
   private static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -76,12 +77,17 @@ final class CallbackPool {
 
   /** A new lane that grows while its tasks block. */
   Executor lane() {
-    return add(new Lane(false));
+    return add(new Lane(PARALLELISM));
+  }
+
+  /** Like {@link #lane}, but wider: a holder must learn of a loss before others use its lock. */
+  Executor urgentLane() {
+    return add(new Lane(URGENT_PARALLELISM));
   }
 
   /** A new lane that runs one task at a time, in order. */
   Executor serialLane() {
-    return add(new Lane(true));
+    return add(new Lane(1));
   }
 
   private Lane add(Lane lane) {
@@ -224,7 +230,7 @@ final class CallbackPool {
 
   private final class Lane implements Executor {
 
-    private final boolean serial;
+    private final int parallelism;
     private final ArrayDeque<Task> tasks = new ArrayDeque<>();
 
     // The idle workers that were not woken yet. A stack, so that surplus workers time out.
@@ -235,8 +241,8 @@ final class CallbackPool {
     private int starting;
     private int idle;
 
-    Lane(boolean serial) {
-      this.serial = serial;
+    Lane(int parallelism) {
+      this.parallelism = parallelism;
     }
 
     @Override
@@ -267,7 +273,7 @@ final class CallbackPool {
 
     /** Whether a queued task has no worker in prospect. */
     boolean understaffed() {
-      return serial
+      return parallelism == 1
           ? !tasks.isEmpty() && starting + idle + running.size() == 0
           : tasks.size() > starting + idle;
     }
@@ -280,7 +286,7 @@ final class CallbackPool {
         workers.remove();
       }
       long extra = (nowNanos - tasks.getFirst().queuedNanos()) / BACKLOG_NANOS;
-      return starting + idle + running.size() < PARALLELISM + extra;
+      return starting + idle + running.size() < parallelism + extra;
     }
   }
 

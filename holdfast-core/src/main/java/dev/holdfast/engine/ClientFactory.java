@@ -77,7 +77,7 @@ public final class ClientFactory {
     // A test that controls time needs its executor to receive the tasks deterministically.
     Executor dispatch = simulated ? Runnable::run : pool.serialLane();
     CallbackLanes lanes =
-        new CallbackLanes(pool.lane(), pool.lane(), pool.lane(), pool.lane(), dispatch);
+        new CallbackLanes(pool.lane(), pool.lane(), pool.urgentLane(), pool.lane(), dispatch);
     Optional<CredentialsSource> credentials =
         options
             .credentials()

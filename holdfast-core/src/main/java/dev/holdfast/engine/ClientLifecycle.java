@@ -104,6 +104,7 @@ final class ClientLifecycle {
       long limitNanos = time.nanos() + CLOSE_NANOS;
       ClosingReleases releases = new ClosingReleases(queues, parts.context().time().nanos());
       List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
+      sendQueuedCalls();
       await("removing minimum holds", releases.settleMinimums(), limitNanos);
       // Sent right behind the releases and executed after them: whatever they missed is free.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
@@ -170,8 +171,14 @@ final class ClientLifecycle {
   }
 
   private void settle(Drain drain, long limitNanos) {
+    sendQueuedCalls();
     queues.forEach(LocalQueue::settleMinimums);
     poll(drain::settled, limitNanos);
+  }
+
+  /** A release that is still queued when the client ends would leave its lock held for a TTL. */
+  private void sendQueuedCalls() {
+    keepers.forEach(keeper -> keeper.flow().calls().removeBound());
   }
 
   /** Adds the loss notifications to {@code open}, so that they run before the JVM halts. */

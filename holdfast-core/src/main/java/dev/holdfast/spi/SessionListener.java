@@ -83,7 +83,7 @@ public interface SessionListener {
    * Returns the client's requests. Called after a failover or restart, when a surviving session
    * does not prove that its grants survived. The store then releases the client's other requests.
    *
-   * @return all held, queued and in-flight requests, except those being released
+   * @return all requests that were sent, except those being released
    */
   List<Known> known();
 

@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -213,7 +214,7 @@ public final class CallQueue {
     long sentNanos = time.nanos();
     CompletionStage<T> stage;
     try {
-      stage = call.start.apply(sentNanos);
+      stage = Objects.requireNonNull(call.start.apply(sentNanos), "The store returned null");
     } catch (RuntimeException | Error failure) {
       // The slot must be freed, and the queue drained, whatever a store does.
       stage = CompletableFuture.failedFuture(failure);
@@ -250,7 +251,9 @@ public final class CallQueue {
     complete(call, value, cause);
     if (cause != null && !dropped.isEmpty()) {
       NotSentException notSent = new NotSentException(cause);
-      dropped.forEach(other -> complete(other, null, notSent));
+      List<Runnable> failures =
+          dropped.stream().<Runnable>map(other -> () -> complete(other, null, notSent)).toList();
+      var unused = scheduler.schedule(() -> Slices.run(failures, scheduler), 0);
     }
     if (more) {
       drain();

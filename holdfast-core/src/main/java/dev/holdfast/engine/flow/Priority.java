@@ -4,7 +4,7 @@ package dev.holdfast.engine.flow;
 public enum Priority {
   /** Calls about a lease that somebody waits for: a release, a lease time or a minimum hold. */
   LEASE,
-  /** Cancellations and other clean-up. */
+  /** Cancellations, other clean-up and latch commands. */
   BACKGROUND,
   /** Acquisitions, polls and queries. */
   REQUEST

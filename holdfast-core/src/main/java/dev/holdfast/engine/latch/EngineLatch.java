@@ -187,10 +187,15 @@ public final class EngineLatch implements DistributedCountDownLatch {
     LatchWatch watch = latches.enter(resource, awaiter);
     TimerSlot timer = new TimerSlot(context.scheduler());
     var unused = awaiter.done().whenComplete((ended, failure) -> timer.close());
+    Runnable onSendingOver =
+        () -> {
+          watch.failIfBacklogged(awaiter);
+          timer.schedule(() -> watch.fail(awaiter), client.graceNanos() - client.sendingNanos());
+        };
     Runnable onDeadline =
         () -> {
           if (!watch.waitOver(awaiter)) {
-            timer.schedule(() -> watch.fail(awaiter), client.graceNanos());
+            timer.schedule(onSendingOver, client.sendingNanos());
           }
         };
     if (waitNanos == 0) {

@@ -167,7 +167,8 @@ final class LatchChannel extends RequestDriver implements SessionMember {
     user.onSending();
     awaits |= request instanceof LatchRequest.Await;
     StoreSession store = session().store();
-    send(Call.REQUEST, true, sentNanos -> store.latch(request), this::onAnswer, effects);
+    Call call = request instanceof LatchRequest.Await ? Call.REQUEST : Call.COMMAND;
+    send(call, true, sentNanos -> store.latch(request), this::onAnswer, effects);
   }
 
   private void onAnswer(LatchAnswer answer, Effects effects) {

@@ -114,6 +114,16 @@ final class LatchWatch implements LatchChannel.User {
         });
   }
 
+  /** Fails a late awaiter whose call is still waiting to be sent. */
+  void failIfBacklogged(LatchAwaiter awaiter) {
+    channel.step(
+        effects -> {
+          if (awaiting.contains(awaiter) && channel.backlogged()) {
+            fail(awaiter, channel.unreachable(), effects);
+          }
+        });
+  }
+
   /** The caller has given up. */
   void withdraw(LatchAwaiter awaiter) {
     channel.step(

@@ -21,9 +21,18 @@ import org.jspecify.annotations.Nullable;
  * timer.
  *
  * <p>If the wait ends before the store's first response, that response is awaited for a grace
- * period. An attempt that does not wait starts in the grace period.
+ * period. An attempt that does not wait starts in the grace period. A request that has not been
+ * sent one command timeout before its end is dropped: under sustained overload, every request would
+ * otherwise be sent just before its caller gives up.
  */
 public abstract class Acquisition {
+
+  /** What the deadline limits. The last two make up the grace period. */
+  private enum Phase {
+    WAITING,
+    SENDING,
+    RESPONDING
+  }
 
   final LeaseServices client;
   final ResourceId resource;
@@ -33,7 +42,7 @@ public abstract class Acquisition {
   private final AtomicBoolean reported = new AtomicBoolean();
 
   // Confined to the parked caller, or to one timer task after the other.
-  private boolean inGrace;
+  private Phase phase;
   private long deadlineNanos;
 
   Acquisition(LeaseServices client, ResourceId resource, AcquireSpec spec) {
@@ -41,8 +50,8 @@ public abstract class Acquisition {
     this.resource = resource;
     this.spec = spec;
     this.startNanos = client.nanos();
-    this.inGrace = !spec.mayWait();
-    this.deadlineNanos = inGrace ? startNanos + client.graceNanos() : spec.deadlineNanos();
+    this.phase = spec.mayWait() ? Phase.WAITING : Phase.SENDING;
+    this.deadlineNanos = spec.mayWait() ? spec.deadlineNanos() : startNanos + client.sendingNanos();
   }
 
   abstract Waiter waiter();
@@ -57,13 +66,21 @@ public abstract class Acquisition {
     return deadlineNanos - client.nanos();
   }
 
-  /** Ends the waiter, or starts the grace period. */
+  /** Ends the waiter, or starts the next phase. */
   final void onDeadline(LocalQueue queue) {
-    if (inGrace) {
-      queue.fail(waiter());
-    } else if (!queue.waitOver(waiter())) {
-      inGrace = true;
-      deadlineNanos = client.nanos() + client.graceNanos();
+    switch (phase) {
+      case WAITING -> {
+        if (!queue.waitOver(waiter())) {
+          phase = Phase.SENDING;
+          deadlineNanos = client.nanos() + client.sendingNanos();
+        }
+      }
+      case SENDING -> {
+        queue.failIfBacklogged(waiter());
+        phase = Phase.RESPONDING;
+        deadlineNanos += client.graceNanos() - client.sendingNanos();
+      }
+      case RESPONDING -> queue.fail(waiter());
     }
   }
 

@@ -227,6 +227,11 @@ public final class LocalQueue {
     step(effects -> cores().of(waiter.spec()).fail(waiter, effects));
   }
 
+  /** Fails a late waiter whose request is still waiting to be sent. */
+  public void failIfBacklogged(Waiter waiter) {
+    step(effects -> cores().of(waiter.spec()).failIfBacklogged(waiter, effects));
+  }
+
   /**
    * The caller has given up.
    *

@@ -86,13 +86,18 @@ abstract class QueueCore {
   }
 
   final void fail(Waiter waiter, Effects effects) {
+    failIfBacklogged(waiter, effects);
     if (waiter.waiting()) {
-      StoreRequest request = waiting.requestOf(waiter);
-      boolean backlogged = request != null && request.backlogged();
       drop(waiter, effects);
-      waiter.fail(
-          backlogged ? queue.client().backlog().late(queue.resource().name()) : unreachable(),
-          effects);
+      waiter.fail(unreachable(), effects);
+    }
+  }
+
+  final void failIfBacklogged(Waiter waiter, Effects effects) {
+    StoreRequest request = waiter.waiting() ? waiting.requestOf(waiter) : null;
+    if (request != null && request.backlogged()) {
+      drop(waiter, effects);
+      waiter.fail(queue.client().backlog().late(queue.resource().name()), effects);
     }
   }
 

@@ -129,7 +129,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
 
   private Optional<Known> snapshot() {
     RequestState state = request.state();
-    return state.active()
+    return state.active() && request.sent()
         ? Optional.of(new Known(id(), resource(), state.holds(), request.unitsKept()))
         : Optional.empty();
   }

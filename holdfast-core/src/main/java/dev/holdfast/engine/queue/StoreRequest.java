@@ -45,6 +45,7 @@ final class StoreRequest extends RequestDriver {
   private volatile long recordNanos;
   private volatile long firstSentNanos;
   private volatile long lastSentNanos;
+  private volatile boolean sent;
   // Created on first use, which for most requests is their release.
   private @Nullable PendingRelease releasing;
 
@@ -147,6 +148,11 @@ final class StoreRequest extends RequestDriver {
     return leaseTime().isPresent() && !throughQueue;
   }
 
+  /** Whether any call has been passed to the store. */
+  boolean sent() {
+    return sent;
+  }
+
   long firstSentNanos() {
     return firstSentNanos;
   }
@@ -241,6 +247,7 @@ final class StoreRequest extends RequestDriver {
         call,
         part == null,
         sentNanos -> {
+          sent = true;
           lastSentNanos = sentNanos;
           if (first) {
             firstSentNanos = sentNanos;

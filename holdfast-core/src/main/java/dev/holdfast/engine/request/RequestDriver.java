@@ -41,6 +41,8 @@ public abstract class RequestDriver {
     NONE(Priority.REQUEST),
     OPEN_SESSION(Priority.REQUEST),
     REQUEST(Priority.REQUEST),
+    /** Changes a latch. Like a release, it lets others proceed. */
+    COMMAND(Priority.BACKGROUND),
     /** Repeats a granted request to extend its record. */
     REFRESH(Priority.BACKGROUND),
     SHRINK(Priority.LEASE),
@@ -127,9 +129,9 @@ public abstract class RequestDriver {
     return reach == Reach.REFUSED && failures >= REFUSALS_MAX;
   }
 
-  /** Whether its first call is still waiting behind others, although the store responds. */
+  /** Whether its call is still waiting behind others, although the store responds. */
   public final boolean backlogged() {
-    return queued != null && !reachedStore() && !failing() && flow().calls().isQueued(queued);
+    return queued != null && !failing() && flow().calls().isQueued(queued);
   }
 
   protected final ShardFlow flow() {

@@ -91,7 +91,6 @@ final class BackgroundCleanup {
 
   /** The queued releases go first, so that their waiters are notified. */
   private CompletableFuture<Boolean> afterReleases(Supplier<CompletionStage<Void>> close) {
-    calls.removeBound();
     return confirmed(calls.submit(Priority.BACKGROUND, close));
   }
 

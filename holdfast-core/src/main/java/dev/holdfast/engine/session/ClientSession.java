@@ -421,8 +421,9 @@ public final class ClientSession implements SessionListener {
     long sentWallMillis = context.time().wallMillis() - sinceMillis;
     // The attach may have been sent before a suspension, so only a renewal resolves one.
     boolean news = !clock.doubtful() && confirmed(sentNanos, sentWallMillis);
+    List<SessionMember> oldestFirst = members.oldestFirst();
     for (Phase phase : Phase.values()) {
-      for (SessionMember member : members.all()) {
+      for (SessionMember member : oldestFirst) {
         member.onAttached(phase, processChanged);
       }
     }

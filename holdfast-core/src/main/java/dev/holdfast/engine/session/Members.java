@@ -3,7 +3,9 @@ package dev.holdfast.engine.session;
 import dev.holdfast.LossReason;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +36,15 @@ final class Members {
   /** A view of all, as they are at the moment. */
   Collection<SessionMember> all() {
     return members.values();
+  }
+
+  /** A snapshot in the order of creation: a client's request ids differ only in a counter. */
+  List<SessionMember> oldestFirst() {
+    Comparator<String> numeric =
+        Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+    List<SessionMember> all = new ArrayList<>(all());
+    all.sort(Comparator.comparing(member -> member.id().value(), numeric));
+    return all;
   }
 
   /** What the members know of themselves for a new connection. */

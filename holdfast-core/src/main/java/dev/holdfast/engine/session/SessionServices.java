@@ -52,6 +52,11 @@ public interface SessionServices {
     return context().store().commandTimeout().toNanos() * 2 + TimeUnit.MILLISECONDS.toNanos(500);
   }
 
+  /** The part of the grace period in which a call may still be sent. */
+  default long sendingNanos() {
+    return graceNanos() - context().store().commandTimeout().toNanos();
+  }
+
   default HoldfastException closedFailure(String name) {
     return new ClientClosedException("The lock client is closed", name, store(), null);
   }

@@ -107,6 +107,7 @@ class CallQueueTest {
     time.pass(TIMEOUT);
 
     inFlight.remove().completeExceptionally(timedOut);
+    time.pass(Duration.ofMillis(1));
 
     assertThat(sent).hasSize(CallWindow.SIZE_INITIAL);
     assertThat(calls.subList(sent.size(), 1_000))
@@ -121,6 +122,7 @@ class CallQueueTest {
     respond(20, Duration.ofMillis(100));
 
     stuck.completeExceptionally(timedOut);
+    time.pass(Duration.ofMillis(1));
 
     assertThat(calls).filteredOn(CompletableFuture::isCompletedExceptionally).hasSize(1);
   }

@@ -224,6 +224,18 @@ class StoreRequestTest {
     assertThat(yields).hasSize(16).containsOnlyOnce(false).endsWith(false);
   }
 
+  @Test
+  void requestThatWasNotSent_isNotRestatedAfterAFailover() {
+    EngineLease lease = acquire();
+    store.down = true;
+    LockOptions fair = LockOptions.NONE.withFair(true);
+    queue.enter(
+        Waiter.calling(
+            AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), fair, false), () -> {}));
+
+    assertThat(store.listener.known()).extracting(Known::id).containsExactly(lease.request().id());
+  }
+
   static Stream<RequestAnswer> otherAnswers() {
     return Stream.of(
         new RequestAnswer.Granted(new Grant(8, false)),

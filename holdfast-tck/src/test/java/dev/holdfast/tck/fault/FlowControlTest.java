@@ -179,6 +179,77 @@ class FlowControlTest {
   }
 
   @Test
+  void sustainedOverload_keepsServingWhatTheStoreCanTake() {
+    LockClient client = client(100_000);
+    faults.delay(Duration.ofMillis(400));
+    List<CompletableFuture<Lease>> calls = new ArrayList<>();
+
+    for (int i = 0; i < 8_000; i++) {
+      calls.add(client.lock("k" + i).acquireAsync(SHORT));
+      time.advance(Duration.ofMillis(5));
+    }
+    time.advance(Duration.ofSeconds(10));
+
+    assertThat(calls.subList(6_000, 7_000))
+        .filteredOn(call -> failure(call) == null)
+        .hasSizeGreaterThan(100);
+    assertThat(calls)
+        .allMatch(it -> failure(it) == null || failure(it) instanceof ClientOverloadedException);
+    assertThat(faults.count(Call.RELEASE)).as("calls sent in vain").isZero();
+  }
+
+  @Test
+  void latchWaitBehindOtherCalls_isOverload_butACountdownGoesAhead() {
+    LockClient client = client(100_000);
+    faults.delay(Duration.ofMillis(400));
+    start(2_000, i -> client.lock("k" + i).acquireAsync(LONG));
+
+    assertThat(awaitFailure(client.countDownLatch("l").awaitAsync(SHORT)))
+        .isInstanceOf(ClientOverloadedException.class);
+    assertThat(awaitFailure(client.countDownLatch("l").countDownAsync())).isNull();
+  }
+
+  @Test
+  void reconnect_keepsTheOrderOfFairWaitersThatWereNotSent() {
+    LockClient client = client(100_000);
+    network.store().disconnect();
+    time.settle();
+    List<Integer> served = new ArrayList<>();
+    start(
+        100,
+        i ->
+            client
+                .fairLock("f")
+                .acquireAsync(LONG)
+                .thenCompose(
+                    lease -> {
+                      served.add(i);
+                      return lease.closeAsync();
+                    }));
+    time.advance(SHORT);
+
+    network.store().reconnect();
+    time.advance(SHORT);
+
+    assertThat(served).hasSize(100).isSorted();
+  }
+
+  @Test
+  void shutdown_sendsTheReleasesThatAreStillQueued() {
+    LockClient client = LockClient.builder(network.uri()).shutdownHook(false).connect();
+    List<Lease> leases =
+        start(2_000, i -> client.lock("k" + i).acquireAsync(LONG)).stream()
+            .map(CompletableFuture::join)
+            .toList();
+    leases.forEach(lease -> faults.next(Call.RELEASE, Fate.answeredLate(SHORT)));
+    start(leases.size(), i -> leases.get(i).closeAsync());
+
+    client.shutdown(Duration.ZERO);
+
+    assertThat(faults.count(Call.RELEASE)).isGreaterThanOrEqualTo(2_000);
+  }
+
+  @Test
   void cancelledBurst_costsOnlyTheCallsThatWereInFlight() {
     LockClient client = client(100_000);
 
