@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +29,7 @@ class HostNameTest {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Djdk.net.hosts.file=" + hosts,
                 "-cp",
-                System.getProperty("java.class.path"),
+                classPath(),
                 PrintHost.class.getName())
             .redirectOutput(shown.toFile())
             .start();
@@ -39,6 +40,15 @@ class HostNameTest {
     }
 
     assertThat(shown).hasContent(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
+  }
+
+  /** Maven runs the tests on the module path, and patches their classes into the module. */
+  private static String classPath() {
+    return String.join(
+        File.pathSeparator,
+        "target/test-classes",
+        System.getProperty("java.class.path"),
+        System.getProperty("jdk.module.path", "target/classes"));
   }
 
   @Test

@@ -14,14 +14,14 @@ final class CallWindow {
   static final int SIZE_MAX = 512;
 
   private final long targetNanos;
-  private int size = SIZE_INITIAL;
+  private double size = SIZE_INITIAL;
 
   CallWindow(Duration commandTimeout, Duration ttl) {
     this.targetNanos = Math.min(commandTimeout.toNanos(), ttl.toNanos() / 6) / 4;
   }
 
   int size() {
-    return size;
+    return (int) size;
   }
 
   /**
@@ -33,9 +33,10 @@ final class CallWindow {
     if (latencyNanos > targetNanos) {
       // Little's law: this many calls would have taken the target time.
       double fitting = (double) inFlight * targetNanos / latencyNanos;
-      size = Math.max(SIZE_MIN, Math.min(size, (int) fitting));
-    } else if (answered && latencyNanos <= targetNanos / 2 && 2 * inFlight >= size) {
-      size = Math.min(SIZE_MAX, size + 1);
+      size = Math.max(SIZE_MIN, Math.min(size, fitting));
+    } else if (answered && 2 * inFlight >= size) {
+      // Doubles with each round trip, or grows by an eighth if that could overshoot the target.
+      size = Math.min(SIZE_MAX, size + (latencyNanos <= targetNanos / 2 ? 1 : 0.125));
     }
   }
 }

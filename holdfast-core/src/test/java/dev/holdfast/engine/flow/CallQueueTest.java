@@ -68,11 +68,22 @@ class CallQueueTest {
     assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
 
     respond(1_500, Duration.ofMillis(10));
-    assertThat(inFlight.size()).as("half a second of calls").isBetween(25, 50);
+    assertThat(inFlight.size()).as("half a second of calls").isBetween(25, 55);
     respond(200, Duration.ofMillis(100));
     assertThat(inFlight).hasSize(CallWindow.SIZE_MIN);
 
     respond(1_000, Duration.ZERO);
+    assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
+  }
+
+  @Test
+  void longRoundTrip_belowTheTarget_stillOpensTheWindow() {
+    request(20_000);
+    for (int round = 0; round < 25; round++) {
+      time.pass(Duration.ofMillis(400));
+      respond(inFlight.size(), Duration.ZERO);
+    }
+
     assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
   }
 

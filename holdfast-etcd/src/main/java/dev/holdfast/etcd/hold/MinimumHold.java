@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -106,15 +107,25 @@ public final class MinimumHold {
 
   private CompletableFuture<Boolean> toOwnLease(
       HoldLeases leases, Duration minimum, UnaryOperator<EntryText> text) {
-    return leases.withLease(
-        minimum,
-        lease -> {
-          // From here on, the entry may move even if the call fails.
-          if (!expiresBefore(endNanos)) {
-            expiryNanos = OptionalLong.of(endNanos);
-          }
-          return attach(leases, lease, text, OptionalLong.of(endNanos));
-        });
+    // Set first: a renewal that is sent while the lease is being granted must not promise more.
+    OptionalLong before = expiryNanos;
+    if (!expiresBefore(endNanos)) {
+      expiryNanos = OptionalLong.of(endNanos);
+    }
+    AtomicBoolean mayHaveMoved = new AtomicBoolean();
+    return leases
+        .withLease(
+            minimum,
+            lease -> {
+              mayHaveMoved.set(true);
+              return attach(leases, lease, text, OptionalLong.of(endNanos));
+            })
+        .whenComplete(
+            (held, failure) -> {
+              if (!mayHaveMoved.get()) {
+                expiryNanos = before;
+              }
+            });
   }
 
   private CompletableFuture<Boolean> toSession(HoldLeases leases, UnaryOperator<EntryText> text) {

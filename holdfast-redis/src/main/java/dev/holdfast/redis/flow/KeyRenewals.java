@@ -4,12 +4,17 @@ import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Renews a session whose locks each have a key to extend. One pass over the keys runs at a time,
  * with a bounded number in flight. The engine repeats a slow renewal; those that arrive during a
  * pass share the next one.
+ *
+ * <p>Each pass measures how many locks the session can afford. A burst would outrun the periodic
+ * passes, so an extra one runs whenever the number of held locks has doubled.
  *
  * <p>Thread-safe; the fields are confined to the executor, except where noted.
  */
@@ -34,8 +42,11 @@ public final class KeyRenewals<T> {
   private final long slowNanos;
   private @Nullable Pass running;
   private @Nullable Pass next;
-  // Read by any thread.
-  private volatile boolean overloaded;
+  private int passes;
+  // Read and written by any thread.
+  private final Set<T> held = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger measureAt = new AtomicInteger(2 * WINDOW);
+  private volatile long capacity = Long.MAX_VALUE;
 
   /**
    * Renews nothing yet.
@@ -70,15 +81,29 @@ public final class KeyRenewals<T> {
     return renewed;
   }
 
-  /** Whether passes are so slow that more locks would endanger those that are held. */
+  /** One of the locks is now held, and no longer only waits. */
+  public void held(T lock) {
+    held.add(lock);
+    int limit = measureAt.get();
+    if (held.size() >= limit && measureAt.compareAndSet(limit, 2 * limit)) {
+      var unused = renew();
+    }
+  }
+
+  /** A lock has been removed from the session. */
+  public void removed(T lock) {
+    held.remove(lock);
+  }
+
+  /** Whether another lock would make a pass so slow that it endangers those that are held. */
   public boolean overloaded() {
-    return overloaded;
+    return held.size() >= Math.max(WINDOW, capacity);
   }
 
   /** The failure of an acquisition while {@link #overloaded}. */
   public static ClientOverloadedException refusal(String lockName, String store) {
     return new ClientOverloadedException(
-        "The lock client is overloaded: renewing its locks takes over a quarter of the session TTL,"
+        "The lock client is overloaded: renewing its locks takes a quarter of the session TTL,"
             + " so it acquires no more. Release locks, or raise the TTL",
         lockName,
         store,
@@ -99,15 +124,24 @@ public final class KeyRenewals<T> {
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private Iterator<T> remaining = List.<T>of().iterator();
     private long startNanos;
-    private boolean large;
+    private int size;
+    private int heldAtStart;
+    private int ended;
     private int inFlight;
     private int failures;
     private @Nullable Throwable firstFailure;
 
     void start() {
-      List<T> all = List.copyOf(locks);
+      List<T> all = new ArrayList<>(locks);
+      size = all.size();
+      if (size > WINDOW) {
+        // A node that falls behind misses the end of a pass, which must not always be the same
+        // keys.
+        Collections.rotate(all, -Math.floorMod(passes++, 3) * (size / 3));
+      }
       remaining = all.iterator();
-      large = all.size() > WINDOW;
+      heldAtStart = held.size();
+      measureAt.set(2 * Math.max(WINDOW, heldAtStart));
       startNanos = time.nanos();
       advance();
     }
@@ -122,17 +156,28 @@ public final class KeyRenewals<T> {
         var unused =
             extended.whenComplete((result, failure) -> executor.execute(() -> extended(failure)));
       }
-      boolean slow = large && time.nanos() - startNanos > slowNanos;
+      // A failed pass measures an outage, not the cost of a lock.
+      if (failures == 0) {
+        measure();
+      }
       if (inFlight == 0) {
-        overloaded = slow;
         finish();
-      } else if (slow) {
-        overloaded = true;
+      }
+    }
+
+    private void measure() {
+      long elapsedNanos = Math.max(1, time.nanos() - startNanos);
+      if (heldAtStart < WINDOW) {
+        capacity = Long.MAX_VALUE;
+      } else if (inFlight == 0 || (ended >= WINDOW && elapsedNanos > slowNanos / 4)) {
+        double extended = (double) heldAtStart * ended / size;
+        capacity = (long) (extended * slowNanos / elapsedNanos);
       }
     }
 
     private void extended(@Nullable Throwable failure) {
       inFlight--;
+      ended++;
       if (failure != null && failures++ == 0) {
         firstFailure = failure;
       }

@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +37,7 @@ final class Claim {
   private final SessionParts parts;
   private final StoreSession inner;
   private final Request request;
-  private final BooleanSupplier overloaded;
+  private final KeyRenewals<Claim> renewals;
   private final ReleaseWatch watch;
   private CompletionStage<?> last = completedFuture(true);
   // Null while there is no native grant.
@@ -47,10 +46,10 @@ final class Claim {
   private boolean waking;
   private boolean withdrawn;
 
-  Claim(SessionParts parts, StoreSession inner, Request request, BooleanSupplier overloaded) {
+  Claim(SessionParts parts, StoreSession inner, Request request, KeyRenewals<Claim> renewals) {
     this.parts = parts;
     this.inner = inner;
-    this.overloaded = overloaded;
+    this.renewals = renewals;
     // The lease time must not run while Redisson still has the hash.
     this.request = request.withoutLeaseTime();
     this.watch = new ReleaseWatch(parts, request.resource().name(), this::wake);
@@ -74,7 +73,7 @@ final class Claim {
                         leaseTime.ifPresent(this::settle);
                       } else if (!(answer instanceof RequestAnswer.Queued)) {
                         withdraw();
-                        parts.claims.remove(request.id(), this);
+                        forget();
                       }
                       return answer;
                     }));
@@ -121,7 +120,7 @@ final class Claim {
    * grant tries the hash first, or Redisson's waiters would always be one round trip ahead.
    */
   private CompletionStage<RequestAnswer> attempt() {
-    if (!granted && overloaded.getAsBoolean()) {
+    if (!granted && renewals.overloaded()) {
       return failedFuture(KeyRenewals.refusal(request.resource().name(), parts.hashes.address()));
     }
     long disconnects = parts.disconnects;
@@ -175,6 +174,7 @@ final class Claim {
     }
     if (current.held()) {
       granted = true;
+      renewals.held(this);
       watch.stop();
       watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
       // Redisson's waiters are invisible, so local handoffs must always assume some.
@@ -306,8 +306,13 @@ final class Claim {
         });
   }
 
-  private ReleaseAnswer released(ReleaseAnswer answer, ExpireHash.Answer ofHash) {
+  private void forget() {
     parts.claims.remove(request.id(), this);
+    renewals.removed(this);
+  }
+
+  private ReleaseAnswer released(ReleaseAnswer answer, ExpireHash.Answer ofHash) {
+    forget();
     boolean lost = granted && !ofHash.found() && answer.outcome() == ReleaseAnswer.Outcome.RELEASED;
     return new ReleaseAnswer(
         lost ? ReleaseAnswer.Outcome.NOT_HOLDING : answer.outcome(),

@@ -104,8 +104,7 @@ public final class RedissonSession implements StoreSession {
         () ->
             parts
                 .claims
-                .computeIfAbsent(
-                    request.id(), id -> new Claim(parts, inner, request, renewals::overloaded))
+                .computeIfAbsent(request.id(), id -> new Claim(parts, inner, request, renewals))
                 .request(request.leaseTime()));
   }
 

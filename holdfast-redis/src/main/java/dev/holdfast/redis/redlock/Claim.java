@@ -250,6 +250,7 @@ final class Claim {
     phase = Phase.HELD;
     sinceWallMillis = parts.context().time().wallMillis();
     parts.holds(keys().value(), this);
+    session.holds(this);
     keys().spreadSoon();
     next.end();
     if (asks.isEmpty()) {

@@ -118,6 +118,10 @@ final class RedlockSession implements StoreSession {
             });
   }
 
+  void holds(Claim claim) {
+    renewals.held(claim);
+  }
+
   /** Whether acquisitions are refused, because renewals barely keep up. */
   boolean overloaded() {
     return renewals.overloaded();
@@ -241,5 +245,6 @@ final class RedlockSession implements StoreSession {
 
   void forget(Claim claim) {
     claims.remove(claim.request().id(), claim);
+    renewals.removed(claim);
   }
 }

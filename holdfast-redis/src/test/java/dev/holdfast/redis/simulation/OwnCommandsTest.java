@@ -124,6 +124,28 @@ class OwnCommandsTest {
   }
 
   @Test
+  void burst_isAdmittedOnlyAsFarAsItCanBeRenewed() {
+    Duration ttl = Duration.ofSeconds(6);
+    world = World.plain(1, 1);
+    client = world.connect("redis-plain", "ttl=6s", ttl);
+    hold(1);
+    client.routes().get(0).latency = Duration.ofMillis(55);
+    List<CompletableFuture<Lease>> burst =
+        IntStream.range(0, 16_000)
+            .mapToObj(i -> client.locks().lock("burst-" + i).acquireAsync(ttl))
+            .toList();
+
+    world.time.advance(ttl.multipliedBy(3));
+
+    assertAllHeld();
+    burst.stream()
+        .filter(call -> !call.isCompletedExceptionally())
+        .forEach(call -> leases.add(call.getNow(null)));
+    assertThat(leases).hasSizeBetween(2_000, 8_000);
+    assertAllHeld();
+  }
+
+  @Test
   void slowMinorityNode_getsABoundedBacklog() {
     connect(Format.REDLOCK);
     hold(NAMES);
