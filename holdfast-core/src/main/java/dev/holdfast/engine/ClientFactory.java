@@ -70,7 +70,7 @@ public final class ClientFactory {
       ClientOptions options,
       List<Runnable> owned) {
     TimeSource time = options.time().orElseGet(SystemTime::new);
-    Scheduler scheduler = options.scheduler().orElseGet(() -> timer(options, owned));
+    Scheduler scheduler = options.scheduler().orElseGet(() -> timer("timer", options, owned));
     boolean simulated = options.scheduler().isPresent();
     CallbackPool pool = new CallbackPool(options.clientName(), simulated ? null : scheduler);
     owned.add(pool::close);
@@ -98,11 +98,12 @@ public final class ClientFactory {
                 credentials));
     Executor executor = options.callbackExecutor().orElse(null);
     Callbacks callbacks = new Callbacks(executor, lanes, time, options.listeners());
-    return new EngineContext(store, time, scheduler, callbacks);
+    Scheduler waitTimer = simulated ? scheduler : timer("waits", options, owned);
+    return new EngineContext(store, time, scheduler, waitTimer, callbacks);
   }
 
-  private static Scheduler timer(ClientOptions options, List<Runnable> owned) {
-    TimerThread timer = new TimerThread("holdfast-timer-" + options.clientName());
+  private static Scheduler timer(String job, ClientOptions options, List<Runnable> owned) {
+    TimerThread timer = new TimerThread("holdfast-" + job + "-" + options.clientName());
     owned.add(timer::close);
     return timer;
   }

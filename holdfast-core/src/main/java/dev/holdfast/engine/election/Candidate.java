@@ -117,7 +117,7 @@ public final class Candidate implements LeaderElection {
         Futures.mapFailure(begun.elected(), this::named)
             .thenApply(Optional::orElseThrow)
             .toCompletableFuture();
-    return CallbackFutures.of(elected, client.context().callbacks(), begun::giveUp);
+    return CallbackFutures.of(elected, client, begun::giveUp);
   }
 
   private Throwable named(Throwable cause) {

@@ -32,6 +32,18 @@ public final class Backlog {
     return before < max;
   }
 
+  /**
+   * Counts an outcome until its callback starts. Otherwise a slow executor would let callers add
+   * work without limit.
+   */
+  public Runnable untilRun(Runnable delivery) {
+    size.incrementAndGet();
+    return () -> {
+      remove();
+      delivery.run();
+    };
+  }
+
   public void remove() {
     size.decrementAndGet();
   }

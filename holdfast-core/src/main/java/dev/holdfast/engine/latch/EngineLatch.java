@@ -4,6 +4,7 @@ import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.engine.latch.LatchCommand.Outcome;
 import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
@@ -185,7 +186,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
     }
     LatchAwaiter awaiter = new LatchAwaiter(round, waitNanos >= Waits.MAX.toNanos());
     LatchWatch watch = latches.enter(resource, awaiter);
-    TimerSlot timer = new TimerSlot(context.scheduler());
+    TimerSlot timer = new TimerSlot(context.waitTimer());
     var unused = awaiter.done().whenComplete((ended, failure) -> timer.close());
     Runnable onSendingOver =
         () -> {
@@ -224,7 +225,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
                 result.completeExceptionally(forCaller(failure));
               }
             },
-            context.callbacks()::run);
+            CallbackFutures.executorFor(source, client));
     return result;
   }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.lease;
 
 import dev.holdfast.AcquireOutcome;
+import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.QueueHead;
 import dev.holdfast.engine.queue.AcquireSpec;
@@ -28,7 +29,7 @@ public final class AsyncAcquisition<T> {
   public AsyncAcquisition(
       LeaseServices client, ResourceId resource, AcquireSpec spec, Function<EngineLease, T> wrap) {
     this.client = client;
-    this.callbacks = client.context().callbacks()::run;
+    this.callbacks = client::deliver;
     this.resource = resource;
     this.spec = spec;
     this.wrap = wrap;
@@ -36,7 +37,13 @@ public final class AsyncAcquisition<T> {
   }
 
   public CompletableFuture<T> start() {
-    var unusedEnd = pending.start().thenAccept(this::ended);
+    CompletableFuture<Waiter> end = pending.start();
+    if (end.isDone() && end.join().failure() instanceof ClientOverloadedException) {
+      // Nothing depends on the result yet, and refusals must not queue up for the executor.
+      notGranted(end.join());
+      return result;
+    }
+    var unusedEnd = end.thenAccept(this::ended);
     // Cancelled, or completed by the application in another way, as orTimeout does.
     var unusedResult = result.whenComplete((lease, failure) -> pending.withdraw());
     return result;
@@ -49,6 +56,8 @@ public final class AsyncAcquisition<T> {
               .minimumHolds()
               .store(waiter.lease())
               .thenAccept(failure -> callbacks.execute(() -> granted(failure)));
+    } else if (waiter.state() == Waiter.State.WITHDRAWN) {
+      pending.report();
     } else {
       callbacks.execute(() -> notGranted(waiter));
     }

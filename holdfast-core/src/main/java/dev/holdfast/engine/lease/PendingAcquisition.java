@@ -24,7 +24,7 @@ public final class PendingAcquisition extends Acquisition {
 
   public PendingAcquisition(LeaseServices client, ResourceId resource, AcquireSpec spec) {
     super(client, resource, spec);
-    this.timer = new TimerSlot(client.context().scheduler());
+    this.timer = new TimerSlot(client.context().waitTimer());
     this.waiter = Waiter.calling(spec, this::waiterEnded);
   }
 

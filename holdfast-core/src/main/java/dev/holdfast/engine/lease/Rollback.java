@@ -33,7 +33,7 @@ public final class Rollback {
       SessionServices client, CompletableFuture<?> stage, long limitNanos) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     Runnable end = () -> over.complete(true);
-    Timer limit = client.context().scheduler().schedule(end, limitNanos);
+    Timer limit = client.context().waitTimer().schedule(end, limitNanos);
     client.closingTasks().add(end);
     var unused = stage.thenRun(end);
     return over.thenRun(

@@ -301,7 +301,7 @@ final class MultiAcquisition {
       if (!unwanted) {
         status = Status.PAUSING;
         long nanos = DeadlockBackoff.pauseNanos(busy, rounds++);
-        pause = client.context().scheduler().schedule(resume, nanos);
+        pause = client.context().waitTimer().schedule(resume, nanos);
       }
     } finally {
       mutex.unlock();

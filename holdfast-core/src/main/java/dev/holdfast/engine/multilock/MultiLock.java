@@ -184,8 +184,7 @@ public final class MultiLock extends AbstractLock {
       return CompletableFuture.failedFuture(refusal);
     }
     MultiAcquisition taking = new MultiAcquisition(wanted);
-    return CallbackFutures.of(
-        taking.start().thenCompose(this::later), client.context().callbacks(), taking::giveUp);
+    return CallbackFutures.of(taking.start().thenCompose(this::later), client, taking::giveUp);
   }
 
   private CompletableFuture<Lease> later(End end) {

@@ -75,7 +75,9 @@ abstract class QueueCore {
       waiting.keepLate(waiter);
       return false;
     }
-    boolean failing = request != null && request.failing();
+    // A grant that waits for the session's confirmation does not mean that the lock is busy.
+    boolean failing =
+        request != null && (request.failing() || request.state() == RequestState.HELD_BACK);
     drop(waiter, effects);
     if (failing) {
       waiter.fail(unreachable(), effects);

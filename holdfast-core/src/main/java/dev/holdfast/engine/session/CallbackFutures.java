@@ -1,7 +1,9 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** Makes futures for the application out of those of the engine. */
 public final class CallbackFutures {
@@ -15,12 +17,13 @@ public final class CallbackFutures {
    *     still arrives
    */
   public static <T> CompletableFuture<T> of(
-      CompletableFuture<T> inner, Callbacks callbacks, Runnable giveUp) {
+      CompletableFuture<T> inner, SessionServices client, Runnable giveUp) {
+    Executor executor = executorFor(inner, client);
     CompletableFuture<T> told = new CompletableFuture<>();
     var unusedEnd =
         inner.whenComplete(
             (value, failure) ->
-                callbacks.run(
+                executor.execute(
                     () -> {
                       if (failure != null) {
                         told.completeExceptionally(Futures.cause(failure));
@@ -36,6 +39,19 @@ public final class CallbackFutures {
               }
             });
     return told;
+  }
+
+  /**
+   * Where to complete the future of a call that has just been started. A refusal is completed at
+   * once: nothing depends on it yet, and refusals must not queue up for the executor.
+   */
+  public static Executor executorFor(CompletableFuture<?> started, SessionServices client) {
+    boolean refused =
+        started.isCompletedExceptionally()
+            && started
+                .handle((value, why) -> Futures.cause(why) instanceof ClientOverloadedException)
+                .join();
+    return refused ? Runnable::run : client::deliver;
   }
 
   /** The future of a release, which cannot be cancelled. It is complete if the release is. */

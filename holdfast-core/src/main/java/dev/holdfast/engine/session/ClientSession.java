@@ -195,7 +195,7 @@ public final class ClientSession implements SessionListener {
   }
 
   private void verify() {
-    if (end.get() != null) {
+    if (end.get() != null || !verifying.get()) {
       return;
     }
     LOGGER.log(

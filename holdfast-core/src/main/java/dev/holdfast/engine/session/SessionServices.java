@@ -57,6 +57,11 @@ public interface SessionServices {
     return graceNanos() - context().store().commandTimeout().toNanos();
   }
 
+  /** Completes one of the application's futures, on the callback executor. */
+  default void deliver(Runnable completion) {
+    context().callbacks().run(backlog().untilRun(completion));
+  }
+
   default HoldfastException closedFailure(String name) {
     return new ClientClosedException("The lock client is closed", name, store(), null);
   }

@@ -118,6 +118,23 @@ class StoreRequestTest {
   }
 
   @Test
+  void waitThatEndsWhileItsGrantIsHeldBack_isUnavailable_notBusy() {
+    acquire();
+    store.renewal = new CompletableFuture<>();
+    time.suspend(TTL.dividedBy(2));
+    Waiter waiter =
+        Waiter.calling(
+            AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false),
+            () -> {});
+    LocalQueue free = new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "free"));
+    free.enter(waiter);
+
+    assertThat(free.waitOver(waiter)).isTrue();
+
+    assertThat(waiter.failure()).isInstanceOf(StoreUnavailableException.class);
+  }
+
+  @Test
   void attachSentBeforeASuspension_confirmsNothing() {
     EngineLease lease = acquire();
     time.pass(Duration.ofMillis(100));

@@ -137,6 +137,33 @@ class FlowControlTest {
   }
 
   @Test
+  void outcomesThatWaitForTheExecutor_fillTheBacklog_andRefusalsDoNotWait() {
+    List<Runnable> stalled = new ArrayList<>();
+    LockClient client =
+        LockClient.builder(network.uri())
+            .maxBacklog(10)
+            .time(time, time)
+            .shutdownHook(false)
+            .callbackExecutor(stalled::add)
+            .lazyConnect(true)
+            .connect();
+    List<CompletableFuture<Lease>> granted = start(10, i -> client.lock("k" + i).acquireAsync());
+    time.advance(SHORT);
+
+    assertThat(
+            List.of(
+                client.lock("a").acquireAsync(),
+                client.multiLock(client.lock("a"), client.lock("b")).acquireAsync(),
+                client.countDownLatch("l").awaitAsync()))
+        .allMatch(call -> failure(call) instanceof ClientOverloadedException);
+    assertThat(stalled).hasSize(10);
+
+    List.copyOf(stalled).forEach(Runnable::run);
+    assertThat(granted).allMatch(CompletableFuture::isDone);
+    assertThat(client.lock("a").acquireAsync()).isNotDone();
+  }
+
+  @Test
   void backlogBelowOne_isRejected() {
     client(1);
     assertThatIllegalArgumentException()
