@@ -4,9 +4,9 @@ import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 
 /** A client's limits on the reads that only add detail to an exception. */
-public record DetailReads(SharedReads<QueueHead> heads, SharedReads<LockView> views) {
+public record DetailReads(RateLimitedReads<QueueHead> heads, RateLimitedReads<LockView> views) {
 
   public DetailReads() {
-    this(new SharedReads<>(4, 64), new SharedReads<>(1, 4));
+    this(new RateLimitedReads<>(4, 64), new RateLimitedReads<>(1, 4));
   }
 }

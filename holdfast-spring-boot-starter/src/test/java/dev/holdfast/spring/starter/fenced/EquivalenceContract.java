@@ -102,6 +102,7 @@ abstract class EquivalenceContract {
     SpyDataSource.Listener listener = SpyDataSource.NONE;
     Connection lastUsed;
     int connections;
+    boolean dropsConnection;
 
     Run(boolean fenced, boolean inView) {
       this.service =
@@ -148,10 +149,10 @@ abstract class EquivalenceContract {
           };
       Throwable thrown = catchThrowable(inView ? () -> bank.inView(id, call) : call::run);
       bank.assertNothingLeaks();
-      // Fails at once if a row is still locked.
-      bank.outside.queryForList(
-          "SELECT balance FROM account WHERE id IN (?, ?) FOR UPDATE NOWAIT", id, audit);
-      bank.outside.queryForList("SELECT token FROM holdfast_guard FOR UPDATE NOWAIT");
+      // Fails at once if a row is still locked, except that a server notices a drop only later.
+      String lock = dropsConnection ? " FOR UPDATE" : " FOR UPDATE NOWAIT";
+      bank.outside.queryForList("SELECT balance FROM account WHERE id IN (?, ?)" + lock, id, audit);
+      bank.outside.queryForList("SELECT token FROM holdfast_guard" + lock);
       return new Outcome(
           thrown == null ? null : thrown.getClass(),
           reads,
@@ -390,6 +391,7 @@ abstract class EquivalenceContract {
       Run run = new Run(true, inView);
       List<String> steps = new ArrayList<>();
       int at = index;
+      run.dropsConnection = fault == Fault.CONNECTION_DROPPED;
       run.listener =
           (step, connection) -> {
             steps.add(step);

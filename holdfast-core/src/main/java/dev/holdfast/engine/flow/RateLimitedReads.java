@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Called on any thread; a window ends on the timer thread. The fields are guarded by the mutex,
  * and no read starts or completes under it.
  */
-public final class SharedReads<T> {
+public final class RateLimitedReads<T> {
 
   static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -33,7 +33,7 @@ public final class SharedReads<T> {
   // Reads that started in this window or were in flight at its start; 0 while none is open.
   private int total;
 
-  SharedReads(int perKeyMax, int totalMax) {
+  RateLimitedReads(int perKeyMax, int totalMax) {
     this.perKeyMax = perKeyMax;
     this.totalMax = totalMax;
   }

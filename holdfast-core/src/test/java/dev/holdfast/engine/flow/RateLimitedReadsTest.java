@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class SharedReadsTest {
+class RateLimitedReadsTest {
 
-  private static final Duration WINDOW = Duration.ofNanos(SharedReads.WINDOW_NANOS);
+  private static final Duration WINDOW = Duration.ofNanos(RateLimitedReads.WINDOW_NANOS);
 
   private final ManualTime time = new ManualTime();
-  private final SharedReads<String> reads = new SharedReads<>(2, 3);
+  private final RateLimitedReads<String> reads = new RateLimitedReads<>(2, 3);
   private final List<CompletableFuture<String>> calls = new ArrayList<>();
 
   private CompletableFuture<Optional<String>> read(String key) {
