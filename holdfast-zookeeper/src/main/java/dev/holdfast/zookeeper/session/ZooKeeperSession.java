@@ -3,6 +3,7 @@ package dev.holdfast.zookeeper.session;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -32,9 +33,12 @@ import dev.holdfast.zookeeper.queue.PermitsWriter;
 import dev.holdfast.zookeeper.queue.ZooKeeperEntries;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 import org.apache.zookeeper.WatchedEvent;
 
 /** A Holdfast session on a ZooKeeper session of its own. Thread-safe. */
@@ -53,6 +57,8 @@ public final class ZooKeeperSession extends OrderedSession {
   private final Duration ttl;
   // Set when the locks may pass on at once, without waiting for the timeout.
   private volatile boolean closing;
+  // Written by the client's event thread.
+  private volatile OptionalLong disconnectedNanos = OptionalLong.empty();
 
   ZooKeeperSession(
       Calls calls,
@@ -83,14 +89,35 @@ public final class ZooKeeperSession extends OrderedSession {
 
   void onState(WatchedEvent event) {
     switch (event.getState()) {
-      case Disconnected -> events().onDetached();
+      case Disconnected -> disconnected();
       case SyncConnected -> reconnected();
       case Expired, AuthFailed -> expire();
       default -> {}
     }
   }
 
+  private void disconnected() {
+    if (disconnectedNanos.isEmpty()) {
+      disconnectedNanos = OptionalLong.of(calls.context().time().nanos());
+    }
+    events().onDetached();
+  }
+
+  /** A call rides out a short reconnect, so it is held back only after a command timeout. */
+  @Override
+  public Optional<HoldfastException> unavailable(String name) {
+    OptionalLong since = disconnectedNanos;
+    if (since.isEmpty()
+        || events().hasEnded()
+        || calls.context().time().nanos() - since.getAsLong()
+            < calls.options().timeout().toNanos()) {
+      return Optional.empty();
+    }
+    return Optional.of(calls.translate(new TimeoutException(), name));
+  }
+
   private void reconnected() {
+    disconnectedNanos = OptionalLong.empty();
     // Each server negotiates the timeout anew, and the lease clock relies on the first value.
     if (calls.handle().zk().getSessionTimeout() < ttl.toMillis()) {
       expire();

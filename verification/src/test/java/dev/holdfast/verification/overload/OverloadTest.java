@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,11 @@ class OverloadTest {
 
   /** For each open connection. An outage needs one; discovery and a busy machine add some. */
   private static final int RECONNECTS_MAX = 10;
+
+  // A ZooKeeper client has two caches of up to 1,024 names, in any state after the smaller run.
+  private static final long CACHED_NAMES_MAX = 2 * 1_024;
+  private static final Pattern CACHE_TYPES =
+      Pattern.compile("\\[B|.*\\.(String|ResourceId|QueueHistory\\$.*|ConcurrentHashMap\\$Node)");
 
   private static final Duration SETTLING = Duration.ofSeconds(30);
 
@@ -133,7 +140,9 @@ class OverloadTest {
     int tolerance = scenario.retainedMax(size);
     // Failed calls must not be retained until an outage ends.
     Heap duringOutage =
-        scenario == Scenario.OUTAGE ? settledHeap(rig, baseline, tolerance, OUTAGE_SETTLING) : null;
+        scenario == Scenario.OUTAGE
+            ? settledHeap(rig, store, baseline, tolerance, OUTAGE_SETTLING)
+            : null;
     rig.network(TcpProxy::restore);
     rig.awaitNewAcquisition();
     rig.awaitOutcomes();
@@ -146,7 +155,9 @@ class OverloadTest {
     long threads = rig.addedThreads();
     Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
     Heap heap =
-        duringOutage == null ? settledHeap(rig, baseline, tolerance, SETTLING) : duringOutage;
+        duringOutage == null
+            ? settledHeap(rig, store, baseline, tolerance, SETTLING)
+            : duringOutage;
     System.out.printf(
         Locale.ROOT,
         "%s %s %d: %d commands, %d KB, %d connections, %d more threads, heap %d KB, %d s; %s%n",
@@ -173,11 +184,12 @@ class OverloadTest {
   }
 
   /** Measures until nothing is retained or the time is over, since short timers may remain. */
-  private static Heap settledHeap(Rig rig, @Nullable Heap baseline, int tolerance, Duration max) {
+  private static Heap settledHeap(
+      Rig rig, LoadStore store, @Nullable Heap baseline, int tolerance, Duration max) {
     long end = System.nanoTime() + max.toNanos();
     Heap heap = rig.application().heap();
     while (baseline != null
-        && !retained(baseline, heap, tolerance).isEmpty()
+        && !retained(store, baseline, heap, tolerance).isEmpty()
         && System.nanoTime() - end < 0) {
       rig.pass(Duration.ofSeconds(1));
       heap = rig.application().heap();
@@ -186,8 +198,18 @@ class OverloadTest {
   }
 
   /** The classes with many more instances than after the smaller run, which was the warm-up. */
-  private static Map<String, Long> retained(Heap baseline, Heap heap, int tolerance) {
-    return heap.instances().increaseOver(baseline.instances(), tolerance).values();
+  private static Map<String, Long> retained(
+      LoadStore store, Heap baseline, Heap heap, int tolerance) {
+    Map<String, Long> more =
+        new TreeMap<>(heap.instances().increaseOver(baseline.instances(), tolerance).values());
+    if (store == LoadStore.ZOOKEEPER) {
+      more.entrySet()
+          .removeIf(
+              type ->
+                  CACHE_TYPES.matcher(type.getKey()).matches()
+                      && type.getValue() <= tolerance + CACHED_NAMES_MAX);
+    }
+    return more;
   }
 
   private static void compare(
@@ -222,7 +244,7 @@ class OverloadTest {
           .isLessThanOrEqualTo(scenario.addedThreadsMax(cost.size));
     }
     softly
-        .assertThat(retained(small.heap, large.heap, scenario.retainedMax(large.size)))
+        .assertThat(retained(store, small.heap, large.heap, scenario.retainedMax(large.size)))
         .as("%s: retained objects", name)
         .isEmpty();
     softly.assertAll();
