@@ -156,6 +156,19 @@ class OwnCommandsTest {
   }
 
   @Test
+  void releasesThatANodeMissed_areKeptUpToALimit() {
+    connect(Format.REDLOCK);
+    hold(10_100);
+    Route away = client.routes().get(2);
+    away.cut(Duration.ofSeconds(2));
+    var unused = releaseAll();
+    world.time.advance(Duration.ofSeconds(1));
+    long before = away.commands;
+    world.time.advance(Duration.ofSeconds(8));
+    assertThat(away.commands - before).isEqualTo(10_000);
+  }
+
+  @Test
   void releasesThatANodeMissed_areRepeatedGradually() {
     connect(Format.REDLOCK);
     hold(NAMES);
