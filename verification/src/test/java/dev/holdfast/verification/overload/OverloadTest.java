@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -45,6 +46,10 @@ class OverloadTest {
   private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(10);
   private static final long COMMANDS_PER_RENEWAL = 8;
   private static final long BYTES_PER_RENEWAL = 600;
+  private static final Set<LoadStore> RENEW_EACH_LEASE =
+      Set.of(LoadStore.PLAIN, LoadStore.REDLOCK, LoadStore.REDISSON);
+  private static final Set<Scenario> HOLD_MANY_LEASES =
+      Set.of(Scenario.BURST, Scenario.STALL, Scenario.SLOW_LINK, Scenario.BLOCKING_CALLBACKS);
 
   /** For each open connection. An outage needs one; discovery and a busy machine add some. */
   private static final int RECONNECTS_MAX = 10;
@@ -173,6 +178,10 @@ class OverloadTest {
         outcomes);
     scenario.assertOutcomes(outcomes, size);
     long renewals = scenario == Scenario.STALL ? size * elapsed.dividedBy(RENEWAL_INTERVAL) : 0;
+    if (RENEW_EACH_LEASE.contains(store) && HOLD_MANY_LEASES.contains(scenario)) {
+      // They also renew whenever the number held has doubled, from 512 on: above the smaller size.
+      renewals += 2L * size;
+    }
     return new Cost(
         size,
         outcomes.get(Application.REQUESTS),
