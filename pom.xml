@@ -23,29 +23,29 @@
   <modules>
     <module>holdfast-bom</module>
     <module>holdfast-core</module>
-    <module>holdfast-redis</module>
-    <module>holdfast-etcd</module>
-    <module>holdfast-zookeeper</module>
-    <module>holdfast-tck</module>
-    <module>holdfast-embedded</module>
+    <module>stores/holdfast-redis</module>
+    <module>stores/holdfast-etcd</module>
+    <module>stores/holdfast-zookeeper</module>
+    <module>stores/holdfast-tck</module>
+    <module>cli/holdfast-embedded</module>
     <module>holdfast-guard</module>
-    <module>holdfast-micrometer</module>
-    <module>holdfast-shedlock</module>
-    <module>holdfast-spring-integration</module>
-    <module>holdfast-spring</module>
-    <module>holdfast-spring-boot3-starter</module>
-    <module>holdfast-spring-boot-starter</module>
-    <module>holdfast-spring-boot-starter-test</module>
-    <module>holdfast-spring-boot4-tests</module>
-    <module>holdfast-cli</module>
-    <module>holdfast-demo</module>
-    <module>holdfast-testing</module>
+    <module>integrations/holdfast-micrometer</module>
+    <module>integrations/holdfast-shedlock</module>
+    <module>integrations/holdfast-spring-integration</module>
+    <module>integrations/holdfast-spring</module>
+    <module>integrations/holdfast-spring-boot3-starter</module>
+    <module>integrations/holdfast-spring-boot-starter</module>
+    <module>integrations/holdfast-spring-boot-starter-test</module>
+    <module>integrations/holdfast-spring-boot4-tests</module>
+    <module>cli/holdfast-cli</module>
+    <module>cli/holdfast-demo</module>
+    <module>testing/holdfast-testing</module>
     <module>examples/new-spring-project</module>
     <module>examples/shop</module>
     <module>examples/plain-java</module>
-    <module>verification</module>
-    <module>verification-spring</module>
-    <module>benchmarks</module>
+    <module>testing/verification</module>
+    <module>testing/verification-spring</module>
+    <module>testing/benchmarks</module>
   </modules>
 
   <properties>
@@ -713,7 +713,7 @@
       <!-- dev/dist: Javadoc and the packages of the CLI. -->
       <id>dist</id>
       <modules>
-        <module>packaging</module>
+        <module>cli/packaging</module>
       </modules>
       <build>
         <plugins>

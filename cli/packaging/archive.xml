@@ -13,11 +13,11 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
-      <source>../LICENSE</source>
+      <source>../../LICENSE</source>
       <outputDirectory>share/doc/holdfast</outputDirectory>
     </file>
     <file>
-      <source>../CHANGELOG.md</source>
+      <source>../../CHANGELOG.md</source>
       <outputDirectory>share/doc/holdfast</outputDirectory>
     </file>
     <file>

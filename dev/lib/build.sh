@@ -7,6 +7,11 @@ published_modules() {
   sed -n 's|.*<artifactId>\(holdfast-.*\)</artifactId>.*|\1|p' holdfast-bom/pom.xml
 }
 
+# Prints the same modules as a list for Maven's -pl.
+published_selection() {
+  published_modules | sed 's/^/:/' | paste -s -d , -
+}
+
 project_version() {
   sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml
 }
@@ -35,7 +40,8 @@ build_copy() (
   export TZ=UTC
   umask 022
   tar -c -f - --exclude=target --exclude=src/test .mvn pom.xml LICENSE CHANGELOG.md \
-    holdfast-*/ packaging examples verification*/pom.xml benchmarks/pom.xml | tar -x -f - -C "$1"
+    holdfast-*/ stores integrations cli examples testing/holdfast-testing testing/*/pom.xml |
+    tar -x -f - -C "$1"
   cd "$1" || exit 1
   shift
   chmod -R u=rwX,go=rX .

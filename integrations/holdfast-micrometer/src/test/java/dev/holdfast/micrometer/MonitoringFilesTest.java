@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The dashboard and the alert rules ask for what the meters have, in words Prometheus knows. */
 class MonitoringFilesTest {
 
-  private static final Path FILES = Path.of("../docs/operating/monitoring");
+  private static final Path FILES = Path.of("../../docs/operating/monitoring");
   private static final Path RULES = FILES.resolve("alerts.yml");
 
   private static final Pattern SAMPLE = Pattern.compile("(?m)^(holdfast_\\w+)\\{(.*)} ");

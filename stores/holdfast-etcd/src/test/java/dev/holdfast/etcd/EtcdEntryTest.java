@@ -166,7 +166,7 @@ class EtcdEntryTest {
   /** What the page of the guards shows is what these tests do. */
   @Test
   void transactionOfThePage_isTheOneThatWasTried() throws Exception {
-    String page = Files.readString(Path.of("..", "docs", "guards.md"));
+    String page = Files.readString(Path.of("../../docs/guards.md"));
     int begin = page.indexOf("TxnResponse answer =");
     String shown = page.substring(begin, page.indexOf("```", begin)).replaceAll("\\s+", " ");
     Path tried = Path.of("src", "test", "java", "dev", "holdfast", "etcd", "GuardedWrite.java");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Carries out the dialogue of the protocol's page and compares what is printed. */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../docs/protocol/etcd.md");
+  private static final Path PAGE = Path.of("../../docs/protocol/etcd.md");
   private static final Pattern DIALOGUE = Pattern.compile("(?s)```console\n(.*?)```");
   private static final Duration WAIT = Duration.ofSeconds(10);
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestFactory;
 /** Carries out every command of the protocol's page and compares what it prints. */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../docs/protocol/redis.md");
+  private static final Path PAGE = Path.of("../../docs/protocol/redis.md");
   private static final String FIRST = "A".repeat(22);
   private static final String SECOND = "B".repeat(22);
 

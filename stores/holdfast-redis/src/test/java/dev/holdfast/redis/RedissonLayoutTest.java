@@ -200,7 +200,7 @@ class RedissonLayoutTest {
   @Test
   void documentedRights_suffice_andForbiddenKeysAreNotListed() throws Exception {
     for (String page : List.of("redis.md", "redisson.md")) {
-      String text = Files.readString(Path.of("../docs/protocol", page));
+      String text = Files.readString(Path.of("../../docs/protocol", page));
       int start = text.indexOf("ACL SETUSER holdfast ");
       raw.command(text.substring(start, text.indexOf("```", start)).trim().split("\\s+"));
     }

@@ -111,7 +111,7 @@ class RefusalTest {
   }
 
   static String leastRights() throws Exception {
-    String page = Files.readString(Path.of("../docs/protocol/redis.md"));
+    String page = Files.readString(Path.of("../../docs/protocol/redis.md"));
     int begin = page.indexOf("ACL SETUSER holdfast ");
     return page.substring(begin, page.indexOf("```", begin))
         .replace("ACL SETUSER holdfast ", "")

@@ -120,7 +120,7 @@ public final class Bench implements Callable<Integer> {
       paramLabel = "FILE",
       description =
           "Where to write the report; tables (.md) and a chart (.svg) go beside it."
-              + " Default: benchmarks/results/DATE-TIME.txt,"
+              + " Default: testing/benchmarks/results/DATE-TIME.txt,"
               + " and nowhere with --quick or --micro.")
   private @Nullable Path out;
 
@@ -210,7 +210,7 @@ public final class Bench implements Callable<Integer> {
       return out;
     }
     String name = LocalDateTime.now(ZoneOffset.UTC).format(FILE_TIME) + ".txt";
-    return Path.of("benchmarks", "results", name);
+    return Path.of("testing", "benchmarks", "results", name);
   }
 
   private static Integer count(String text) {

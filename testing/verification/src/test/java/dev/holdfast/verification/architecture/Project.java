@@ -10,13 +10,15 @@ import java.util.stream.Stream;
 /** The folders of this project: tests run in the folder of their module, one below the root. */
 final class Project {
 
-  private static final Path ROOT = Path.of("").toAbsolutePath().getParent();
+  private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
   private Project() {}
 
   /** The folders of the modules that hold code of the library or its tools. */
   static List<Path> modules() {
     return list(ROOT).stream()
+        .filter(Files::isDirectory)
+        .flatMap(folder -> Stream.concat(Stream.of(folder), list(folder).stream()))
         .filter(folder -> folder.getFileName().toString().startsWith("holdfast-"))
         .filter(folder -> Files.isDirectory(folder.resolve("src/main/java")))
         .toList();

@@ -111,7 +111,7 @@ final class Release {
   }
 
   private static boolean git(List<String> arguments) throws IOException, InterruptedException {
-    ProcessBuilder builder = new ProcessBuilder("git", "-C", "..");
+    ProcessBuilder builder = new ProcessBuilder("git", "-C", "../..");
     builder.command().addAll(arguments);
     Process git =
         builder.redirectErrorStream(true).redirectOutput(CACHE.resolve("git.log").toFile()).start();

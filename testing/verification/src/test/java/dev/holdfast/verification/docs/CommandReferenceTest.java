@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class CommandReferenceTest {
 
   private static final String CLI = "docs/reference/cli.md";
-  private static final String CLI_SOURCES = "holdfast-cli/src/main/java/dev/holdfast/cli/";
+  private static final String CLI_SOURCES = "cli/holdfast-cli/src/main/java/dev/holdfast/cli/";
 
   @Test
   void everyExitCode_isInTheReference() {

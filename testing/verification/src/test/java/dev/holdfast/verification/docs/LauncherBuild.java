@@ -32,7 +32,7 @@ final class LauncherBuild {
     Path build = Files.createDirectory(launcher.resolve("build-packaged"));
     Path lib = Files.createDirectory(build.resolve("lib"));
     Files.copy(
-        tree.resolve("holdfast-cli/src/main/sh/holdfast"),
+        tree.resolve("cli/holdfast-cli/src/main/sh/holdfast"),
         Files.createDirectory(build.resolve("bin")).resolve("holdfast"));
     for (Path jar : jars(command.get())) {
       Files.copy(jar, lib.resolve(jar.getFileName().toString()));

@@ -66,7 +66,8 @@ final class Names {
       String text = block.lines().stream().map(Line::text).collect(Collectors.joining("\n"));
       Matcher coordinates = XML.matcher(text);
       while (block.language().equals("xml") && coordinates.find()) {
-        boolean isModule = !Repository.files((coordinates.group(1) + "/pom.xml")::equals).isEmpty();
+        String pom = "/" + coordinates.group(1) + "/pom.xml";
+        boolean isModule = !Repository.files(name -> ("/" + name).endsWith(pom)).isEmpty();
         if (!isModule || !coordinates.group(2).equals(version)) {
           problems.add(block.at() + "the build makes no " + coordinates.group());
         }

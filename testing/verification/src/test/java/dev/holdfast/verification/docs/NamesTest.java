@@ -93,9 +93,9 @@ class NamesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "holdfast-redis/src/main/java/dev/holdfast/redis/connection/RedisOptions.java",
-        "holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java",
-        "holdfast-zookeeper/src/main/java/dev/holdfast/zookeeper/connection/ZooKeeperOptions.java"
+        "stores/holdfast-redis/src/main/java/dev/holdfast/redis/connection/RedisOptions.java",
+        "stores/holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java",
+        "stores/holdfast-zookeeper/src/main/java/dev/holdfast/zookeeper/connection/ZooKeeperOptions.java"
       })
   void everyOptionOfAnAddress_isInTheReference(String options) {
     String source = Repository.read(options);

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** The files of this repository: tests run in the folder of their module, one below the root. */
 final class Repository {
 
-  static final Path ROOT = Path.of("").toAbsolutePath().getParent();
+  static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
   private static final List<String> FOLDERS_LEFT_OUT = List.of("target", ".git", ".idea");
 

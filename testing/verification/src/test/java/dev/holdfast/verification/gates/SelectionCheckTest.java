@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code dev/check-selection} keeps a misspelt test name from passing. */
 class SelectionCheckTest {
 
-  private static final Path SCRIPT = Path.of("../dev/check-selection").toAbsolutePath();
+  private static final Path SCRIPT = Path.of("../../dev/check-selection").toAbsolutePath();
   private static final Duration WAIT = Duration.ofMinutes(1);
   private static final String PASSED = "  <testcase name=\"a\"/>\n";
   private static final String SKIPPED = "  <testcase name=\"a\">\n    <skipped/>\n  </testcase>\n";

@@ -19,7 +19,7 @@ final class TrialProject {
 
   static final String GOOD_MODULE = "good";
 
-  private static final Path OURS = Path.of("").toAbsolutePath().getParent();
+  private static final Path OURS = Path.of("../..").toAbsolutePath().normalize();
   private static final long BUILD_MINUTES_MAX = 5;
 
   private final Path root;

@@ -744,7 +744,7 @@ abstract class FencingContract {
   void documentedCleanUp_deletesOnlyIdleRows() throws IOException {
     List<String> steps =
         Pattern.compile("(?m)^(CREATE|DELETE|DROP) [^;`]*holdfast_guard_old[^;]*")
-            .matcher(Files.readString(Path.of("../docs/guards.md")))
+            .matcher(Files.readString(Path.of("../../docs/guards.md")))
             .results()
             .map(step -> step.group())
             .toList();
