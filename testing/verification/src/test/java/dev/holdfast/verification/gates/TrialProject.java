@@ -125,7 +125,7 @@ final class TrialProject {
           <parent>
             <groupId>dev.holdfast</groupId>
             <artifactId>holdfast-parent</artifactId>
-            <version>0.1.0-SNAPSHOT</version>
+            <version>0.3.0-SNAPSHOT</version>
           </parent>
           <artifactId>%s</artifactId>
           <properties>
