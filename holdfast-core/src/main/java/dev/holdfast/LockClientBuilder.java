@@ -89,7 +89,7 @@ public final class LockClientBuilder {
    * @throws IllegalArgumentException if it is negative
    */
   public LockClientBuilder defaultWait(Duration wait) {
-    defaultWait = notNegative("Default wait", wait);
+    defaultWait = requireNonNegative("Default wait", wait);
     return this;
   }
 
@@ -103,7 +103,7 @@ public final class LockClientBuilder {
    * @throws IllegalArgumentException if it is negative
    */
   public LockClientBuilder connectWait(Duration wait) {
-    connectWait = notNegative("Connect wait", wait);
+    connectWait = requireNonNegative("Connect wait", wait);
     return this;
   }
 
@@ -124,10 +124,10 @@ public final class LockClientBuilder {
     return this;
   }
 
-  private static Duration notNegative(String what, Duration wait) {
+  private static Duration requireNonNegative(String label, Duration wait) {
     Objects.requireNonNull(wait, "wait");
     if (wait.isNegative()) {
-      throw new IllegalArgumentException(what + " must not be negative: " + DurationText.of(wait));
+      throw new IllegalArgumentException(label + " must not be negative: " + DurationText.of(wait));
     }
     return wait;
   }
@@ -178,7 +178,7 @@ public final class LockClientBuilder {
    * @throws IllegalArgumentException if it is negative
    */
   public LockClientBuilder shutdownGrace(Duration grace) {
-    shutdownGrace = notNegative("Shutdown grace period", grace);
+    shutdownGrace = requireNonNegative("Shutdown grace period", grace);
     return this;
   }
 
@@ -222,7 +222,7 @@ public final class LockClientBuilder {
    * @throws IllegalArgumentException if one of them is negative
    */
   public LockClientBuilder minReplicas(int replicas, Duration timeout) {
-    notNegative("Replica timeout", timeout);
+    requireNonNegative("Replica timeout", timeout);
     if (replicas < 0) {
       throw new IllegalArgumentException("Replicas must not be negative: " + replicas);
     }

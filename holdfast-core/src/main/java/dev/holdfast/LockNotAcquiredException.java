@@ -58,9 +58,9 @@ public final class LockNotAcquiredException extends HoldfastException {
    *     failed at once, and after deserialization
    */
   public Optional<LockView> view() {
-    Supplier<Optional<LockView>> read = wholeView;
-    if (read != null) {
-      read.get().ifPresent(whole -> view = whole);
+    Supplier<Optional<LockView>> reader = wholeView;
+    if (reader != null) {
+      reader.get().ifPresent(fullView -> view = fullView);
       wholeView = null;
     }
     return Optional.ofNullable(view);

@@ -44,7 +44,7 @@ final class CallbackPool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private enum Supervisor {
+  private enum SupervisorState {
     ABSENT,
     REQUESTED,
     IDLE,
@@ -57,12 +57,12 @@ final class CallbackPool {
   private final TimeSource time = new SystemTime();
   private final ReentrantLock mutex = new ReentrantLock();
   private final Condition workersNeeded = mutex.newCondition();
-  private final List<Lane> lanes = new ArrayList<>();
+  private final List<SubPool> subPools = new ArrayList<>();
 
   private @Nullable Scheduler timer;
-  private Supervisor supervisor = Supervisor.ABSENT;
+  private SupervisorState supervisorState = SupervisorState.ABSENT;
   private int workersStarted;
-  private int turn;
+  private int subPoolIndex;
   private boolean closed;
 
   /**
@@ -76,25 +76,27 @@ final class CallbackPool {
   }
 
   /** A new lane that grows while its tasks block. */
-  Executor lane() {
-    return add(new Lane(PARALLELISM));
+  Executor newSubPool() {
+    return add(new SubPool(PARALLELISM));
   }
 
-  /** Like {@link #lane}, but wider: a holder must learn of a loss before others use its lock. */
-  Executor urgentLane() {
-    return add(new Lane(URGENT_PARALLELISM));
+  /**
+   * Like {@link #newSubPool}, but wider: a holder must learn of a loss before others use its lock.
+   */
+  Executor newUrgentSubPool() {
+    return add(new SubPool(URGENT_PARALLELISM));
   }
 
   /** A new lane that runs one task at a time, in order. */
-  Executor serialLane() {
-    return add(new Lane(1));
+  Executor newSerialSubPool() {
+    return add(new SubPool(1));
   }
 
-  private Lane add(Lane lane) {
+  private SubPool add(SubPool subPool) {
     mutex.lock();
     try {
-      lanes.add(lane);
-      return lane;
+      subPools.add(subPool);
+      return subPool;
     } finally {
       mutex.unlock();
     }
@@ -107,7 +109,7 @@ final class CallbackPool {
       closed = true;
       timer = null;
       workersNeeded.signal();
-      lanes.forEach(lane -> lane.parked.forEach(worker -> worker.taskQueued.signal()));
+      subPools.forEach(subPool -> subPool.parked.forEach(worker -> worker.taskQueued.signal()));
     } finally {
       mutex.unlock();
     }
@@ -117,21 +119,21 @@ final class CallbackPool {
 
   // ---- the supervisor ----------------------------------------------------------------------
 
-  private void requestSupervisor(@Nullable Scheduler starter) {
-    if (starter == null) {
+  private void requestSupervisor(@Nullable Scheduler scheduler) {
+    if (scheduler == null) {
       startSupervisor();
     } else {
-      var unused = starter.schedule(this::startSupervisor, 0);
+      var unused = scheduler.schedule(this::startSupervisor, 0);
     }
   }
 
   private void startSupervisor() {
     mutex.lock();
     try {
-      if (supervisor != Supervisor.REQUESTED) {
+      if (supervisorState != SupervisorState.REQUESTED) {
         return;
       }
-      supervisor = Supervisor.BUSY;
+      supervisorState = SupervisorState.BUSY;
     } finally {
       mutex.unlock();
     }
@@ -142,16 +144,16 @@ final class CallbackPool {
 
   /** Without a timer, the next task retries. */
   private void retrySupervisor() {
-    Scheduler starter;
+    Scheduler scheduler;
     mutex.lock();
     try {
-      starter = timer;
-      supervisor = starter == null ? Supervisor.ABSENT : Supervisor.REQUESTED;
+      scheduler = timer;
+      supervisorState = scheduler == null ? SupervisorState.ABSENT : SupervisorState.REQUESTED;
     } finally {
       mutex.unlock();
     }
-    if (starter != null) {
-      var unused = starter.schedule(this::startSupervisor, RETRY_NANOS);
+    if (scheduler != null) {
+      var unused = scheduler.schedule(this::startSupervisor, RETRY_NANOS);
     }
   }
 
@@ -160,7 +162,7 @@ final class CallbackPool {
       if (!start(worker, "holdfast-callback-" + clientName + "-" + worker.number)) {
         mutex.lock();
         try {
-          worker.lane.starting--;
+          worker.subPool.starting--;
           await(workersNeeded, RETRY_NANOS);
         } finally {
           mutex.unlock();
@@ -176,26 +178,26 @@ final class CallbackPool {
       long idleNanos = IDLE_NANOS;
       while (true) {
         boolean backlog = false;
-        for (int i = 0; i < lanes.size(); i++) {
+        for (int i = 0; i < subPools.size(); i++) {
           // The lanes take turns.
-          turn = (turn + 1) % lanes.size();
-          Lane lane = lanes.get(turn);
-          if (lane.understaffed() && lane.mayGrow()) {
-            supervisor = Supervisor.BUSY;
-            lane.starting++;
-            return new Worker(lane, ++workersStarted);
+          subPoolIndex = (subPoolIndex + 1) % subPools.size();
+          SubPool subPool = subPools.get(subPoolIndex);
+          if (subPool.needsWorker() && subPool.mayGrow()) {
+            supervisorState = SupervisorState.BUSY;
+            subPool.starting++;
+            return new Worker(subPool, ++workersStarted);
           }
-          backlog |= lane.understaffed();
+          backlog |= subPool.needsWorker();
         }
         if (backlog) {
-          supervisor = Supervisor.BUSY;
+          supervisorState = SupervisorState.BUSY;
           idleNanos = IDLE_NANOS;
           await(workersNeeded, CHECK_NANOS);
         } else if (closed || idleNanos <= 0) {
-          supervisor = Supervisor.ABSENT;
+          supervisorState = SupervisorState.ABSENT;
           return null;
         } else {
-          supervisor = Supervisor.IDLE;
+          supervisorState = SupervisorState.IDLE;
           idleNanos = await(workersNeeded, idleNanos);
         }
       }
@@ -210,8 +212,8 @@ final class CallbackPool {
       thread.setDaemon(true);
       thread.start();
       return true;
-    } catch (RuntimeException | OutOfMemoryError noThread) {
-      LOGGER.log(Level.ERROR, "Cannot start " + name + "; callbacks are delayed", noThread);
+    } catch (RuntimeException | OutOfMemoryError startFailure) {
+      LOGGER.log(Level.ERROR, "Cannot start " + name + "; callbacks are delayed", startFailure);
       return false;
     }
   }
@@ -221,14 +223,14 @@ final class CallbackPool {
   private static long await(Condition condition, long nanos) {
     try {
       return condition.awaitNanos(nanos);
-    } catch (InterruptedException stray) {
+    } catch (InterruptedException interrupt) {
       return nanos;
     }
   }
 
   // ---- lanes and workers -------------------------------------------------------------------
 
-  private final class Lane implements Executor {
+  private final class SubPool implements Executor {
 
     private final int parallelism;
     private final ArrayDeque<Task> tasks = new ArrayDeque<>();
@@ -241,38 +243,38 @@ final class CallbackPool {
     private int starting;
     private int idle;
 
-    Lane(int parallelism) {
+    SubPool(int parallelism) {
       this.parallelism = parallelism;
     }
 
     @Override
     public void execute(Runnable action) {
-      Scheduler starter;
+      Scheduler scheduler;
       mutex.lock();
       try {
         tasks.addLast(new Task(action, time.nanos()));
         if (!parked.isEmpty()) {
           parked.removeLast().wake();
         }
-        if (!understaffed()) {
+        if (!needsWorker()) {
           return;
         }
-        if (supervisor != Supervisor.ABSENT) {
-          if (supervisor == Supervisor.IDLE || mayGrow()) {
+        if (supervisorState != SupervisorState.ABSENT) {
+          if (supervisorState == SupervisorState.IDLE || mayGrow()) {
             workersNeeded.signal();
           }
           return;
         }
-        supervisor = Supervisor.REQUESTED;
-        starter = timer;
+        supervisorState = SupervisorState.REQUESTED;
+        scheduler = timer;
       } finally {
         mutex.unlock();
       }
-      requestSupervisor(starter);
+      requestSupervisor(scheduler);
     }
 
     /** Whether a queued task has no worker in prospect. */
-    boolean understaffed() {
+    boolean needsWorker() {
       return parallelism == 1
           ? !tasks.isEmpty() && starting + idle + running.size() == 0
           : tasks.size() > starting + idle;
@@ -282,7 +284,7 @@ final class CallbackPool {
     boolean mayGrow() {
       long nowNanos = time.nanos();
       Iterator<Worker> workers = running.iterator();
-      while (workers.hasNext() && nowNanos - workers.next().sinceNanos >= BLOCKED_NANOS) {
+      while (workers.hasNext() && nowNanos - workers.next().taskStartNanos >= BLOCKED_NANOS) {
         workers.remove();
       }
       long extra = (nowNanos - tasks.getFirst().queuedNanos()) / BACKLOG_NANOS;
@@ -292,14 +294,14 @@ final class CallbackPool {
 
   private final class Worker implements Runnable {
 
-    private final Lane lane;
+    private final SubPool subPool;
     private final int number;
     private final Condition taskQueued = mutex.newCondition();
     private boolean woken;
-    private long sinceNanos;
+    private long taskStartNanos;
 
-    Worker(Lane lane, int number) {
-      this.lane = lane;
+    Worker(SubPool subPool, int number) {
+      this.subPool = subPool;
       this.number = number;
     }
 
@@ -318,33 +320,33 @@ final class CallbackPool {
 
     /** A method of its own, so that an idle worker keeps no reference to its last task. */
     private boolean runNext(boolean first) {
-      Task task = take(first);
+      Task task = takeTask(first);
       if (task != null) {
         Callbacks.runLogged(task.action());
       }
       return task != null;
     }
 
-    private @Nullable Task take(boolean first) {
+    private @Nullable Task takeTask(boolean first) {
       mutex.lock();
       try {
-        lane.starting -= first ? 1 : 0;
-        lane.running.remove(this);
-        lane.idle++;
+        subPool.starting -= first ? 1 : 0;
+        subPool.running.remove(this);
+        subPool.idle++;
         long idleNanos = IDLE_NANOS;
-        while (lane.tasks.isEmpty() && !closed && idleNanos > 0) {
+        while (subPool.tasks.isEmpty() && !closed && idleNanos > 0) {
           woken = false;
-          lane.parked.addLast(this);
+          subPool.parked.addLast(this);
           idleNanos = await(taskQueued, idleNanos);
           if (!woken) {
-            lane.parked.remove(this);
+            subPool.parked.remove(this);
           }
         }
-        lane.idle--;
-        Task task = lane.tasks.pollFirst();
+        subPool.idle--;
+        Task task = subPool.tasks.pollFirst();
         if (task != null) {
-          sinceNanos = time.nanos();
-          lane.running.add(this);
+          taskStartNanos = time.nanos();
+          subPool.running.add(this);
         }
         return task;
       } finally {

@@ -2,7 +2,7 @@ package dev.holdfast.engine;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
-import dev.holdfast.engine.session.CallbackLanes;
+import dev.holdfast.engine.session.CallbackExecutors;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
@@ -29,7 +29,7 @@ import java.util.concurrent.Executor;
 /** Makes clients: the one door from the API to the engine. */
 public final class ClientFactory {
 
-  private static final Duration TTL = Duration.ofSeconds(30);
+  private static final Duration DEFAULT_TTL = Duration.ofSeconds(30);
 
   private ClientFactory() {}
 
@@ -43,17 +43,18 @@ public final class ClientFactory {
     StoreAddress address = StoreAddress.parse(uri).with(storeOptions);
     LockStoreProvider provider = StoreProviders.find(address);
     Duration ttl = options.sessionTtl().orElseGet(() -> ttlOf(address));
-    List<Runnable> owned = new ArrayList<>();
+    List<Runnable> closeActions = new ArrayList<>();
     boolean connected = false;
     try {
-      EngineContext context = context(provider, address, options, owned);
+      EngineContext context = createContext(provider, address, options, closeActions);
       connectStore(context, options);
-      LockClient client = new HoldfastClient(new ClientParts(context, options, ttl, owned));
+      LockClient client =
+          new HoldfastClient(new ClientComponents(context, options, ttl, closeActions));
       connected = true;
       return client;
     } finally {
       if (!connected) {
-        owned.forEach(Runnable::run);
+        closeActions.forEach(Runnable::run);
       }
     }
   }
@@ -61,30 +62,36 @@ public final class ClientFactory {
   /** The address may name the TTL. */
   private static Duration ttlOf(StoreAddress address) {
     String text = address.options().get("ttl");
-    return text == null ? TTL : ClientOptions.checkedTtl(DurationText.parse("ttl", text));
+    return text == null ? DEFAULT_TTL : ClientOptions.checkedTtl(DurationText.parse("ttl", text));
   }
 
-  private static EngineContext context(
+  private static EngineContext createContext(
       LockStoreProvider provider,
       StoreAddress address,
       ClientOptions options,
-      List<Runnable> owned) {
+      List<Runnable> closeActions) {
     TimeSource time = options.time().orElseGet(SystemTime::new);
-    Scheduler scheduler = options.scheduler().orElseGet(() -> timer("timer", options, owned));
+    Scheduler scheduler =
+        options.scheduler().orElseGet(() -> createTimer("timer", options, closeActions));
     boolean simulated = options.scheduler().isPresent();
     CallbackPool pool = new CallbackPool(options.clientName(), simulated ? null : scheduler);
-    owned.add(pool::close);
+    closeActions.add(pool::close);
     // A test that controls time needs its executor to receive the tasks deterministically.
-    Executor dispatch = simulated ? Runnable::run : pool.serialLane();
-    CallbackLanes lanes =
-        new CallbackLanes(pool.lane(), pool.lane(), pool.urgentLane(), pool.lane(), dispatch);
+    Executor dispatch = simulated ? Runnable::run : pool.newSerialSubPool();
+    CallbackExecutors executors =
+        new CallbackExecutors(
+            pool.newSubPool(),
+            pool.newSubPool(),
+            pool.newUrgentSubPool(),
+            pool.newSubPool(),
+            dispatch);
     Optional<CredentialsSource> credentials =
         options
             .credentials()
             .map(
                 supplier ->
                     new CredentialsFetcher(
-                        supplier, lanes.interrupts(), scheduler, address.withoutSecrets()));
+                        supplier, executors.interrupts(), scheduler, address.withoutSecrets()));
     LockStore store =
         provider.create(
             address,
@@ -97,14 +104,15 @@ public final class ClientFactory {
                 options.tls(),
                 credentials));
     Executor executor = options.callbackExecutor().orElse(null);
-    Callbacks callbacks = new Callbacks(executor, lanes, time, options.listeners());
-    Scheduler waitTimer = simulated ? scheduler : timer("waits", options, owned);
+    Callbacks callbacks = new Callbacks(executor, executors, time, options.listeners());
+    Scheduler waitTimer = simulated ? scheduler : createTimer("waits", options, closeActions);
     return new EngineContext(store, time, scheduler, waitTimer, callbacks);
   }
 
-  private static Scheduler timer(String job, ClientOptions options, List<Runnable> owned) {
-    TimerThread timer = new TimerThread("holdfast-" + job + "-" + options.clientName());
-    owned.add(timer::close);
+  private static Scheduler createTimer(
+      String purpose, ClientOptions options, List<Runnable> closeActions) {
+    TimerThread timer = new TimerThread("holdfast-" + purpose + "-" + options.clientName());
+    closeActions.add(timer::close);
     return timer;
   }
 
@@ -120,11 +128,11 @@ public final class ClientFactory {
       if (Blocking.await(connecting, limit, context.time())) {
         return;
       }
-      Optional<HoldfastException> missing = store.missing(options.connectWait());
-      if (missing.isEmpty()) {
+      Optional<HoldfastException> connectFailure = store.missing(options.connectWait());
+      if (connectFailure.isEmpty()) {
         return;
       }
-      failure = missing.get();
+      failure = connectFailure.get();
     } catch (RuntimeException cause) {
       failure = Failures.of(cause, store.address());
     }

@@ -1,12 +1,12 @@
 package dev.holdfast.engine;
 
-import dev.holdfast.engine.latch.Latches;
+import dev.holdfast.engine.latch.LatchRegistry;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.ClosingReleases;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.session.ClosingTasks;
-import dev.holdfast.engine.session.SessionKeeper;
+import dev.holdfast.engine.session.SessionManager;
 import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.engine.time.Waits;
@@ -48,10 +48,10 @@ final class ClientLifecycle {
 
   // Not the client's clock: an injected one may stand still, and the JVM must exit regardless.
   private final TimeSource time = new SystemTime();
-  private final ClientParts parts;
+  private final ClientComponents components;
   private final Collection<LocalQueue> queues;
-  private final Latches latches;
-  private final List<SessionKeeper> keepers;
+  private final LatchRegistry latches;
+  private final List<SessionManager> sessionManagers;
   private final ClosingTasks closingTasks;
   private final AtomicReference<@Nullable Drain> draining = new AtomicReference<>();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -60,18 +60,19 @@ final class ClientLifecycle {
   private volatile Set<EngineLease> abandoned = Set.of();
 
   ClientLifecycle(
-      ClientParts parts,
+      ClientComponents components,
       Collection<LocalQueue> queues,
-      Latches latches,
-      List<SessionKeeper> keepers,
+      LatchRegistry latches,
+      List<SessionManager> sessionManagers,
       ClosingTasks closingTasks) {
-    this.parts = parts;
+    this.components = components;
     this.queues = queues;
     this.latches = latches;
-    this.keepers = keepers;
+    this.sessionManagers = sessionManagers;
     this.closingTasks = closingTasks;
-    if (parts.options().shutdownHook()) {
-      ShutdownHook hook = ShutdownHook.install(() -> shutdown(parts.options().shutdownGrace()));
+    if (components.options().shutdownHook()) {
+      ShutdownHook hook =
+          ShutdownHook.install(() -> shutdown(components.options().shutdownGrace()));
       // Removed last, so that the JVM does not halt in the middle of another thread's close().
       var unused = terminated.thenRun(hook::remove);
     }
@@ -96,29 +97,30 @@ final class ClientLifecycle {
     if (closed.get()) {
       return;
     }
-    if ((parts.options().shutdownHook() || draining.get() != null) && ShutdownHook.jvmExiting()) {
-      drain().releaseOwn();
-      shutdown(parts.options().shutdownGrace());
+    if ((components.options().shutdownHook() || draining.get() != null)
+        && ShutdownHook.jvmExiting()) {
+      startDrain().releaseCurrentThreadLocks();
+      shutdown(components.options().shutdownGrace());
     } else if (closed.compareAndSet(false, true)) {
       closingTasks.run();
       long limitNanos = time.nanos() + CLOSE_NANOS;
-      ClosingReleases releases = new ClosingReleases(queues, parts.context().time().nanos());
-      List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
+      ClosingReleases releases = new ClosingReleases(queues, components.context().time().nanos());
+      List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
       sendQueuedCalls();
-      await("removing minimum holds", releases.settleMinimums(), limitNanos);
+      await("removing minimum holds", releases.flushMinimumHolds(), limitNanos);
       // Sent right behind the releases and executed after them: whatever they missed is free.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
-      keepers.forEach(keeper -> open.add(keeper.close()));
+      sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
       await("ending sessions", sessions, time.nanos() + CLOSE_NANOS);
-      open.addAll(releases.finish());
-      disconnect(open, limitNanos);
+      pending.addAll(releases.finish());
+      disconnect(pending, limitNanos);
     }
   }
 
   void shutdown(Duration grace) {
     long graceNanos = Waits.checkedNanos(grace);
     long deadlineNanos = time.nanos() + graceNanos;
-    Drain drain = drain();
+    Drain drain = startDrain();
     if (!poll(() -> !drain.advance(), deadlineNanos - graceNanos / 2)) {
       // A long-lived handle must not let new work begin just before the deadline.
       drain.admitHoldersOnly();
@@ -130,21 +132,21 @@ final class ClientLifecycle {
     }
     // Probably nobody will release what is left, so it must not delay the exit. It stays renewed
     // while other hooks keep the JVM alive, because they may be waiting for work under it.
-    settle(drain, time.nanos() + CLOSE_NANOS);
-    Thread rest =
+    awaitReleases(drain, time.nanos() + CLOSE_NANOS);
+    Thread drainThread =
         new Thread(
             () -> {
               poll(() -> !drain.advance() && drain.inUse().isEmpty(), deadlineNanos);
               finish(drain, deadlineNanos);
             },
             "holdfast-drain");
-    rest.setDaemon(true);
-    rest.start();
+    drainThread.setDaemon(true);
+    drainThread.start();
   }
 
-  private Drain drain() {
+  private Drain startDrain() {
     return Objects.requireNonNull(
-        draining.updateAndGet(begun -> begun == null ? new Drain(queues) : begun));
+        draining.updateAndGet(existing -> existing == null ? new Drain(queues) : existing));
   }
 
   private void finish(Drain drain, long deadlineNanos) {
@@ -155,34 +157,34 @@ final class ClientLifecycle {
     }
     closingTasks.run();
     queues.forEach(queue -> queue.reject(spec -> false));
-    List<CompletableFuture<?>> open = new ArrayList<>(latches.close());
+    List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
     // A lease may have been granted since the last check. From here on none is.
     poll(() -> !drain.advance(), deadlineNanos);
     long limitNanos = time.nanos() + CLOSE_NANOS;
-    settle(drain, limitNanos);
+    awaitReleases(drain, limitNanos);
     List<EngineLease> inUse = drain.inUse();
     // Closing a session frees all it has, even a revoked lease whose holder is still stopping.
-    if (inUse.isEmpty() && drain.settled()) {
-      keepers.forEach(keeper -> open.add(keeper.close()));
+    if (inUse.isEmpty() && drain.allReleasesConfirmed()) {
+      sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
     } else {
-      abandon(inUse, open);
+      abandon(inUse, pending);
     }
-    disconnect(open, limitNanos);
+    disconnect(pending, limitNanos);
   }
 
-  private void settle(Drain drain, long limitNanos) {
+  private void awaitReleases(Drain drain, long limitNanos) {
     sendQueuedCalls();
-    queues.forEach(LocalQueue::settleMinimums);
-    poll(drain::settled, limitNanos);
+    queues.forEach(LocalQueue::flushMinimumHolds);
+    poll(drain::allReleasesConfirmed, limitNanos);
   }
 
   /** A release that is still queued when the client ends would leave its lock held for a TTL. */
   private void sendQueuedCalls() {
-    keepers.forEach(keeper -> keeper.flow().calls().removeBound());
+    sessionManagers.forEach(sessionManager -> sessionManager.flow().calls().removeLimit());
   }
 
-  /** Adds the loss notifications to {@code open}, so that they run before the JVM halts. */
-  private void abandon(List<EngineLease> inUse, List<CompletableFuture<?>> open) {
+  /** Adds the loss notifications to {@code pending}, so that they run before the JVM halts. */
+  private void abandon(List<EngineLease> inUse, List<CompletableFuture<?>> pending) {
     abandoned = Set.copyOf(inUse);
     LOGGER.log(
         Level.WARNING,
@@ -194,27 +196,27 @@ final class ClientLifecycle {
                 + (inUse.size() == 1 ? " lease in use: '" : " leases in use, such as '")
                 + inUse.get(0).queue().resource().name()
                 + "'",
-        DurationText.of(parts.sessionTtl()));
-    if (parts.options().shutdownHook() && ShutdownHook.jvmExiting()) {
+        DurationText.of(components.sessionTtl()));
+    if (components.options().shutdownHook() && ShutdownHook.jvmExiting()) {
       // The logging framework's own hook has usually closed its handlers by now.
       System.err.printf(
           "holdfast: the JVM exits with unreleased leases in %s; they expire within %s%n",
-          store(), DurationText.of(parts.sessionTtl()));
+          store(), DurationText.of(components.sessionTtl()));
     }
-    keepers.forEach(keeper -> open.add(keeper.abandon()));
-    inUse.forEach(lease -> Optional.ofNullable(lease.lossCallbacks()).ifPresent(open::add));
-    open.addAll(parts.context().callbacks().flush());
+    sessionManagers.forEach(sessionManager -> pending.add(sessionManager.abandon()));
+    inUse.forEach(lease -> Optional.ofNullable(lease.lossCallbacks()).ifPresent(pending::add));
+    pending.addAll(components.context().callbacks().flush());
   }
 
-  private void disconnect(List<CompletableFuture<?>> open, long limitNanos) {
+  private void disconnect(List<CompletableFuture<?>> pending, long limitNanos) {
     long untilNanos = Math.max(limitNanos, time.nanos() + LAST_STEP_NANOS);
     try {
-      await("ending leases and sessions", open, untilNanos);
+      await("ending leases and sessions", pending, untilNanos);
       await(
           "disconnecting",
-          List.of(parts.context().store().close().toCompletableFuture()),
+          List.of(components.context().store().close().toCompletableFuture()),
           untilNanos);
-      parts.close();
+      components.close();
     } finally {
       terminated.complete(true);
     }
@@ -226,10 +228,10 @@ final class ClientLifecycle {
   }
 
   private String store() {
-    return parts.context().store().address();
+    return components.context().store().address();
   }
 
-  private void await(String what, List<CompletableFuture<?>> stages, long limitNanos) {
+  private void await(String step, List<CompletableFuture<?>> stages, long limitNanos) {
     CompletableFuture<?> all = CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
     long remaining = limitNanos - time.nanos();
     try {
@@ -240,10 +242,10 @@ final class ClientLifecycle {
           Level.WARNING,
           "Closing the lock client of {0}: {1} timed out; remaining leases expire within " + "{2}",
           store(),
-          what,
-          DurationText.of(parts.sessionTtl()));
+          step,
+          DurationText.of(components.sessionTtl()));
     } catch (RuntimeException failure) {
-      LOGGER.log(Level.WARNING, "Closing the lock client of " + store() + ": " + what, failure);
+      LOGGER.log(Level.WARNING, "Closing the lock client of " + store() + ": " + step, failure);
     }
   }
 }

@@ -26,13 +26,13 @@ final class Drain {
   // otherwise a client under load would never become idle. Written by any draining
   // thread, but only to empty it.
   private volatile List<EngineLease> handles;
-  private final boolean programEnded;
+  private final boolean lastThreadEnded;
 
   Drain(Collection<LocalQueue> queues) {
     this.queues = queues;
     List<EngineLease> inUse = inUse();
     this.handles = inUse.stream().filter(lease -> lease.spec().owner() == null).toList();
-    this.programEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
+    this.lastThreadEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
   }
 
   private Stream<EngineLease> leases() {
@@ -50,15 +50,19 @@ final class Drain {
    * handle's. The result takes no mutex.
    */
   BiPredicate<ResourceId, AcquireSpec> admission() {
-    Set<EngineLease> working =
+    Set<EngineLease> activeLeases =
         leases().filter(lease -> !lease.partial()).collect(Collectors.toSet());
     // By identity: a thread's hashCode may be application code, and this runs under a mutex.
     Set<Thread> holders = Collections.newSetFromMap(new IdentityHashMap<>());
-    working.forEach(lease -> holders.add(lease.spec().caller()));
-    List<ResourceId> open =
-        handles.stream().filter(working::contains).map(lease -> lease.queue().resource()).toList();
+    activeLeases.forEach(lease -> holders.add(lease.spec().caller()));
+    List<ResourceId> openHandleResources =
+        handles.stream()
+            .filter(activeLeases::contains)
+            .map(lease -> lease.queue().resource())
+            .toList();
     return (resource, spec) ->
-        holders.contains(spec.caller()) || open.stream().anyMatch(held -> !held.equals(resource));
+        holders.contains(spec.caller())
+            || openHandleResources.stream().anyMatch(held -> !held.equals(resource));
   }
 
   /**
@@ -70,22 +74,22 @@ final class Drain {
   boolean advance() {
     BiPredicate<ResourceId, AcquireSpec> admission = admission();
     queues.forEach(queue -> queue.reject(spec -> admission.test(queue.resource(), spec)));
-    Map<Thread, Boolean> stopped = new HashMap<>();
-    boolean expected = false;
+    Map<Thread, Boolean> stoppedThreads = new HashMap<>();
+    boolean releaseExpected = false;
     for (EngineLease lease : inUse()) {
       Thread owner = lease.spec().owner();
-      if (!stopped.computeIfAbsent(lease.spec().caller(), this::stopped)) {
-        expected |= owner == null || (owner.isAlive() && owner != Thread.currentThread());
+      if (!stoppedThreads.computeIfAbsent(lease.spec().caller(), this::hasStopped)) {
+        releaseExpected |= owner == null || (owner.isAlive() && owner != Thread.currentThread());
       } else if (owner != null && !owner.isAlive()) {
         // Other threads may still work under a handle, or for an owner that called System.exit.
         release(lease);
       }
     }
-    return expected;
+    return releaseExpected;
   }
 
-  private boolean stopped(Thread thread) {
-    return thread.isAlive() ? ShutdownHook.calledExit(thread) : programEnded;
+  private boolean hasStopped(Thread thread) {
+    return thread.isAlive() ? ShutdownHook.calledExit(thread) : lastThreadEnded;
   }
 
   /** From now on, only threads that hold a lease may acquire. */
@@ -94,15 +98,15 @@ final class Drain {
   }
 
   /** Releases the locks that the calling thread owns. */
-  void releaseOwn() {
+  void releaseCurrentThreadLocks() {
     leases()
         .filter(lease -> lease.spec().owner() == Thread.currentThread())
         .forEach(Drain::release);
   }
 
   /** Whether the store has confirmed every release and withdrawal. */
-  boolean settled() {
-    return queues.stream().noneMatch(LocalQueue::unsettled);
+  boolean allReleasesConfirmed() {
+    return queues.stream().noneMatch(LocalQueue::hasPendingRequests);
   }
 
   private static void release(EngineLease lease) {

@@ -21,7 +21,7 @@ import dev.holdfast.engine.flow.Backlog;
 import dev.holdfast.engine.flow.DetailReads;
 import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.engine.latch.EngineLatch;
-import dev.holdfast.engine.latch.Latches;
+import dev.holdfast.engine.latch.LatchRegistry;
 import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.MinimumHolds;
 import dev.holdfast.engine.lock.EngineLock;
@@ -41,7 +41,7 @@ import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
-import dev.holdfast.engine.session.SessionKeeper;
+import dev.holdfast.engine.session.SessionManager;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
@@ -65,9 +65,9 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   private static final int MUTEX_STRIPES = 256;
 
-  private final ClientParts parts;
+  private final ClientComponents components;
   private final EngineContext context;
-  private final List<SessionKeeper> keepers;
+  private final List<SessionManager> sessionManagers;
   private final ConcurrentHashMap<ResourceId, LocalQueue> queues = new ConcurrentHashMap<>();
   private final List<ReentrantLock> mutexes =
       Stream.generate(ReentrantLock::new).limit(MUTEX_STRIPES).toList();
@@ -75,26 +75,27 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   private final RequestIds requestIds = new RequestIds();
   private final DetailReads detailReads = new DetailReads();
   private final Backlog backlog;
-  private final Latches latches;
+  private final LatchRegistry latches;
   private final LostHolds lostHolds = new LostHolds();
   private final ClosingTasks closingTasks = new ClosingTasks();
   private final MinimumHolds minimumHolds = new MinimumHolds(this);
   private final ClientLifecycle lifecycle;
 
-  HoldfastClient(ClientParts parts) {
-    this.parts = parts;
-    this.context = parts.context();
+  HoldfastClient(ClientComponents components) {
+    this.components = components;
+    this.context = components.context();
     this.recordTtlNanos =
         context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
-    this.backlog = new Backlog(parts.options().maxBacklog(), store());
-    this.latches = new Latches(this, new Backlog(parts.options().maxBacklog(), store()));
-    List<SessionKeeper> perShard = new ArrayList<>();
+    this.backlog = new Backlog(components.options().maxBacklog(), store());
+    this.latches = new LatchRegistry(this, new Backlog(components.options().maxBacklog(), store()));
+    List<SessionManager> perShard = new ArrayList<>();
     for (int shard = 0; shard < context.store().shards(); shard++) {
-      perShard.add(new SessionKeeper(context, shard, parts.sessionTtl()));
+      perShard.add(new SessionManager(context, shard, components.sessionTtl()));
     }
-    this.keepers = List.copyOf(perShard);
-    closingTasks.add(new LeakDetector(context, parts.sessionTtl(), queues.values())::end);
-    this.lifecycle = new ClientLifecycle(parts, queues.values(), latches, keepers, closingTasks);
+    this.sessionManagers = List.copyOf(perShard);
+    closingTasks.add(new LeakDetector(context, components.sessionTtl(), queues.values())::stop);
+    this.lifecycle =
+        new ClientLifecycle(components, queues.values(), latches, sessionManagers, closingTasks);
   }
 
   @Override
@@ -110,28 +111,28 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   @Override
   public DistributedReadWriteLock readWriteLock(String name) {
     checkName(name);
-    checkSharing("shared locks");
+    requireSharedLocks("shared locks");
     return new EngineReadWriteLock(lock(name, LockMode.READ), lock(name, LockMode.WRITE));
   }
 
   @Override
   public DistributedSemaphore semaphore(String name) {
     checkName(name);
-    checkSharing("semaphores");
+    requireSharedLocks("semaphores");
     return new EngineSemaphore(
         this, new ResourceId(ResourceKind.SEMAPHORE, name), LockOptions.NONE);
   }
 
-  private void checkSharing(String what) {
+  private void requireSharedLocks(String feature) {
     if (!context.store().sharesUnits()) {
-      String elsewhere = context.store().elsewhere();
+      String alternative = context.store().elsewhere();
       throw new UnsupportedOperationException(
           "The store "
               + store()
               + " has no "
-              + what
+              + feature
               + ", only exclusive locks"
-              + (elsewhere.isEmpty() ? "" : "; " + elsewhere));
+              + (alternative.isEmpty() ? "" : "; " + alternative));
     }
   }
 
@@ -142,7 +143,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public LeaderElection election(String name) {
-    return candidate(name, LockOptions.NONE);
+    return newCandidate(name, LockOptions.NONE);
   }
 
   @Override
@@ -150,7 +151,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     if (Objects.requireNonNull(candidate, "candidate").isEmpty()) {
       throw new IllegalArgumentException("A candidate's name must not be empty");
     }
-    return candidate(name, LockOptions.NONE.withNote(candidate));
+    return newCandidate(name, LockOptions.NONE.withNote(candidate));
   }
 
   private void checkName(String name) {
@@ -158,7 +159,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     context.store().checkName(name);
   }
 
-  private LeaderElection candidate(String name, LockOptions options) {
+  private LeaderElection newCandidate(String name, LockOptions options) {
     checkName(name);
     return new Candidate(this, new ResourceId(ResourceKind.LOCK, name), options);
   }
@@ -166,7 +167,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   @Override
   public DistributedCountDownLatch countDownLatch(String name) {
     checkName(name);
-    checkSharing("latches");
+    requireSharedLocks("latches");
     return new EngineLatch(this, latches, new ResourceId(ResourceKind.LATCH, name));
   }
 
@@ -196,12 +197,14 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     List<ClientStatus.Held> held = new ArrayList<>();
     List<ClientStatus.Waiting> waiting = new ArrayList<>();
     if (!closed()) {
-      queues.values().forEach(queue -> queue.show(nowNanos, held, waiting));
+      queues.values().forEach(queue -> queue.collectStatus(nowNanos, held, waiting));
     }
     return new ClientStatus(
         held,
         waiting,
-        keepers.stream().flatMap(keeper -> keeper.status(nowNanos).stream()).toList());
+        sessionManagers.stream()
+            .flatMap(sessionManager -> sessionManager.status(nowNanos).stream())
+            .toList());
   }
 
   @Override
@@ -221,7 +224,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public String name() {
-    return parts.options().clientName();
+    return components.options().clientName();
   }
 
   @Override
@@ -231,14 +234,15 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public Duration sessionTtl() {
-    return parts.sessionTtl();
+    return components.sessionTtl();
   }
 
   @Override
-  public LocalQueue enter(ResourceId resource, Waiter waiter) {
+  public LocalQueue addWaiter(ResourceId resource, Waiter waiter) {
     if (!lifecycle.admits(resource, waiter.spec())) {
       throw new ClientClosedException(
-          Failures.title(resource) + "' can't be acquired: the lock client is shutting down",
+          Failures.messagePrefix(resource)
+              + "' can't be acquired: the lock client is shutting down",
           resource.name(),
           store(),
           null);
@@ -248,7 +252,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       if (queue == null) {
         queue = queues.computeIfAbsent(resource, id -> new LocalQueue(this, id));
       }
-      if (queue.enter(waiter)) {
+      if (queue.addWaiter(waiter)) {
         return queue;
       }
       // It retired in this moment; whoever retired it removes it, but need not have done so yet.
@@ -278,13 +282,15 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public CompletableFuture<ClientSession> session(ResourceId resource) {
-    return keepers.get(context.store().shardOf(resource)).session();
+    return sessionManagers.get(context.store().shardOf(resource)).session();
   }
 
   @Override
   public ShardFlow flow(ResourceId resource) {
     // Hashing a name is not free, and most stores have one shard.
-    return keepers.get(keepers.size() == 1 ? 0 : context.store().shardOf(resource)).flow();
+    return sessionManagers
+        .get(sessionManagers.size() == 1 ? 0 : context.store().shardOf(resource))
+        .flow();
   }
 
   @Override
@@ -319,7 +325,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public boolean interruptOnLoss() {
-    return parts.options().interruptOnLoss();
+    return components.options().interruptOnLoss();
   }
 
   @Override
@@ -328,12 +334,12 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   @Override
-  public void remember(ThreadHold hold) {
+  public void trackLostHold(ThreadHold hold) {
     lostHolds.add(hold);
   }
 
   @Override
-  public void unkept(ThreadHold hold) {
+  public void untrackLostHold(ThreadHold hold) {
     lostHolds.remove(hold);
   }
 
@@ -359,6 +365,6 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public Duration defaultWait() {
-    return parts.options().defaultWait();
+    return components.options().defaultWait();
   }
 }

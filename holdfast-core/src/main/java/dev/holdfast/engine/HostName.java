@@ -10,26 +10,27 @@ import java.util.Optional;
 /** Finds this machine's name for display, also if the name does not resolve. */
 final class HostName {
 
-  private static final Path KERNEL = Path.of("/proc/sys/kernel/hostname");
+  private static final Path KERNEL_HOSTNAME_FILE = Path.of("/proc/sys/kernel/hostname");
 
   private HostName() {}
 
   /** The name, or an empty string if no source has one. */
   static String local() {
-    return resolved().orElseGet(() -> unresolved(KERNEL, System.getenv()));
+    return fromResolver()
+        .orElseGet(() -> fromKernelOrEnvironment(KERNEL_HOSTNAME_FILE, System.getenv()));
   }
 
   /** Prefers the kernel's name, because a variable may be inherited from another machine. */
-  static String unresolved(Path kernel, Map<String, String> environment) {
+  static String fromKernelOrEnvironment(Path kernel, Map<String, String> environment) {
     return read(kernel)
-        .or(() -> name(environment.getOrDefault("COMPUTERNAME", "")))
-        .or(() -> name(environment.getOrDefault("HOSTNAME", "")))
+        .or(() -> nonBlank(environment.getOrDefault("COMPUTERNAME", "")))
+        .or(() -> nonBlank(environment.getOrDefault("HOSTNAME", "")))
         .orElse("");
   }
 
-  private static Optional<String> resolved() {
+  private static Optional<String> fromResolver() {
     try {
-      return name(InetAddress.getLocalHost().getHostName());
+      return nonBlank(InetAddress.getLocalHost().getHostName());
     } catch (IOException unresolved) {
       return Optional.empty();
     }
@@ -37,13 +38,13 @@ final class HostName {
 
   private static Optional<String> read(Path file) {
     try {
-      return name(Files.readString(file));
+      return nonBlank(Files.readString(file));
     } catch (IOException notLinux) {
       return Optional.empty();
     }
   }
 
-  private static Optional<String> name(String text) {
+  private static Optional<String> nonBlank(String text) {
     return Optional.of(text.strip()).filter(name -> !name.isEmpty());
   }
 }

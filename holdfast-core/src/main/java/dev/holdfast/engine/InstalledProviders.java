@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  */
 final class InstalledProviders implements Iterable<LockStoreProvider> {
 
-  private static final List<String> OWN =
+  private static final List<String> BUILT_IN =
       List.of(
           "dev.holdfast.memory.MemoryStoreProvider",
           "dev.holdfast.redis.RedisStoreProvider",
@@ -29,7 +29,7 @@ final class InstalledProviders implements Iterable<LockStoreProvider> {
     return Stream.concat(
             ServiceLoader.load(LockStoreProvider.class, loader).stream()
                 .map(ServiceLoader.Provider::get),
-            OWN.stream().flatMap(this::load))
+            BUILT_IN.stream().flatMap(this::load))
         .iterator();
   }
 

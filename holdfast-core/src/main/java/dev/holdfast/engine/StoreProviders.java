@@ -19,10 +19,10 @@ final class StoreProviders {
       }
       known.addAll(provider.schemes());
     }
-    String advice =
-        advice(known, "redis", "Redis", "dev.holdfast:holdfast-redis")
-            + advice(known, "etcd", "etcd", "dev.holdfast:holdfast-etcd")
-            + advice(known, "zookeeper", "ZooKeeper", "dev.holdfast:holdfast-zookeeper");
+    String hints =
+        dependencyHint(known, "redis", "Redis", "dev.holdfast:holdfast-redis")
+            + dependencyHint(known, "etcd", "etcd", "dev.holdfast:holdfast-etcd")
+            + dependencyHint(known, "zookeeper", "ZooKeeper", "dev.holdfast:holdfast-zookeeper");
     throw new IllegalArgumentException(
         "There is no store for the scheme '"
             + address.scheme()
@@ -31,44 +31,47 @@ final class StoreProviders {
             + "there are stores for "
             + String.join(":, ", known)
             + ":"
-            + advice);
+            + hints);
   }
 
   /** For those who write what etcd's own clients want, or have mistyped a scheme. */
-  private static String didYouMean(Set<String> known, String written) {
-    String meant =
-        switch (written) {
+  private static String didYouMean(Set<String> known, String actual) {
+    String intended =
+        switch (actual) {
           case "http" -> "etcd";
           case "https" -> "etcds";
           case "zk" -> "zookeeper";
-          default -> written;
+          default -> actual;
         };
-    return Stream.concat(Stream.of(meant), known.stream())
-        .filter(scheme -> known.contains(scheme) && isOneTypoAway(meant, scheme))
+    return Stream.concat(Stream.of(intended), known.stream())
+        .filter(scheme -> known.contains(scheme) && isOneTypoAway(intended, scheme))
         .findFirst()
         .map(scheme -> "did you mean " + scheme + "://…? Otherwise, ")
         .orElse("");
   }
 
   /** Whether one character is missing, added, wrong, or has changed places with the next. */
-  private static boolean isOneTypoAway(String written, String meant) {
-    int shorter = Math.min(written.length(), meant.length());
-    int begin = 0;
-    while (begin < shorter && written.charAt(begin) == meant.charAt(begin)) {
-      begin++;
+  private static boolean isOneTypoAway(String actual, String intended) {
+    int shorter = Math.min(actual.length(), intended.length());
+    int prefixLength = 0;
+    while (prefixLength < shorter && actual.charAt(prefixLength) == intended.charAt(prefixLength)) {
+      prefixLength++;
     }
-    int end = 0;
-    while (end < shorter - begin
-        && written.charAt(written.length() - 1 - end) == meant.charAt(meant.length() - 1 - end)) {
-      end++;
+    int suffixLength = 0;
+    while (suffixLength < shorter - prefixLength
+        && actual.charAt(actual.length() - 1 - suffixLength)
+            == intended.charAt(intended.length() - 1 - suffixLength)) {
+      suffixLength++;
     }
-    String wrong = written.substring(begin, written.length() - end);
-    String right = meant.substring(begin, meant.length() - end);
-    return (wrong.length() <= 1 && right.length() <= 1)
-        || (wrong.length() == 2 && new StringBuilder(wrong).reverse().toString().equals(right));
+    String actualDiff = actual.substring(prefixLength, actual.length() - suffixLength);
+    String intendedDiff = intended.substring(prefixLength, intended.length() - suffixLength);
+    return (actualDiff.length() <= 1 && intendedDiff.length() <= 1)
+        || (actualDiff.length() == 2
+            && new StringBuilder(actualDiff).reverse().toString().equals(intendedDiff));
   }
 
-  private static String advice(Set<String> known, String scheme, String store, String module) {
+  private static String dependencyHint(
+      Set<String> known, String scheme, String store, String module) {
     return known.contains(scheme) ? "" : ". For " + store + " add the dependency " + module;
   }
 }

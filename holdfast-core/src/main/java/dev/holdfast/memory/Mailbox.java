@@ -15,21 +15,21 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 final class Mailbox {
 
   private final Scheduler scheduler;
-  private final Queue<Runnable> letters = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> messages = new ConcurrentLinkedQueue<>();
 
   Mailbox(Scheduler scheduler) {
     this.scheduler = scheduler;
   }
 
-  void post(Runnable letter) {
-    letters.add(letter);
+  void post(Runnable message) {
+    messages.add(message);
     scheduler.schedule(this::deliverOne, 0);
   }
 
   private void deliverOne() {
-    Runnable letter = letters.poll();
-    if (letter != null) {
-      letter.run();
+    Runnable message = messages.poll();
+    if (message != null) {
+      message.run();
     }
   }
 }

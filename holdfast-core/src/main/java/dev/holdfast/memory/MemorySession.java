@@ -52,9 +52,9 @@ final class MemorySession implements StoreSession {
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
     return call(
         "",
-        turn -> {
-          RenewAnswer answer = turn.model().renew(turn.now(), id);
-          Set<RequestId> missing = turn.model().missing(turn.now(), held);
+        command -> {
+          RenewAnswer answer = command.model().renew(command.now(), id);
+          Set<RequestId> missing = command.model().missing(command.now(), held);
           if (answer == RenewAnswer.RENEWED && !missing.isEmpty()) {
             events.onMissing(missing);
           }
@@ -66,13 +66,13 @@ final class MemorySession implements StoreSession {
   public CompletionStage<RequestAnswer> request(Request request) {
     return call(
             request.resource().name(),
-            turn -> turn.model().request(turn.now(), id, store.seen(), request))
-        .thenApply(this::note);
+            command -> command.model().request(command.now(), id, store.highestSeen(), request))
+        .thenApply(this::recordSequence);
   }
 
-  private RequestAnswer note(RequestAnswer answer) {
+  private RequestAnswer recordSequence(RequestAnswer answer) {
     if (answer instanceof RequestAnswer.Granted granted) {
-      store.saw(granted.grant().sequence());
+      store.observeSequence(granted.grant().sequence());
     }
     return answer;
   }
@@ -81,15 +81,15 @@ final class MemorySession implements StoreSession {
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     return call(
             request.latch().name(),
-            turn -> turn.model().latch(turn.now(), id, store.seen(), request))
-        .thenApply(this::note);
+            command -> command.model().latch(command.now(), id, store.highestSeen(), request))
+        .thenApply(this::recordSequence);
   }
 
-  private LatchAnswer note(LatchAnswer answer) {
+  private LatchAnswer recordSequence(LatchAnswer answer) {
     if (answer instanceof LatchAnswer.Applied applied) {
-      store.saw(applied.state().round());
+      store.observeSequence(applied.state().round());
     } else if (answer instanceof LatchAnswer.Other other) {
-      store.saw(other.state().round());
+      store.observeSequence(other.state().round());
     }
     return answer;
   }
@@ -99,10 +99,13 @@ final class MemorySession implements StoreSession {
       List<Request> requests, boolean allOrNone) {
     return call(
             requests.get(0).resource().name(),
-            turn -> turn.model().requestTogether(turn.now(), id, store.seen(), requests, allOrNone))
+            command ->
+                command
+                    .model()
+                    .requestTogether(command.now(), id, store.highestSeen(), requests, allOrNone))
         .thenApply(
             answers -> {
-              answers.forEach(this::note);
+              answers.forEach(this::recordSequence);
               return answers;
             });
   }
@@ -111,14 +114,16 @@ final class MemorySession implements StoreSession {
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId request) {
     return call(
         resource.name(),
-        turn -> turn.model().release(turn.now(), id, store.seen(), resource, request));
+        command ->
+            command.model().release(command.now(), id, store.highestSeen(), resource, request));
   }
 
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId request, Duration leaseTime) {
     return call(
-        resource.name(), turn -> turn.model().settle(turn.now(), id, resource, request, leaseTime));
+        resource.name(),
+        command -> command.model().settle(command.now(), id, resource, request, leaseTime));
   }
 
   @Override
@@ -126,29 +131,32 @@ final class MemorySession implements StoreSession {
       ResourceId resource, RequestId request, Duration minimum) {
     return call(
         resource.name(),
-        turn -> turn.model().holdAtLeast(turn.now(), id, resource, request, minimum));
+        command -> command.model().holdAtLeast(command.now(), id, resource, request, minimum));
   }
 
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId request, int units) {
     return call(
         resource.name(),
-        turn -> turn.model().shrink(turn.now(), id, store.seen(), resource, request, units));
+        command ->
+            command
+                .model()
+                .shrink(command.now(), id, store.highestSeen(), resource, request, units));
   }
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
     return call(
         change.semaphore().name(),
-        turn -> turn.model().changePermits(turn.now(), id, store.seen(), change));
+        command -> command.model().changePermits(command.now(), id, store.highestSeen(), change));
   }
 
   @Override
   public CompletionStage<Void> acknowledge(RequestId request) {
     return call(
             "",
-            turn -> {
-              turn.model().acknowledge(turn.now(), id, request);
+            command -> {
+              command.model().acknowledge(command.now(), id, request);
               return id;
             })
         .thenAccept(acknowledged -> {});
@@ -159,23 +167,23 @@ final class MemorySession implements StoreSession {
     return store
         .call(
             "",
-            turn -> {
+            command -> {
               events.close();
-              turn.model().close(turn.now(), id);
-              store.ended(turn, id);
+              command.model().close(command.now(), id);
+              store.onSessionEnded(command, id);
               return id;
             })
         .thenAccept(closed -> {});
   }
 
   /** Executes a call. If the session has expired, onGone precedes the response. */
-  private <T> CompletionStage<T> call(String lockName, Function<Turn, T> call) {
+  private <T> CompletionStage<T> call(String lockName, Function<CommandContext, T> call) {
     return store.call(
         lockName,
-        turn -> {
-          T answer = call.apply(turn);
-          if (!turn.model().isAlive(turn.now(), id)) {
-            events.expire(() -> store.ended(turn, id));
+        command -> {
+          T answer = call.apply(command);
+          if (!command.model().isAlive(command.now(), id)) {
+            events.expire(() -> store.onSessionEnded(command, id));
           }
           return answer;
         });
@@ -186,7 +194,7 @@ final class MemorySession implements StoreSession {
   }
 
   /** Raises the client's sequence floor. */
-  void saw(long sequence) {
-    store.saw(sequence);
+  void observeSequence(long sequence) {
+    store.observeSequence(sequence);
   }
 }

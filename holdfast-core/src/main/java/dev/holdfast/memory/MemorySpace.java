@@ -1,8 +1,8 @@
 package dev.holdfast.memory;
 
 import dev.holdfast.memory.model.LockSpace;
-import dev.holdfast.memory.model.Messages;
 import dev.holdfast.memory.model.Moment;
+import dev.holdfast.memory.model.SessionNotifier;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.RequestId;
@@ -28,11 +28,11 @@ import java.util.function.Function;
 final class MemorySpace {
 
   private final TimeSource time;
-  private final ReentrantLock guard = new ReentrantLock();
+  private final ReentrantLock mutex = new ReentrantLock();
 
   // Guarded by the guard, as is everything in the model.
-  private final Map<String, MemorySession> receivers = new HashMap<>();
-  private final LockSpace model = new LockSpace(new ToReceivers());
+  private final Map<String, MemorySession> sessions = new HashMap<>();
+  private final LockSpace model = new LockSpace(new SessionRouter());
   private long sessionsOpened;
 
   /** How many stores and views use the space. Guarded by the registry's guard. */
@@ -43,18 +43,19 @@ final class MemorySpace {
   }
 
   /** For the registry only. */
-  int changeUsers(int by) {
-    users += by;
+  int adjustUsers(int delta) {
+    users += delta;
     return users;
   }
 
   /** Carries out one command. What it does must be short and must not complete anything. */
-  <T> T command(Function<Turn, T> command) {
-    guard.lock();
+  <T> T execute(Function<CommandContext, T> command) {
+    mutex.lock();
     try {
-      return command.apply(new Turn(this, model, new Moment(time.nanos(), time.wallMillis())));
+      return command.apply(
+          new CommandContext(this, model, new Moment(time.nanos(), time.wallMillis())));
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -65,58 +66,58 @@ final class MemorySpace {
   }
 
   /** Connects a session with its receiver. Called inside a command. */
-  void receive(String session, MemorySession receiver) {
-    receivers.put(session, receiver);
+  void register(String session, MemorySession target) {
+    sessions.put(session, target);
   }
 
   /** Sends a session nothing more. Called inside a command. */
-  void ignore(String session) {
-    receivers.remove(session);
+  void unregister(String session) {
+    sessions.remove(session);
     model.setListening(session, false);
   }
 
   /** Hands the model's messages to the mailbox of the session's store. Runs inside a command. */
-  private final class ToReceivers implements Messages {
+  private final class SessionRouter implements SessionNotifier {
 
     @Override
     public void grant(String session, RequestId id, ResourceId resource, Grant grant) {
-      MemorySession receiver = receivers.get(session);
-      if (receiver != null) {
-        receiver.saw(grant.sequence());
-        receiver.events().onGrant(id, resource, grant);
+      MemorySession target = sessions.get(session);
+      if (target != null) {
+        target.observeSequence(grant.sequence());
+        target.events().onGrant(id, resource, grant);
       }
     }
 
     @Override
     public void othersWait(String session, RequestId id) {
-      MemorySession receiver = receivers.get(session);
-      if (receiver != null) {
-        receiver.events().onOthersWait(id);
+      MemorySession target = sessions.get(session);
+      if (target != null) {
+        target.events().onOthersWait(id);
       }
     }
 
     @Override
     public void refused(String session, RequestId id) {
-      MemorySession receiver = receivers.get(session);
-      if (receiver != null) {
-        receiver.events().onRefused(id);
+      MemorySession target = sessions.get(session);
+      if (target != null) {
+        target.events().onRefused(id);
       }
     }
 
     @Override
     public void latchEnded(String session, RequestId id, long round, LatchEnd end) {
-      MemorySession receiver = receivers.get(session);
-      if (receiver != null) {
-        receiver.saw(round);
-        receiver.events().onLatchEnded(id, round, end);
+      MemorySession target = sessions.get(session);
+      if (target != null) {
+        target.observeSequence(round);
+        target.events().onLatchEnded(id, round, end);
       }
     }
 
     @Override
     public void revoked(String session, Revocation revocation) {
-      MemorySession receiver = receivers.get(session);
-      if (receiver != null) {
-        receiver.events().onRevoked(revocation);
+      MemorySession target = sessions.get(session);
+      if (target != null) {
+        target.events().onRevoked(revocation);
       }
     }
   }

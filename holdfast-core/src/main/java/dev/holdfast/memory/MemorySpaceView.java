@@ -28,7 +28,7 @@ public final class MemorySpaceView implements AutoCloseable {
    * @return the view, to be closed
    */
   public static MemorySpaceView open(String name, TimeSource time) {
-    return new MemorySpaceView(MemorySpaces.enter(name, time));
+    return new MemorySpaceView(MemorySpaces.retain(name, time));
   }
 
   /**
@@ -37,7 +37,7 @@ public final class MemorySpaceView implements AutoCloseable {
    * @return the ids of those that live
    */
   public List<String> sessions() {
-    return space.command(turn -> turn.model().sessions(turn.now()));
+    return space.execute(command -> command.model().sessions(command.now()));
   }
 
   /**
@@ -46,10 +46,10 @@ public final class MemorySpaceView implements AutoCloseable {
    * @return the resources of which anything is kept
    */
   public List<ResourceId> resources() {
-    return space.command(
-        turn -> {
-          List<ResourceId> all = new ArrayList<>(turn.model().locks(turn.now()));
-          all.addAll(turn.model().openLatches());
+    return space.execute(
+        command -> {
+          List<ResourceId> all = new ArrayList<>(command.model().locks(command.now()));
+          all.addAll(command.model().openLatches());
           return all;
         });
   }
@@ -61,7 +61,7 @@ public final class MemorySpaceView implements AutoCloseable {
    * @return who holds it and who waits
    */
   public LockView inspect(ResourceId resource) {
-    return space.command(turn -> turn.model().inspect(turn.now(), resource));
+    return space.execute(command -> command.model().inspect(command.now(), resource));
   }
 
   /**
@@ -71,7 +71,7 @@ public final class MemorySpaceView implements AutoCloseable {
    * @return how many
    */
   public int awaiting(ResourceId latch) {
-    return space.command(turn -> turn.model().awaiting(turn.now(), latch));
+    return space.execute(command -> command.model().awaiting(command.now(), latch));
   }
 
   /**
@@ -80,9 +80,9 @@ public final class MemorySpaceView implements AutoCloseable {
    * @param sessionId the session's id in the store
    */
   public void endSession(String sessionId) {
-    space.command(
-        turn -> {
-          turn.model().close(turn.now(), sessionId);
+    space.execute(
+        command -> {
+          command.model().close(command.now(), sessionId);
           return sessionId;
         });
   }
@@ -93,9 +93,9 @@ public final class MemorySpaceView implements AutoCloseable {
    * @param resource the resource
    */
   public void forget(ResourceId resource) {
-    space.command(
-        turn -> {
-          turn.model().forget(resource);
+    space.execute(
+        command -> {
+          command.model().forget(resource);
           return resource;
         });
   }
@@ -103,7 +103,7 @@ public final class MemorySpaceView implements AutoCloseable {
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      MemorySpaces.leave(space);
+      MemorySpaces.release(space);
     }
   }
 }

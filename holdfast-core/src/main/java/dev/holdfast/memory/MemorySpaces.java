@@ -12,36 +12,36 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class MemorySpaces {
 
-  private static final ReentrantLock GUARD = new ReentrantLock();
+  private static final ReentrantLock MUTEX = new ReentrantLock();
   private static final Map<String, MemorySpace> SPACES = new HashMap<>();
 
   private MemorySpaces() {}
 
-  static MemorySpace enter(String name, TimeSource time) {
-    GUARD.lock();
+  static MemorySpace retain(String name, TimeSource time) {
+    MUTEX.lock();
     try {
       SPACES.values().removeIf(MemorySpaces::isAbandoned);
       MemorySpace space = SPACES.computeIfAbsent(name, n -> new MemorySpace(time));
-      space.changeUsers(1);
+      space.adjustUsers(1);
       return space;
     } finally {
-      GUARD.unlock();
+      MUTEX.unlock();
     }
   }
 
-  static void leave(MemorySpace space) {
-    GUARD.lock();
+  static void release(MemorySpace space) {
+    MUTEX.lock();
     try {
-      space.changeUsers(-1);
+      space.adjustUsers(-1);
       SPACES.values().removeIf(MemorySpaces::isAbandoned);
     } finally {
-      GUARD.unlock();
+      MUTEX.unlock();
     }
   }
 
   private static boolean isAbandoned(MemorySpace space) {
-    return space.changeUsers(0) == 0
-        && space.command(turn -> turn.model().sessions(turn.now())).isEmpty()
-        && space.command(turn -> turn.model().locks(turn.now())).isEmpty();
+    return space.adjustUsers(0) == 0
+        && space.execute(command -> command.model().sessions(command.now())).isEmpty()
+        && space.execute(command -> command.model().locks(command.now())).isEmpty();
   }
 }

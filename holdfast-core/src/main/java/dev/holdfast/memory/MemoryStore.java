@@ -5,7 +5,7 @@ import dev.holdfast.LockView.Party;
 import dev.holdfast.QueueHead;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.memory.model.Description;
+import dev.holdfast.memory.model.ClientInfo;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -38,7 +38,7 @@ final class MemoryStore implements LockStore {
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(2);
 
   /** The answer of a command that has none. */
-  private static final Object NOTHING = new Object();
+  private static final Object NO_RESULT = new Object();
 
   /**
    * The store's life; moves forward only, by whoever swaps the state.
@@ -105,51 +105,51 @@ final class MemoryStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    State now = state.get();
-    if (now instanceof State.New) {
-      MemorySpace space = MemorySpaces.enter(address.hosts(), context.time());
-      if (!state.compareAndSet(now, new State.Connected(space))) {
-        MemorySpaces.leave(space);
+    State current = state.get();
+    if (current instanceof State.New) {
+      MemorySpace space = MemorySpaces.retain(address.hosts(), context.time());
+      if (!state.compareAndSet(current, new State.Connected(space))) {
+        MemorySpaces.release(space);
         return connect();
       }
     }
-    return call("", turn -> NOTHING).thenAccept(nothing -> {});
+    return call("", command -> NO_RESULT).thenAccept(ignored -> {});
   }
 
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return call("", turn -> open(turn, ttl, listener));
+    return call("", command -> open(command, ttl, listener));
   }
 
-  private StoreSession open(Turn turn, Duration ttl, SessionListener listener) {
-    String id = turn.space().nextSessionId();
-    Description description = new Description(context.clientName(), context.host(), context.pid());
-    turn.model().open(turn.now(), id, ttl, description);
+  private StoreSession open(CommandContext command, Duration ttl, SessionListener listener) {
+    String id = command.space().nextSessionId();
+    ClientInfo clientInfo = new ClientInfo(context.clientName(), context.host(), context.pid());
+    command.model().open(command.now(), id, ttl, clientInfo);
     MemorySession session = new MemorySession(this, id, ttl, listener);
-    turn.space().receive(id, session);
+    command.space().register(id, session);
     sessions.add(id);
     return session;
   }
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
-    return call(resource.name(), turn -> turn.model().inspect(turn.now(), resource));
+    return call(resource.name(), command -> command.model().inspect(command.now(), resource));
   }
 
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
-    return call(resource.name(), turn -> turn.model().inspectHead(turn.now(), resource));
+    return call(resource.name(), command -> command.model().inspectHead(command.now(), resource));
   }
 
   @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    return call(semaphore.name(), turn -> turn.model().permits(turn.now(), semaphore));
+    return call(semaphore.name(), command -> command.model().permits(command.now(), semaphore));
   }
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return call("", turn -> turn.model().list(turn.now(), pattern, cursor));
+    return call("", command -> command.model().list(command.now(), pattern, cursor));
   }
 
   @Override
@@ -158,7 +158,7 @@ final class MemoryStore implements LockStore {
     Party by = new Party(context.clientName(), context.host(), context.pid(), "", "");
     return call(
         resource.name(),
-        turn -> turn.model().revoke(turn.now(), resource, sequence, token, force, by));
+        command -> command.model().revoke(command.now(), resource, sequence, token, force, by));
   }
 
   @Override
@@ -166,13 +166,13 @@ final class MemoryStore implements LockStore {
     State before = state.getAndSet(new State.Closed());
     if (before instanceof State.Connected connected) {
       MemorySpace space = connected.space();
-      space.command(
-          turn -> {
-            sessions.forEach(space::ignore);
+      space.execute(
+          command -> {
+            sessions.forEach(space::unregister);
             sessions.clear();
-            return NOTHING;
+            return NO_RESULT;
           });
-      MemorySpaces.leave(space);
+      MemorySpaces.release(space);
       // Last in the mailbox: every answer that was owed has arrived when this completes.
       CompletableFuture<Void> closed = new CompletableFuture<>();
       mailbox.post(() -> closed.complete(null));
@@ -186,22 +186,22 @@ final class MemoryStore implements LockStore {
    * among the space's messages. The stage completes on the scheduler's thread, or has failed
    * already when there is no connection.
    */
-  <T> CompletionStage<T> call(String lockName, Function<Turn, T> call) {
+  <T> CompletionStage<T> call(String lockName, Function<CommandContext, T> call) {
     if (!(state.get() instanceof State.Connected connected)) {
       return CompletableFuture.failedFuture(notConnected(lockName));
     }
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     connected
         .space()
-        .command(
-            turn -> {
+        .execute(
+            command -> {
               if (!(state.get() instanceof State.Connected)) {
-                mailbox.post(() -> answer.completeExceptionally(notConnected(lockName)));
-                return NOTHING;
+                mailbox.post(() -> response.completeExceptionally(notConnected(lockName)));
+                return NO_RESULT;
               }
               try {
-                T result = call.apply(turn);
-                mailbox.post(() -> answer.complete(result));
+                T result = call.apply(command);
+                mailbox.post(() -> response.complete(result));
               } catch (IllegalStateException refused) {
                 StoreRefusedException refusal =
                     new StoreRefusedException(
@@ -209,11 +209,11 @@ final class MemoryStore implements LockStore {
                         lockName,
                         address(),
                         refused);
-                mailbox.post(() -> answer.completeExceptionally(refusal));
+                mailbox.post(() -> response.completeExceptionally(refusal));
               }
-              return NOTHING;
+              return NO_RESULT;
             });
-    return answer;
+    return response;
   }
 
   private StoreUnavailableException notConnected(String lockName) {
@@ -226,23 +226,23 @@ final class MemoryStore implements LockStore {
   }
 
   /** Sends something to this client. Called inside commands. */
-  void post(Runnable letter) {
-    mailbox.post(letter);
+  void post(Runnable message) {
+    mailbox.post(message);
   }
 
   /**
    * Takes a session off the list of those to be left alone at the close. Called inside commands.
    */
-  void ended(Turn turn, String session) {
+  void onSessionEnded(CommandContext command, String session) {
     sessions.remove(session);
-    turn.space().ignore(session);
+    command.space().unregister(session);
   }
 
-  void saw(long sequence) {
+  void observeSequence(long sequence) {
     highestSeen.accumulateAndGet(sequence, Math::max);
   }
 
-  long seen() {
+  long highestSeen() {
     return highestSeen.get();
   }
 }

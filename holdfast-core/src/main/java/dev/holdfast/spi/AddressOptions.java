@@ -21,12 +21,12 @@ public final class AddressOptions {
   private static final Duration TIMEOUT_MIN = Duration.ofMillis(50);
   private static final Duration TIMEOUT_MAX = Duration.ofMinutes(5);
 
-  private final Map<String, String> texts;
+  private final Map<String, String> values;
   private final Duration timeout;
   private final Duration connectTimeout;
 
-  private AddressOptions(Map<String, String> texts) {
-    this.texts = texts;
+  private AddressOptions(Map<String, String> values) {
+    this.values = values;
     this.timeout = timeout("timeout", TIMEOUT);
     this.connectTimeout = timeout("connectTimeout", CONNECT_TIMEOUT);
     if (text("cert").isPresent() != text("key").isPresent()) {
@@ -63,7 +63,7 @@ public final class AddressOptions {
       if (!encrypted && TLS_ONLY.contains(name)) {
         throw new IllegalArgumentException(
             "Option '%s' requires TLS; write %s:// instead of %s:// to use it"
-                .formatted(name, overTls(address.scheme()), address.scheme()));
+                .formatted(name, tlsScheme(address.scheme()), address.scheme()));
       }
     }
     return new AddressOptions(address.options());
@@ -92,7 +92,7 @@ public final class AddressOptions {
   }
 
   /** The first word of a scheme has an s more: rediss-cluster. */
-  private static String overTls(String scheme) {
+  private static String tlsScheme(String scheme) {
     return scheme.replaceFirst("^[^-]+", "$0s");
   }
 
@@ -103,7 +103,7 @@ public final class AddressOptions {
    * @return the decoded value; empty if not set
    */
   public Optional<String> text(String name) {
-    return Optional.ofNullable(texts.get(name));
+    return Optional.ofNullable(values.get(name));
   }
 
   /**

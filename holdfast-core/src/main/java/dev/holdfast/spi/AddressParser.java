@@ -44,8 +44,9 @@ final class AddressParser {
       throw missingScheme();
     }
     position = start.end();
-    String written = start.group(1).toLowerCase(Locale.ROOT);
-    scheme = written.matches("valkey" + VARIANTS) ? written.replace("valkey", "redis") : written;
+    String rawScheme = start.group(1).toLowerCase(Locale.ROOT);
+    scheme =
+        rawScheme.matches("valkey" + VARIANTS) ? rawScheme.replace("valkey", "redis") : rawScheme;
     redis = scheme.matches("redlocks?|redis" + VARIANTS);
     strict = redis || scheme.matches("(etcd|zookeeper)s?");
   }
@@ -244,7 +245,7 @@ final class AddressParser {
   private static String decode(String text) {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException quotesTheText) {
+    } catch (IllegalArgumentException malformedEscape) {
       throw new IllegalArgumentException(
           "A '%' in an address must be followed by two hexadecimal digits; write '%' itself as %25");
     }

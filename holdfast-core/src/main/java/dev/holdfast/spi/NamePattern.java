@@ -57,17 +57,17 @@ public final class NamePattern {
     int[] points = name.codePoints().toArray();
     int part = 0;
     int point = 0;
-    int behindStar = -1;
+    int partAfterStar = -1;
     int starEnd = 0;
     while (point < points.length) {
       if (part < parts.length && parts[part] == ANY_TEXT) {
-        behindStar = ++part;
+        partAfterStar = ++part;
         starEnd = point;
-      } else if (part < parts.length && fits(parts[part], points[point])) {
+      } else if (part < parts.length && matchesCharacter(parts[part], points[point])) {
         part++;
         point++;
-      } else if (behindStar >= 0) {
-        part = behindStar;
+      } else if (partAfterStar >= 0) {
+        part = partAfterStar;
         point = ++starEnd;
       } else {
         return false;
@@ -79,7 +79,7 @@ public final class NamePattern {
     return part == parts.length;
   }
 
-  private static boolean fits(int part, int point) {
+  private static boolean matchesCharacter(int part, int point) {
     return part == ANY_CHARACTER || part == point;
   }
 

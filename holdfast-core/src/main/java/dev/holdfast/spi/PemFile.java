@@ -31,7 +31,7 @@ public final class PemFile {
           .isEmpty()) {
         return;
       }
-    } catch (CertificateException none) {
+    } catch (CertificateException invalid) {
       // Said below; its text names nothing that could be changed.
     }
     throw new IllegalArgumentException(

@@ -109,7 +109,7 @@ public record StoreAddress(
    * @return the address, including its passwords
    */
   public String withSecrets() {
-    String login = encode(user) + password.map(word -> ":" + encode(word)).orElse("");
+    String login = encode(user) + password.map(secret -> ":" + encode(secret)).orElse("");
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
     options.forEach((name, value) -> query.add(encode(name) + "=" + encode(value)));
     return scheme

@@ -24,17 +24,17 @@ class AsyncAcquisitionTest {
   private static final Duration SHORT = Duration.ofMillis(100);
 
   private final ExecutorService executor =
-      Executors.newSingleThreadExecutor(task -> new Thread(task, "the-applications-own"));
+      Executors.newSingleThreadExecutor(task -> new Thread(task, "application-executor"));
   private final TimerThread timer = new TimerThread("slow-store");
   private final LockClient client =
       LockClient.builder(ADDRESS)
           .callbackExecutor(executor)
-          .time(new SystemTime(), this::scheduleLate)
+          .time(new SystemTime(), this::scheduleWithLatency)
           .connect();
   private final LockClient other = LockClient.connect(ADDRESS);
 
   /** Answers never come before their caller waits for them, as from a store over a network. */
-  private Scheduler.Timer scheduleLate(Runnable task, long delayNanos) {
+  private Scheduler.Timer scheduleWithLatency(Runnable task, long delayNanos) {
     return timer.schedule(task, delayNanos + TimeUnit.MILLISECONDS.toNanos(20));
   }
 
@@ -48,36 +48,36 @@ class AsyncAcquisitionTest {
 
   @Test
   void granted_dependentActionsRunOnTheCallbackExecutor() throws Exception {
-    Lease theirs = other.lock("a").acquire();
+    Lease otherLease = other.lock("a").acquire();
     CompletableFuture<String> thread =
         client.lock("a").acquireAsync().thenApply(lease -> Thread.currentThread().getName());
 
-    theirs.close();
+    otherLease.close();
 
-    assertThat(thread.get(10, TimeUnit.SECONDS)).isEqualTo("the-applications-own");
+    assertThat(thread.get(10, TimeUnit.SECONDS)).isEqualTo("application-executor");
   }
 
   @Test
   void notAcquired_dependentActionsRunOnTheCallbackExecutor() throws Exception {
-    Lease theirs = other.lock("a").acquire();
+    Lease otherLease = other.lock("a").acquire();
     CompletableFuture<String> thread =
         client
             .lock("a")
             .acquireAsync(SHORT)
             .handle((lease, failure) -> Thread.currentThread().getName());
 
-    assertThat(thread.get(10, TimeUnit.SECONDS)).isEqualTo("the-applications-own");
-    theirs.close();
+    assertThat(thread.get(10, TimeUnit.SECONDS)).isEqualTo("application-executor");
+    otherLease.close();
   }
 
   @Test
   void notAcquired_throwsLockNotAcquiredException() throws Exception {
-    Lease theirs = other.lock("a").acquire();
+    Lease otherLease = other.lock("a").acquire();
     CompletableFuture<Lease> refused = client.lock("a").acquireAsync(SHORT);
 
     assertThatThrownBy(() -> refused.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(LockNotAcquiredException.class)
         .hasMessageContaining("held by holdfast");
-    theirs.close();
+    otherLease.close();
   }
 }

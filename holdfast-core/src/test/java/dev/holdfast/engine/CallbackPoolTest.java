@@ -19,9 +19,9 @@ class CallbackPoolTest {
 
   private final SteppedTime timer = new SteppedTime();
   private final CallbackPool pool = new CallbackPool("CallbackPoolTest", timer);
-  private final CompletableFuture<Boolean> end = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> testEnded = new CompletableFuture<>();
 
-  private static long threads() {
+  private static long poolThreadCount() {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().contains("CallbackPoolTest"))
         .count();
@@ -29,75 +29,76 @@ class CallbackPoolTest {
 
   @AfterEach
   void close_endsEveryThread() {
-    end.complete(true);
+    testEnded.complete(true);
     pool.close();
-    await().atMost(LONG).until(() -> threads() == 0);
+    await().atMost(LONG).until(() -> poolThreadCount() == 0);
   }
 
   @Test
   void submitting_startsNoThread() {
-    CompletableFuture<Void> task = CompletableFuture.runAsync(() -> {}, pool.lane());
-    assertThat(threads()).isZero();
+    CompletableFuture<Void> task = CompletableFuture.runAsync(() -> {}, pool.newSubPool());
+    assertThat(poolThreadCount()).isZero();
 
-    timer.settle();
+    timer.runDueTasks();
     assertThat(task).succeedsWithin(LONG);
   }
 
   @Test
   void tasksBeforeAndAfterClose_runWithoutTheTimer() {
-    Executor lane = pool.lane();
-    CompletableFuture<Void> before = CompletableFuture.runAsync(() -> {}, lane);
+    Executor subPool = pool.newSubPool();
+    CompletableFuture<Void> before = CompletableFuture.runAsync(() -> {}, subPool);
     pool.close();
     assertThat(before).succeedsWithin(LONG);
-    await().atMost(LONG).until(() -> threads() == 0);
+    await().atMost(LONG).until(() -> poolThreadCount() == 0);
 
-    assertThat(CompletableFuture.runAsync(() -> {}, lane)).succeedsWithin(LONG);
+    assertThat(CompletableFuture.runAsync(() -> {}, subPool)).succeedsWithin(LONG);
   }
 
   @Test
   void tasksThatWaitForALaterOne_doNotDeadlock() {
-    Executor lane = pool.lane();
+    Executor subPool = pool.newSubPool();
     for (int i = 0; i < 10 * CallbackPool.PARALLELISM; i++) {
-      lane.execute(end::join);
+      subPool.execute(testEnded::join);
     }
-    lane.execute(() -> end.complete(true));
-    timer.settle();
+    subPool.execute(() -> testEnded.complete(true));
+    timer.runDueTasks();
 
-    assertThat(end).succeedsWithin(LONG);
+    assertThat(testEnded).succeedsWithin(LONG);
   }
 
   @Test
-  void blockedLane_doesNotDelayAnother() {
+  void blockedSubPool_doesNotDelayAnother() {
     int backlog = 10_000;
     AtomicInteger started = new AtomicInteger();
-    Executor blocked = pool.lane();
+    Executor blocked = pool.newSubPool();
     for (int i = 0; i < backlog; i++) {
       blocked.execute(
           () -> {
             started.incrementAndGet();
-            end.join();
+            testEnded.join();
           });
     }
-    CompletableFuture<Integer> other = CompletableFuture.supplyAsync(started::get, pool.lane());
-    timer.settle();
+    CompletableFuture<Integer> other =
+        CompletableFuture.supplyAsync(started::get, pool.newSubPool());
+    timer.runDueTasks();
 
     assertThat(other).succeedsWithin(LONG);
     assertThat(other.join()).isLessThan(backlog / 10);
   }
 
   @Test
-  void serialLane_keepsTheOrder_andPassesNoInterruptOn() {
-    Executor lane = pool.serialLane();
+  void serialSubPool_preservesOrder_andClearsInterruptsBetweenTasks() {
+    Executor subPool = pool.newSerialSubPool();
     List<Integer> ran = new CopyOnWriteArrayList<>();
     List<Integer> all = IntStream.range(0, 1_000).boxed().toList();
     for (int number : all) {
-      lane.execute(
+      subPool.execute(
           () -> {
             ran.add(Thread.currentThread().isInterrupted() ? -1 : number);
             Thread.currentThread().interrupt();
           });
     }
-    timer.settle();
+    timer.runDueTasks();
 
     await().atMost(LONG).until(() -> ran.size() == all.size());
     assertThat(ran).isEqualTo(all);

@@ -36,12 +36,12 @@ class CallbackThreadsTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final CountDownLatch end = new CountDownLatch(1);
+  private final CountDownLatch testEnded = new CountDownLatch(1);
   private final AtomicInteger renewals = new AtomicInteger();
   private final LockClient other = LockClient.connect(ADDRESS);
 
   /** Returns from nothing until the test has ended. */
-  private final class Blocking implements LockListener {
+  private final class BlockingListener implements LockListener {
     @Override
     public void onAcquire(LockKind kind, String name, AcquireOutcome outcome, Duration waited) {
       block();
@@ -53,7 +53,7 @@ class CallbackThreadsTest {
     }
   }
 
-  private final class Counting implements LockListener {
+  private final class CountingListener implements LockListener {
     @Override
     public void onRenewal(boolean success, Duration took) {
       renewals.incrementAndGet();
@@ -62,7 +62,7 @@ class CallbackThreadsTest {
 
   private void block() {
     try {
-      end.await();
+      testEnded.await();
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -72,8 +72,8 @@ class CallbackThreadsTest {
     return LockClient.builder(ADDRESS)
         .sessionTtl(TTL)
         .clientName(name)
-        .listener(new Blocking())
-        .listener(new Counting())
+        .listener(new BlockingListener())
+        .listener(new CountingListener())
         .connect();
   }
 
@@ -82,8 +82,8 @@ class CallbackThreadsTest {
         .sessionTtl(TTL)
         .clientName(name)
         .callbackExecutor(executor)
-        .listener(new Blocking())
-        .listener(new Counting())
+        .listener(new BlockingListener())
+        .listener(new CountingListener())
         .connect();
   }
 
@@ -99,13 +99,13 @@ class CallbackThreadsTest {
   }
 
   @AfterEach
-  void letThemEnd() {
-    end.countDown();
+  void unblockCallbacks() {
+    testEnded.countDown();
     other.close();
   }
 
   @Test
-  void executorThatRunsOnTheCallingThread_andAListenerThatBlocks_stopNothing() throws Exception {
+  void inlineExecutor_blockingListener_doesNotStallTheClient() throws Exception {
     try (LockClient client = client("inline", Runnable::run)) {
       DistributedLock lock = client.lock("k");
       try (Lease lease = lock.acquire(LONG)) {
@@ -118,9 +118,9 @@ class CallbackThreadsTest {
   }
 
   @Test
-  void executorThatRunsOnTheCallingThread_andADependentThatBlocks_stopNothing() throws Exception {
+  void inlineExecutor_blockingDependentAction_doesNotStallTheClient() throws Exception {
     try (LockClient client = client("inline-future", Runnable::run)) {
-      Lease theirs = other.lock("a").acquire(LONG);
+      Lease otherLease = other.lock("a").acquire(LONG);
       CompletableFuture<String> thread = new CompletableFuture<>();
       CompletableFuture<Void> done =
           client
@@ -132,19 +132,19 @@ class CallbackThreadsTest {
                     block();
                     lease.close();
                   });
-      theirs.close();
+      otherLease.close();
       assertThat(thread.get(LONG.toMillis(), TimeUnit.MILLISECONDS))
           .startsWith("holdfast-callback-inline-future-");
       awaitRenewals(RENEWALS);
       assertThat(other.lock("a").tryLock()).as("held by the dependent").isFalse();
       client.lock("b").acquire(LONG).close();
-      end.countDown();
+      testEnded.countDown();
       done.get(LONG.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
   @Test
-  void lossActionThatBlocks_keepsNoOtherFromRunning() throws Exception {
+  void blockingLossAction_doesNotDelayOthers() throws Exception {
     try (LockClient client = client("losses", Runnable::run)) {
       DistributedLock lock = client.lock("k").leaseTime(Duration.ofMillis(50));
       CountDownLatch second = new CountDownLatch(1);
@@ -156,7 +156,7 @@ class CallbackThreadsTest {
   }
 
   @Test
-  void listenerThatBlocks_takesOneThread_howeverMuchHappens() throws Exception {
+  void blockingListener_occupiesOneThread_regardlessOfEventCount() throws Exception {
     try (LockClient client = client("pool")) {
       DistributedLock lock = client.lock("k");
       for (int i = 0; i < 2_000; i++) {
@@ -169,20 +169,20 @@ class CallbackThreadsTest {
   }
 
   @Test
-  void executorThatBlocksItsCaller_stopsNothing() throws Exception {
+  void executorThatBlocksInExecute_doesNotStallTheClient() throws Exception {
     try (LockClient client = client("blocking-executor", task -> block())) {
       CompletableFuture<Boolean> locked =
           CompletableFuture.supplyAsync(() -> client.lock("k").tryLock());
       try {
         assertThat(locked).succeedsWithin(LONG).isEqualTo(true);
       } finally {
-        end.countDown();
+        testEnded.countDown();
       }
     }
   }
 
   @Test
-  void burstOfCallbacksThatBlockBriefly_takesFewThreads() {
+  void burstOfBrieflyBlockingCallbacks_usesFewThreads() {
     try (LockClient client = LockClient.builder(ADDRESS).clientName("burst").connect()) {
       Set<Thread> threads = ConcurrentHashMap.newKeySet();
       CompletableFuture<?>[] jobs = new CompletableFuture<?>[3_000];
@@ -206,12 +206,12 @@ class CallbackThreadsTest {
   }
 
   @Test
-  void close_waitsForNoCallback_andLeavesNoThreadBehindIt() throws Exception {
+  void close_doesNotWaitForCallbacks_andLeaksNoThread() throws Exception {
     LockClient client = client("closing");
     client.lock("k").acquire(LONG).close();
     await().atMost(LONG).until(() -> callbackThreads("closing") > 0);
     client.close();
-    end.countDown();
+    testEnded.countDown();
     await().atMost(Duration.ofSeconds(5)).until(() -> callbackThreads("closing") == 0);
   }
 }

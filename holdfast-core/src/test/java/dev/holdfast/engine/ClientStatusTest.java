@@ -22,11 +22,11 @@ class ClientStatusTest {
   private static final Duration LONG = Duration.ofSeconds(20);
 
   @Test
-  void heldAndWaited_areShown_andGoneAfterwards() throws Exception {
+  void leasesAndWaiters_areListedUntilReleased() throws Exception {
     try (LockClient client = LockClient.connect("memory://ClientStatusTest")) {
       assertThat(client.status().sessions()).isEmpty();
       assertThat(client.status().validity()).isEmpty();
-      Lease lease = client.lock("a").note("why").acquire(LONG);
+      Lease lease = client.lock("a").note("nightly job").acquire(LONG);
       CompletableFuture<Lease> next = client.lock("a").acquireAsync(LONG);
 
       ClientStatus status = client.status();
@@ -37,7 +37,7 @@ class ClientStatusTest {
       assertThat(held.kind()).isEqualTo(LockKind.LOCK);
       assertThat(held.exclusive()).isTrue();
       assertThat(held.fencingToken()).isEqualTo(lease.fencingToken());
-      assertThat(held.note()).isEqualTo("why");
+      assertThat(held.note()).isEqualTo("nightly job");
       assertThat(held.thread()).isEqualTo(Thread.currentThread().getName());
       assertThat(held.remaining()).isPositive();
       assertThat(status.waiting()).containsExactly(new Waiting(LockKind.LOCK, "a", 1));
@@ -53,23 +53,23 @@ class ClientStatusTest {
   }
 
   @Test
-  void sharedAndBounded_areShownWhileValid() throws Exception {
+  void permitsAndFixedTimeLeases_areListedWhileValid() throws Exception {
     try (LockClient client = LockClient.connect("memory://ClientStatusTest-shared")) {
       DistributedSemaphore permits = client.semaphore("s");
       permits.trySetPermits(3);
-      try (var two = permits.acquire(2, LONG)) {
+      try (var twoPermits = permits.acquire(2, LONG)) {
         assertThat(client.status().held())
             .extracting(Held::kind, Held::exclusive)
             .containsExactly(tuple(LockKind.SEMAPHORE, false));
       }
-      Lease bounded = client.lock("b").leaseTime(Duration.ofMillis(100)).acquire(LONG);
+      Lease fixedTimeLease = client.lock("b").leaseTime(Duration.ofMillis(100)).acquire(LONG);
       await().atMost(LONG).until(() -> client.status().held().isEmpty());
-      assertThat(bounded.isHeld()).isFalse();
+      assertThat(fixedTimeLease.isHeld()).isFalse();
     }
   }
 
   @Test
-  void closedClient_hasNothing() throws Exception {
+  void closedClient_hasEmptyStatus() throws Exception {
     LockClient client = LockClient.connect("memory://ClientStatusTest-closed");
     Lease lease = client.lock("a").acquire(LONG);
     client.close();

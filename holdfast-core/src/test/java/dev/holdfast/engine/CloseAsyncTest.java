@@ -27,7 +27,7 @@ class CloseAsyncTest {
 
   private final SteppedTime time = new SteppedTime();
   private final LockClient client =
-      time.drive(LockClient.builder("memory://" + UUID.randomUUID())).connect();
+      time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
   private final DistributedLock a = client.lock("a");
   private final DistributedLock b = client.lock("b");
 
@@ -47,7 +47,7 @@ class CloseAsyncTest {
   @Test
   void lease_endsAtOnce_andTheFutureAwaitsTheStore() {
     assertFree(a);
-    int idleTimers = time.timers();
+    int idleTimers = time.timerCount();
     Lease lease = time.get(a.acquireAsync());
 
     CompletableFuture<Void> closed = lease.closeAsync();
@@ -56,7 +56,7 @@ class CloseAsyncTest {
     assertThat(closed).isNotDone();
     assertThat(lease.closeAsync()).isCompleted();
     time.get(closed);
-    assertThat(time.timers()).isEqualTo(idleTimers);
+    assertThat(time.timerCount()).isEqualTo(idleTimers);
     assertFree(a);
   }
 
@@ -72,7 +72,7 @@ class CloseAsyncTest {
   @Test
   void cancelling_doesNotStopTheRelease() {
     assertThat(time.get(a.acquireAsync()).closeAsync().cancel(true)).isTrue();
-    time.settle();
+    time.runDueTasks();
 
     assertFree(a);
   }
@@ -80,7 +80,7 @@ class CloseAsyncTest {
   @Test
   void lostLease_failsOnce_andNamesTheNewHolder() {
     Lease lease = time.get(a.leaseTime(SECOND).acquireAsync());
-    time.pass(SECOND);
+    time.advance(SECOND);
     time.get(a.acquireAsync());
 
     assertThat(failure(lease.closeAsync()))
@@ -90,25 +90,25 @@ class CloseAsyncTest {
   }
 
   @Test
-  void silentStore_failsWithReleaseUnknown() {
+  void unresponsiveStore_failsWithReleaseUnknown() {
     Lease lease = time.get(a.acquireAsync());
     CompletableFuture<Void> closed = time.withoutResponses(lease::closeAsync);
-    time.pass(SECOND.multipliedBy(2));
+    time.advance(SECOND.multipliedBy(2));
     assertThat(closed).isNotDone();
 
-    time.pass(SECOND);
+    time.advance(SECOND);
     assertThat(failure(closed)).isInstanceOf(ReleaseUnknownException.class);
   }
 
   @Test
-  void clientThatClosesMeanwhile_stillConfirms() throws Exception {
+  void clientClosedDuringRelease_stillConfirms() throws Exception {
     CompletableFuture<Void> closed = time.get(a.acquireAsync()).closeAsync();
     Thread closing = new Thread(client::close);
     closing.start();
     await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
     time.run(() -> await().until(() -> !closing.isAlive()));
 
-    time.settle();
+    time.runDueTasks();
     assertThat(closed).isCompleted();
   }
 
@@ -117,7 +117,7 @@ class CloseAsyncTest {
     Lease lease = time.get(client.multiLock(a, b.leaseTime(SECOND)).acquireAsync());
     assertThat(failure(lease.members().get(0).closeAsync()))
         .isInstanceOf(UnsupportedOperationException.class);
-    time.pass(SECOND);
+    time.advance(SECOND);
 
     assertThat(failure(lease.closeAsync())).isInstanceOf(LockLostException.class);
     assertFree(client.multiLock(a, b));
@@ -141,7 +141,7 @@ class CloseAsyncTest {
   }
 
   @Test
-  void permits() {
+  void permits_endAtOnce_andTheFutureAwaitsTheStore() {
     DistributedSemaphore semaphore = client.semaphore("s");
     time.run(() -> semaphore.trySetPermits(2));
     Permits permits = time.get(semaphore.acquireAsync(2));

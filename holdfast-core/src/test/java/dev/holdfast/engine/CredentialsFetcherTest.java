@@ -43,7 +43,7 @@ class CredentialsFetcherTest {
   void hangingSupplier_timesOut_andIsCalledAgain() {
     var fetcher = fetcher(() -> Credentials.ofPassword("token"));
     var hanging = fetcher.fetch().toCompletableFuture();
-    time.pass(CredentialsFetcher.TIMEOUT);
+    time.advance(CredentialsFetcher.TIMEOUT);
     var retry = fetcher.fetch();
     calls.removeLast().run();
 
@@ -57,7 +57,7 @@ class CredentialsFetcherTest {
     var fetcher =
         fetcher(
             () -> {
-              time.pass(CredentialsFetcher.TIMEOUT);
+              time.advance(CredentialsFetcher.TIMEOUT);
               interrupted.add(Thread.interrupted());
               calls.forEach(Runnable::run);
               interrupted.add(Thread.interrupted());

@@ -23,34 +23,35 @@ class EndedSessionTest {
   private static final Duration TTL = Duration.ofMinutes(10);
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final AtomicBoolean asked = new AtomicBoolean();
-  private final CompletableFuture<RequestAnswer> heard = new CompletableFuture<>();
+  private final AtomicBoolean requested = new AtomicBoolean();
+  private final CompletableFuture<RequestAnswer> delayedResponse = new CompletableFuture<>();
   private final CompletableFuture<RequestAnswer> granted = new CompletableFuture<>();
 
   /** The first answer is on its way until the session ends. */
   private CompletionStage<RequestAnswer> holdBack(CompletionStage<RequestAnswer> answer) {
-    if (asked.getAndSet(true)) {
+    if (requested.getAndSet(true)) {
       return answer;
     }
     var unused = answer.thenAccept(granted::complete);
-    return heard;
+    return delayedResponse;
   }
 
-  private final class Ending implements LockListener {
+  private final class DeliverOnSessionLoss implements LockListener {
 
     @Override
     public void onSessionLost(LossReason reason) {
-      heard.complete(granted.join());
+      delayedResponse.complete(granted.join());
     }
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void isGivenToNobody_andAskedForAnew(boolean fair) {
+  void grantOfAnEndedSession_isDiscarded_andRequestedAgain(boolean fair) {
     String name = "EndedSessionTest-" + fair;
     try (MemorySpaceView space = MemorySpaceView.open(name, new SystemTime());
-        LockClient client = ChangedAnswers.client(name, TTL, this::holdBack, new Ending())) {
-      CompletableFuture<Lease> asking =
+        LockClient client =
+            InterceptedClients.client(name, TTL, this::holdBack, new DeliverOnSessionLoss())) {
+      CompletableFuture<Lease> acquisition =
           (fair ? client.fairLock("k") : client.lock("k")).acquireAsync(LONG);
       await().until(granted::isDone);
 
@@ -58,9 +59,9 @@ class EndedSessionTest {
       // The answer to it tells the client that the session has ended.
       assertThat(client.lock("other").tryLock()).isTrue();
 
-      assertThat(heard).isCompleted();
-      assertThat(asking).succeedsWithin(LONG).returns(true, Lease::isHeld);
-      asking.join().close();
+      assertThat(delayedResponse).isCompleted();
+      assertThat(acquisition).succeedsWithin(LONG).returns(true, Lease::isHeld);
+      acquisition.join().close();
     }
   }
 }

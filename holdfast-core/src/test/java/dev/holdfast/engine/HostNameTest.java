@@ -23,7 +23,7 @@ class HostNameTest {
   @EnabledOnOs(OS.LINUX)
   void aHolderShowsAHostNameThatDoesNotResolve() throws Exception {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
-    Path shown = folder.resolve("shown");
+    Path output = folder.resolve("shown");
     Process child =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -31,7 +31,7 @@ class HostNameTest {
                 "-cp",
                 classPath(),
                 PrintHost.class.getName())
-            .redirectOutput(shown.toFile())
+            .redirectOutput(output.toFile())
             .start();
     try {
       assertThat(child.waitFor(60, TimeUnit.SECONDS)).isTrue();
@@ -39,7 +39,7 @@ class HostNameTest {
       child.destroyForcibly();
     }
 
-    assertThat(shown).hasContent(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
+    assertThat(output).hasContent(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
   }
 
   /** Maven runs the tests on the module path, and patches their classes into the module. */
@@ -55,16 +55,19 @@ class HostNameTest {
   void theKernelWinsOverTheEnvironment() throws IOException {
     Path kernel = Files.writeString(folder.resolve("hostname"), "pod-7\n");
 
-    assertThat(HostName.unresolved(kernel, Map.of("HOSTNAME", "builder"))).isEqualTo("pod-7");
+    assertThat(HostName.fromKernelOrEnvironment(kernel, Map.of("HOSTNAME", "builder")))
+        .isEqualTo("pod-7");
   }
 
   @Test
   void otherSystemsUseTheEnvironment() {
     Path absent = folder.resolve("absent");
 
-    assertThat(HostName.unresolved(absent, Map.of("COMPUTERNAME", "DESK"))).isEqualTo("DESK");
-    assertThat(HostName.unresolved(absent, Map.of("HOSTNAME", "laptop"))).isEqualTo("laptop");
-    assertThat(HostName.unresolved(absent, Map.of())).isEmpty();
+    assertThat(HostName.fromKernelOrEnvironment(absent, Map.of("COMPUTERNAME", "DESK")))
+        .isEqualTo("DESK");
+    assertThat(HostName.fromKernelOrEnvironment(absent, Map.of("HOSTNAME", "laptop")))
+        .isEqualTo("laptop");
+    assertThat(HostName.fromKernelOrEnvironment(absent, Map.of())).isEmpty();
   }
 
   static final class PrintHost {

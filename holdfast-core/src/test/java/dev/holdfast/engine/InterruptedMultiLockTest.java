@@ -28,7 +28,8 @@ class InterruptedMultiLockTest {
   /** The store is silent from the interrupt on, so the thread cannot have waited for it. */
   private static int holdsAfterInterrupt(int steps) throws Exception {
     SteppedTime time = new SteppedTime();
-    LockClient client = time.drive(LockClient.builder("memory://" + UUID.randomUUID())).connect();
+    LockClient client =
+        time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
     DistributedLock a = client.lock("a");
     DistributedLock b = client.lock("b");
     CompletableFuture<Integer> holds = new CompletableFuture<>();

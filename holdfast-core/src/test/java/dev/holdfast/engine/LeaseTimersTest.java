@@ -25,15 +25,15 @@ class LeaseTimersTest {
 
   private final SteppedTime time = new SteppedTime();
   private final LockClient client =
-      time.drive(LockClient.builder("memory://" + UUID.randomUUID())).connect();
+      time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
   private final DistributedLock lock = client.lock("a");
   private int idleTimers;
 
   @BeforeEach
   void openSession() {
     time.run(time.get(lock.acquireAsync())::close);
-    time.settle();
-    idleTimers = time.timers();
+    time.runDueTasks();
+    idleTimers = time.timerCount();
   }
 
   @AfterEach
@@ -42,8 +42,8 @@ class LeaseTimersTest {
   }
 
   private void assertNoTimerIsLeft() {
-    time.settle();
-    assertThat(time.timers()).isEqualTo(idleTimers);
+    time.runDueTasks();
+    assertThat(time.timerCount()).isEqualTo(idleTimers);
   }
 
   private void revoke(Lease lease, RevokeMode mode) {
@@ -55,11 +55,11 @@ class LeaseTimersTest {
             throw new AssertionError(unexpected);
           }
         });
-    time.settle();
+    time.runDueTasks();
   }
 
   @Test
-  void releasedLeases() {
+  void releasedLeases_leaveNoTimer() {
     DistributedSemaphore semaphore = client.semaphore("s");
     time.run(() -> semaphore.trySetPermits(1));
     time.run(time.get(semaphore.leaseTime(HOUR).acquireAsync())::close);
@@ -72,7 +72,7 @@ class LeaseTimersTest {
   }
 
   @Test
-  void lostLease() {
+  void lostLease_leavesNoTimer() {
     Lease lease = time.get(lock.leaseTime(HOUR).acquireAsync());
     revoke(lease, RevokeMode.FORCE);
 
@@ -81,21 +81,21 @@ class LeaseTimersTest {
   }
 
   @Test
-  void scheduledCloseOfALostLease() {
+  void scheduledCloseOfALostLease_leavesNoTimer() {
     Lease lease = time.get(lock.leaseTime(Duration.ofSeconds(1)).acquireAsync());
     lease.closeAfter(HOUR);
-    time.pass(Duration.ofSeconds(2));
+    time.advance(Duration.ofSeconds(2));
 
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     assertNoTimerIsLeft();
 
     // The scheduled close counts as the first one, so this one does not report the loss.
-    time.pass(HOUR);
+    time.advance(HOUR);
     time.run(lease::close);
   }
 
   @Test
-  void cancelledAndGrantedWaits() {
+  void cancelledAndGrantedWaits_leaveNoTimer() {
     Lease first = time.get(lock.acquireAsync(HOUR));
     CompletableFuture<Lease> granted = lock.acquireAsync(HOUR);
     lock.acquireAsync(HOUR).cancel(false);

@@ -41,16 +41,16 @@ class LostHoldsTest {
   }
 
   /** Locks, and lets the hold be lost. */
-  private void lose(int number) {
+  private void lockAndAwaitLoss(int number) {
     lock(number).leaseTime(LEASE_TIME).lock();
-    await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> lost(number));
+    await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> isLost(number));
   }
 
-  private boolean lost(int number) {
+  private boolean isLost(int number) {
     return !lock(number).isHeldByCurrentThread();
   }
 
-  private long kept(int count) {
+  private long countTracked(int count) {
     return IntStream.range(0, count)
         .mapToObj(number -> new ResourceId(ResourceKind.LOCK, "lock-" + number))
         .filter(resource -> client.queue(resource) != null)
@@ -58,12 +58,12 @@ class LostHoldsTest {
   }
 
   private static <T> FutureTask<T> start(FutureTask<T> task) {
-    new Thread(null, task, "loser", STACK_BYTES).start();
+    new Thread(null, task, "holder", STACK_BYTES).start();
     return task;
   }
 
   @Test
-  void moreThreadsThanTheBound_areAllToldByUnlock() throws Exception {
+  void moreThreadsThanTheLimit_allSeeTheLossOnUnlock() throws Exception {
     int count = LostHolds.KEPT_MAX + 76;
     CountDownLatch allLost = new CountDownLatch(count);
     List<FutureTask<Boolean>> threads = new ArrayList<>();
@@ -73,7 +73,7 @@ class LostHoldsTest {
           start(
               new FutureTask<>(
                   () -> {
-                    lose(number);
+                    lockAndAwaitLoss(number);
                     allLost.countDown();
                     allLost.await();
                     assertThatThrownBy(lock(number)::unlock).isInstanceOf(LockLostException.class);
@@ -86,52 +86,53 @@ class LostHoldsTest {
   }
 
   @Test
-  void threadThatNeverUnlocks_forgetsItsOldest_andOnlyItsOwn() throws Exception {
-    CountDownLatch othersMayGoOn = new CountDownLatch(1);
+  void threadThatNeverUnlocks_evictsOnlyItsOwnOldestHolds() throws Exception {
+    CountDownLatch otherMayContinue = new CountDownLatch(1);
     CountDownLatch otherHasLost = new CountDownLatch(1);
-    int others = LostHolds.KEPT_MAX + 500;
+    int otherNumber = LostHolds.KEPT_MAX + 500;
     FutureTask<Boolean> other =
         start(
             new FutureTask<>(
                 () -> {
-                  lose(others);
+                  lockAndAwaitLoss(otherNumber);
                   otherHasLost.countDown();
-                  othersMayGoOn.await();
-                  assertThatThrownBy(lock(others)::unlock).isInstanceOf(LockLostException.class);
+                  otherMayContinue.await();
+                  assertThatThrownBy(lock(otherNumber)::unlock)
+                      .isInstanceOf(LockLostException.class);
                   return true;
                 }));
     otherHasLost.await();
     int count = LostHolds.KEPT_MAX + 100;
     for (int number = 0; number < count; number++) {
-      lose(number);
+      lockAndAwaitLoss(number);
     }
-    othersMayGoOn.countDown();
+    otherMayContinue.countDown();
 
     assertThat(other.get(60, TimeUnit.SECONDS)).isTrue();
-    await().until(() -> kept(count) <= LostHolds.KEPT_MAX);
+    await().until(() -> countTracked(count) <= LostHolds.KEPT_MAX);
     assertThatThrownBy(lock(0)::unlock).isInstanceOf(NotHeldException.class);
     assertThatThrownBy(lock(count - 1)::unlock).isInstanceOf(LockLostException.class);
   }
 
   @Test
   @Tag("slow")
-  void threadsThatHaveEnded_areForgotten() throws Exception {
+  void holdsOfTerminatedThreads_areEvicted() throws Exception {
     int count = 3 * LostHolds.KEPT_MAX;
     for (int i = 0; i < count; i++) {
       int number = i;
-      Thread thread = new Thread(() -> lose(number));
+      Thread thread = new Thread(() -> lockAndAwaitLoss(number));
       thread.start();
       thread.join();
     }
-    await().until(() -> kept(count) <= 2 * LostHolds.KEPT_MAX);
+    await().until(() -> countTracked(count) <= 2 * LostHolds.KEPT_MAX);
   }
 
   @Test
-  void unlocked_isNotKept() {
+  void unlockedHolds_doNotCountTowardsTheLimit() {
     int count = 2 * LostHolds.KEPT_MAX;
-    lose(count);
+    lockAndAwaitLoss(count);
     for (int number = 0; number < count; number++) {
-      lose(number);
+      lockAndAwaitLoss(number);
       assertThatThrownBy(lock(number)::unlock).isInstanceOf(LockLostException.class);
     }
     assertThatThrownBy(lock(count)::unlock)

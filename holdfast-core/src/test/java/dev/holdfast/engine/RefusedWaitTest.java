@@ -21,8 +21,8 @@ class RefusedWaitTest {
       CompletableFuture.completedFuture(new RequestAnswer.Refused());
 
   @Test
-  void lockWithoutALimit_neverReturnsWithoutTheLock() {
-    try (LockClient client = ChangedAnswers.client("RefusedWaitTest", TTL, answer -> REFUSED)) {
+  void untimedLock_neverReturnsWithoutTheLock() {
+    try (LockClient client = InterceptedClients.client("RefusedWaitTest", TTL, answer -> REFUSED)) {
       DistributedLock one = client.lock("one");
       for (DistributedLock lock : List.of(one, client.multiLock(one, client.lock("two")))) {
         assertThatThrownBy(lock::lock).isInstanceOf(LockNotAcquiredException.class);

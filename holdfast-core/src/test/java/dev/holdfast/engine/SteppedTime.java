@@ -21,10 +21,10 @@ final class SteppedTime implements TimeSource, Scheduler {
   private final ConcurrentSkipListMap<Due, Runnable> tasks =
       new ConcurrentSkipListMap<>(
           Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number));
-  private final AtomicLong numbers = new AtomicLong();
+  private final AtomicLong sequence = new AtomicLong();
   private final AtomicLong nanos = new AtomicLong();
 
-  LockClientBuilder drive(LockClientBuilder builder) {
+  LockClientBuilder configure(LockClientBuilder builder) {
     return builder.time(this, this).callbackExecutor(task -> schedule(task, 0)).lazyConnect(true);
   }
 
@@ -40,12 +40,12 @@ final class SteppedTime implements TimeSource, Scheduler {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    Due due = new Due(nanos() + Math.max(0, delayNanos), numbers.incrementAndGet());
+    Due due = new Due(nanos() + Math.max(0, delayNanos), sequence.incrementAndGet());
     tasks.put(due, task);
     return () -> tasks.remove(due);
   }
 
-  int timers() {
+  int timerCount() {
     return tasks.size();
   }
 
@@ -75,19 +75,19 @@ final class SteppedTime implements TimeSource, Scheduler {
     return true;
   }
 
-  void pass(Duration duration) {
+  void advance(Duration duration) {
     long endNanos = nanos() + duration.toNanos();
     while (stepUntil(endNanos)) {}
     nanos.set(endNanos);
   }
 
-  void settle() {
-    pass(Duration.ZERO);
+  void runDueTasks() {
+    advance(Duration.ZERO);
   }
 
   /** The result of a future that needs no time to pass. */
   <T> T get(CompletableFuture<T> future) {
-    settle();
+    runDueTasks();
     if (!future.isDone()) {
       throw new AssertionError("The future is not complete");
     }

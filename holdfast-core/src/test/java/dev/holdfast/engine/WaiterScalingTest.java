@@ -24,8 +24,8 @@ class WaiterScalingTest {
   private final String address = "memory://" + UUID.randomUUID();
   private final SteppedTime time = new SteppedTime();
   private final LockClient client =
-      time.drive(LockClient.builder(address)).maxBacklog(2 * MANY).connect();
-  private final LockClient other = time.drive(LockClient.builder(address)).connect();
+      time.configure(LockClient.builder(address)).maxBacklog(2 * MANY).connect();
+  private final LockClient other = time.configure(LockClient.builder(address)).connect();
 
   private final List<CompletableFuture<Lease>> waiters = new ArrayList<>();
 
@@ -40,13 +40,13 @@ class WaiterScalingTest {
     for (int i = 0; i < count; i++) {
       waiters.add(lock.acquireAsync(HOUR));
     }
-    time.settle();
+    time.runDueTasks();
   }
 
-  private static void withdraw(List<CompletableFuture<Lease>> some) {
+  private static void withdraw(List<CompletableFuture<Lease>> futures) {
     // Unlike cancel(), this creates no stack traces, which would outweigh the queue's work.
-    RuntimeException unwanted = new RuntimeException();
-    some.forEach(waiter -> waiter.completeExceptionally(unwanted));
+    RuntimeException cancellation = new RuntimeException();
+    futures.forEach(waiter -> waiter.completeExceptionally(cancellation));
   }
 
   /** Uses reflection, because this module does not read the management modules. */
@@ -95,7 +95,7 @@ class WaiterScalingTest {
 
   private long bytesPerMinute() {
     long before = counter("getCurrentThreadAllocatedBytes");
-    time.pass(Duration.ofMinutes(1));
+    time.advance(Duration.ofMinutes(1));
     return counter("getCurrentThreadAllocatedBytes") - before;
   }
 }

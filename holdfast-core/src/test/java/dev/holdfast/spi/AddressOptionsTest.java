@@ -32,11 +32,11 @@ class AddressOptionsTest {
   }
 
   @Test
-  void whatIsSet_isRead() {
+  void givenOptions_areParsed() {
     AddressOptions options = options("store://h?timeout=50ms&connectTimeout=5m&color=a%26b");
     assertThat(timeouts(options)).containsExactly(Duration.ofMillis(50), Duration.ofMinutes(5));
     assertThat(options.text("color")).contains("a&b");
-    assertThat(options.timeout("patience", Duration.ZERO)).isZero();
+    assertThat(options.timeout("unsetTimeout", Duration.ZERO)).isZero();
   }
 
   @ParameterizedTest
@@ -54,7 +54,7 @@ class AddressOptionsTest {
         "stores://h?key=/x | The options cert and key must both be set",
         "stores://h?ca=/no/such/file | ca=/no/such/file is not a readable file",
       })
-  void whatCannotBe_throwsIllegalArgumentException_thatNamesTheOption(String uri, String message) {
+  void invalidOption_throwsIllegalArgumentException_thatNamesTheOption(String uri, String message) {
     assertThatThrownBy(() -> options(uri.replace("//h", "//me:s3cret@h")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message)

@@ -51,7 +51,7 @@ class DurationTextTest {
     "9999999999999999999d, too large",
     "\"5s\", a quotation mark at position 1"
   })
-  void parse_anotherForm_namesTheCause(String text, String cause) {
+  void parse_invalidText_namesTheCause(String text, String cause) {
     assertThatThrownBy(() -> DurationText.parse("ttl", text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("ttl=" + text + " is not a duration")

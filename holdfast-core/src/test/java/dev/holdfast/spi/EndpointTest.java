@@ -26,7 +26,7 @@ class EndpointTest {
 
   @ParameterizedTest
   @CsvSource({"redis:, localhost:1", "redis://:7000, localhost:7000", "redis://[::1], [::1]:1"})
-  void text_isThatOfAnAddress(String uri, String text) {
+  void toString_usesAddressSyntax(String uri, String text) {
     assertThat(endpoints(uri)).hasToString("[" + text + "]");
   }
 

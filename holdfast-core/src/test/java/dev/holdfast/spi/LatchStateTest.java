@@ -25,12 +25,13 @@ class LatchStateTest {
     "9, 9, 0, 10, LOST",
     "0, 0, 0, 9, LOST"
   })
-  void standing(long round, long unbrokenFrom, long count, long seen, Standing standing) {
+  void standingOf_classifiesAnEarlierRound(
+      long round, long unbrokenFrom, long count, long seen, Standing standing) {
     assertThat(new LatchState(round, unbrokenFrom, count).standingOf(seen)).isEqualTo(standing);
   }
 
   @Test
-  void requestsAboutWhatIsNoLatch_orNoRound_throwIllegalArgumentException() {
+  void requestWithWrongKindOrInvalidNumbers_throwsIllegalArgumentException() {
     RequestId id = new RequestId("r");
     ResourceId lock = new ResourceId(ResourceKind.LOCK, "k");
     ResourceId latch = new ResourceId(ResourceKind.LATCH, "k");

@@ -40,7 +40,7 @@ class NamePatternTest {
   }
 
   @Test
-  void manyStars_areComparedInTheTimeOfAFew() {
+  void manyStars_causeNoExponentialBacktracking() {
     String name = "a".repeat(500);
     assertThat(NamePattern.of("*a".repeat(100) + "*b").matches(name)).isFalse();
     assertThat(NamePattern.of("*a".repeat(100) + "*").matches(name)).isTrue();

@@ -73,10 +73,10 @@ class ParserPropertiesTest {
 
   @Property(seed = "5")
   void unescapedPassword_isNeverShown(
-      @ForAll("places") String place,
+      @ForAll("addressTemplates") String template,
       @ForAll("syntax") String first,
       @ForAll("syntax") String second) {
-    String text = place.formatted("HUSH" + first + "HUSH" + second + "HUSH");
+    String text = template.formatted("HUSH" + first + "HUSH" + second + "HUSH");
     assertThat(StoreAddress.redact(text)).doesNotContain("HUSH");
     try {
       StoreAddress address = StoreAddress.parse(text);
@@ -105,7 +105,7 @@ class ParserPropertiesTest {
   }
 
   @Provide
-  Arbitrary<String> places() {
+  Arbitrary<String> addressTemplates() {
     return Arbitraries.of(
         "valkey://%s@h",
         "redis-sentinel://:%s@h/3#m",

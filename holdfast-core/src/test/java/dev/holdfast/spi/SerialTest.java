@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class SerialTest {
 
   @Test
-  void tasksOfManyThreads_runOneAtATime_eachThreadsInOrder() throws Exception {
+  void tasksOfManyThreads_runOneAtATime_inSubmissionOrderPerThread() throws Exception {
     Serial serial = new Serial();
     int threads = 4;
     int tasks = 20_000;
@@ -23,15 +23,15 @@ class SerialTest {
     ExecutorService executor = Executors.newFixedThreadPool(threads);
     CountDownLatch done = new CountDownLatch(threads * tasks);
     for (int t = 0; t < threads; t++) {
-      List<Integer> own = new ArrayList<>();
-      seen.add(own);
+      List<Integer> perThread = new ArrayList<>();
+      seen.add(perThread);
       executor.execute(
           () -> {
             for (int i = 0; i < tasks; i++) {
               int number = i;
               serial.run(
                   () -> {
-                    own.add(number);
+                    perThread.add(number);
                     all.add(number);
                     done.countDown();
                   });
@@ -41,13 +41,13 @@ class SerialTest {
     assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
     executor.shutdown();
     assertThat(all).hasSize(threads * tasks);
-    for (List<Integer> own : seen) {
-      assertThat(own).isSorted().hasSize(tasks);
+    for (List<Integer> perThread : seen) {
+      assertThat(perThread).isSorted().hasSize(tasks);
     }
   }
 
   @Test
-  void taskThatGivesAnother_doesNotRunItInside() {
+  void taskSubmittedByATask_runsAfterIt() {
     Serial serial = new Serial();
     List<String> order = new ArrayList<>();
     serial.run(

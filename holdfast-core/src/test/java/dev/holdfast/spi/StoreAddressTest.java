@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoreAddressTest {
 
   @Test
-  void full_isTakenApart() {
+  void fullAddress_isParsedIntoItsParts() {
     StoreAddress address =
         StoreAddress.parse("REDIS://us%40er:p%3A%2F%3F@h1:1,h2:2/3?ttl=10s&prefix=a%26b");
     assertThat(address.scheme()).isEqualTo("redis");
@@ -25,14 +25,14 @@ class StoreAddressTest {
   }
 
   @Test
-  void bare_hasNothingElse() {
+  void schemeOnly_hasEmptyParts() {
     StoreAddress address = StoreAddress.parse("memory:");
     assertThat(address)
         .isEqualTo(new StoreAddress("memory", "", Optional.empty(), "", "", Map.of()));
   }
 
   @Test
-  void passwordOnly_isCommonForRedis() {
+  void passwordWithoutUser_isAccepted() {
     StoreAddress address = StoreAddress.parse("redis://:secret@host");
     assertThat(address.user()).isEmpty();
     assertThat(address.password()).contains("secret");
@@ -40,12 +40,12 @@ class StoreAddressTest {
   }
 
   @Test
-  void plusSign_isItself() {
+  void plusSign_isNotDecodedAsASpace() {
     assertThat(StoreAddress.parse("redis://:a+b@h").password()).contains("a+b");
   }
 
   @Test
-  void text_neverHasThePassword() {
+  void toString_omitsThePassword() {
     StoreAddress address = StoreAddress.parse("redis://user:secret@host:1/0?password=secret");
     assertThat(address.toString()).isEqualTo("redis://host:1/0").doesNotContain("secret");
   }
@@ -57,14 +57,14 @@ class StoreAddressTest {
   }
 
   @Test
-  void hostAndPortAlone_isRefused_sayingWhatToWrite() {
+  void missingScheme_isRejected_withASuggestion() {
     assertThatThrownBy(() -> StoreAddress.parse("localhost:6379/0"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("write redis://localhost:6379, not localhost:6379");
   }
 
   @Test
-  void nameWithoutSlashes_isRefused_sayingWhatToWrite() {
+  void missingSlashes_areRejected_withASuggestion() {
     assertThatThrownBy(() -> StoreAddress.parse("memory:orders"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("write memory://NAME, not memory:NAME");

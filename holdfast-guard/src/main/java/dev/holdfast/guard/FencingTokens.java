@@ -25,16 +25,16 @@ public final class FencingTokens {
     if (DECIMAL.matcher(text).matches()) {
       try {
         return Long.parseLong(text);
-      } catch (NumberFormatException tooHigh) {
+      } catch (NumberFormatException overflow) {
         // Nineteen digits can be more than a long; told below.
       }
     }
-    String shown = text.length() > 40 ? text.substring(0, 40) + "…" : text;
+    String abbreviated = text.length() > 40 ? text.substring(0, 40) + "…" : text;
     throw new IllegalArgumentException(
         "A fencing token must be a decimal number from 1 to "
             + Long.MAX_VALUE
             + ", not '"
-            + shown
+            + abbreviated
             + "'");
   }
 

@@ -1,6 +1,6 @@
 package dev.holdfast.cli;
 
-import dev.holdfast.cli.look.DoctorTask;
+import dev.holdfast.cli.admin.DoctorTask;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -28,7 +28,7 @@ public final class HelpFiles {
   /** Takes the {@code share} folder of an installation, and the version. */
   public static void main(String[] arguments) throws IOException {
     Path share = Path.of(arguments[0]);
-    CommandLine line = Holdfast.allCommands(CommandWords.split(List.of()), Map.of());
+    CommandLine line = Holdfast.allCommands(RunArguments.split(List.of()), Map.of());
     Files.writeString(
         file(share, "bash-completion/completions", "holdfast"),
         AutoComplete.bash("holdfast", line));

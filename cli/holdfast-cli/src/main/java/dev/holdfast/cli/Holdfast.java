@@ -41,31 +41,31 @@ public final class Holdfast implements Runnable {
 
   private static int execute(List<String> arguments, Map<String, String> environment) {
     boolean run = !arguments.isEmpty() && arguments.get(0).equals(RUN);
-    CommandWords words =
-        CommandWords.split(run ? arguments.subList(1, arguments.size()) : List.of());
+    RunArguments runArguments =
+        RunArguments.split(run ? arguments.subList(1, arguments.size()) : List.of());
     // To look at all commands takes time, which whoever runs a command should not have to pay.
     CommandLine line =
         configured(
             run
-                ? new CommandLine(new RunCommand(words, environment))
-                : allCommands(words, environment));
+                ? new CommandLine(new RunCommand(runArguments, environment))
+                : allCommands(runArguments, environment));
     try {
-      int passedAsBytes = Math.max(0, words.command().size() - 1);
-      refuseUnreadable(line, arguments.subList(0, arguments.size() - passedAsBytes));
+      int passedAsBytes = Math.max(0, runArguments.command().size() - 1);
+      rejectUndecodable(line, arguments.subList(0, arguments.size() - passedAsBytes));
       if (run) {
-        words.requireSeparator(line);
+        runArguments.requireSeparator(line);
       } else {
-        refuseUnknown(line, arguments);
+        rejectUnknownSubcommand(line, arguments);
       }
     } catch (ParameterException e) {
       return usageError(e);
     }
-    return line.execute((run ? words.ours() : arguments).toArray(String[]::new));
+    return line.execute((run ? runArguments.options() : arguments).toArray(String[]::new));
   }
 
-  static CommandLine allCommands(CommandWords words, Map<String, String> environment) {
+  static CommandLine allCommands(RunArguments runArguments, Map<String, String> environment) {
     return new CommandLine(new Holdfast())
-        .addSubcommand(new RunCommand(words, environment))
+        .addSubcommand(new RunCommand(runArguments, environment))
         .addSubcommand(new ListCommand(environment))
         .addSubcommand(new ShowCommand(environment))
         .addSubcommand(new ReleaseCommand(environment))
@@ -77,11 +77,11 @@ public final class Holdfast implements Runnable {
   static CommandLine configured(CommandLine line) {
     return line.registerConverter(Duration.class, new DurationConverter())
         .setExpandAtFiles(false)
-        .setParameterExceptionHandler((e, given) -> usageError(e))
+        .setParameterExceptionHandler((e, args) -> usageError(e))
         .setExecutionExceptionHandler((e, command, parsed) -> internalError(e));
   }
 
-  private static void refuseUnreadable(CommandLine line, List<String> arguments) {
+  private static void rejectUndecodable(CommandLine line, List<String> arguments) {
     for (String argument : arguments) {
       if (argument.indexOf(REPLACEMENT) >= 0) {
         throw new ParameterException(
@@ -93,7 +93,7 @@ public final class Holdfast implements Runnable {
   }
 
   /** The parser would pass over a first word that it does not know, and take the next one. */
-  private static void refuseUnknown(CommandLine line, List<String> arguments) {
+  private static void rejectUnknownSubcommand(CommandLine line, List<String> arguments) {
     if (!arguments.isEmpty()
         && !arguments.get(0).startsWith("-")
         && !line.getSubcommands().containsKey(arguments.get(0))) {

@@ -1,7 +1,7 @@
 package dev.holdfast.cli;
 
-import dev.holdfast.cli.look.ListTask;
-import dev.holdfast.cli.look.WatchTask;
+import dev.holdfast.cli.admin.ListTask;
+import dev.holdfast.cli.admin.WatchTask;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -95,12 +95,12 @@ final class ListCommand implements Callable<Integer> {
     if (interval != null && interval.compareTo(INTERVAL_MIN) < 0) {
       throw new ParameterException(spec.commandLine(), "--interval must be at least 500ms");
     }
-    int all = store.json() ? Integer.MAX_VALUE : LIMIT;
-    int most = limit == null ? all : limit;
+    int defaultLimit = store.json() ? Integer.MAX_VALUE : LIMIT;
+    int effectiveLimit = limit == null ? defaultLimit : limit;
     return store.run(
         environment,
         watch
-            ? new WatchTask(pattern, most, interval == null ? INTERVAL : interval)
-            : new ListTask(pattern, most));
+            ? new WatchTask(pattern, effectiveLimit, interval == null ? INTERVAL : interval)
+            : new ListTask(pattern, effectiveLimit));
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.cli;
 
-import dev.holdfast.cli.look.ReleaseTask;
+import dev.holdfast.cli.admin.ReleaseTask;
 import java.time.Duration;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -100,8 +100,8 @@ final class ReleaseCommand implements Callable<Integer> {
     return store.run(environment, new ReleaseTask(name, lease, force, wait == null ? WAIT : wait));
   }
 
-  private void check(boolean right, String message) {
-    if (!right) {
+  private void check(boolean valid, String message) {
+    if (!valid) {
       throw new ParameterException(spec.commandLine(), message);
     }
   }

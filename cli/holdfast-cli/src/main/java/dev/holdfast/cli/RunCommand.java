@@ -177,11 +177,11 @@ final class RunCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print notices on standard error as JSON lines.")
   private boolean json;
 
-  private final CommandWords words;
+  private final RunArguments arguments;
   private final Map<String, String> environment;
 
-  RunCommand(CommandWords words, Map<String, String> environment) {
-    this.words = words;
+  RunCommand(RunArguments arguments, Map<String, String> environment) {
+    this.arguments = arguments;
     this.environment = environment;
   }
 
@@ -216,7 +216,7 @@ final class RunCommand implements Callable<Integer> {
     }
     return new RunOptions(
         name,
-        words.command(),
+        arguments.command(),
         noWait ? Optional.of(Duration.ZERO) : Optional.ofNullable(wait),
         Optional.ofNullable(lease),
         atLeast,
@@ -237,10 +237,10 @@ final class RunCommand implements Callable<Integer> {
         "NAME must have 1 to 1024 bytes, this one has " + Limits.bytes(name));
     check(
         ttl == null || Limits.allowsTtl(ttl),
-        "--ttl must be from 500ms to 1h, not " + word("--ttl"));
+        "--ttl must be from 500ms to 1h, not " + originalValue("--ttl"));
     check(
         lease == null || Limits.allowsLease(lease),
-        "--lease must be at least 1ms, not " + word("--lease"));
+        "--lease must be at least 1ms, not " + originalValue("--lease"));
     check(
         lease == null || atLeast.compareTo(lease) <= 0,
         "--at-least must not be longer than --lease");
@@ -251,13 +251,13 @@ final class RunCommand implements Callable<Integer> {
   }
 
   /** The value of an option as it was written. */
-  private String word(String option) {
-    @Nullable OptionSpec given = spec.commandLine().getParseResult().matchedOption(option);
-    return given == null ? "" : String.join(" ", given.originalStringValues());
+  private String originalValue(String option) {
+    @Nullable OptionSpec matched = spec.commandLine().getParseResult().matchedOption(option);
+    return matched == null ? "" : String.join(" ", matched.originalStringValues());
   }
 
-  private void check(boolean right, String message) {
-    if (!right) {
+  private void check(boolean valid, String message) {
+    if (!valid) {
       throw new ParameterException(spec.commandLine(), message);
     }
   }

@@ -1,6 +1,6 @@
 package dev.holdfast.cli;
 
-import dev.holdfast.cli.look.ShowTask;
+import dev.holdfast.cli.admin.ShowTask;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,6 +1,6 @@
 package dev.holdfast.cli;
 
-import dev.holdfast.cli.look.Look;
+import dev.holdfast.cli.admin.AdminCommand;
 import dev.holdfast.cli.report.DriverLog;
 import dev.holdfast.cli.report.Notices;
 import dev.holdfast.cli.report.TextNotices;
@@ -28,11 +28,11 @@ final class StoreOptions {
   @Option(names = "--json", description = "Print one JSON object per line; tokens are strings.")
   private boolean json;
 
-  int run(Map<String, String> environment, Look.Task task) throws InterruptedException {
+  int run(Map<String, String> environment, AdminCommand.Task task) throws InterruptedException {
     DriverLog.install();
     Optional<String> store =
         address(url, environment, new TextNotices(System.err, Verbosity.NORMAL));
-    return new Look(json, System.out, System.err)
+    return new AdminCommand(json, System.out, System.err)
         .run(store, password.credentials(store, environment), task);
   }
 

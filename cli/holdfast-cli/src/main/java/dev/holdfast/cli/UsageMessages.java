@@ -19,7 +19,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class UsageMessages {
 
   /** What picocli puts before the text of a converter. */
-  private static final Pattern BEFORE_CONVERTER = Pattern.compile("^Invalid value for [^:]*: ");
+  private static final Pattern CONVERTER_PREFIX = Pattern.compile("^Invalid value for [^:]*: ");
 
   /** An error whose author has redacted each argument, which keeps the text between them intact. */
   static final class Redacted extends ParameterException {
@@ -37,31 +37,31 @@ final class UsageMessages {
       return ofUnmatched(unmatched);
     } else if (e instanceof MissingParameterException missing) {
       return ofMissing(missing);
-    } else if (e instanceof OverwrittenOptionException twice) {
-      return name(twice.getOverwritten()) + " is given more than once";
+    } else if (e instanceof OverwrittenOptionException repeated) {
+      return name(repeated.getOverwritten()) + " is given more than once";
     }
     @Nullable ArgSpec argument = e.getArgSpec();
     if (argument != null && e.getValue() != null) {
-      return ofWrongValue(argument, e).replace(e.getValue(), StoreAddress.redact(e.getValue()));
+      return ofInvalidValue(argument, e).replace(e.getValue(), StoreAddress.redact(e.getValue()));
     }
     String message = String.valueOf(e.getMessage());
     return e instanceof Redacted ? message : StoreAddress.redact(message);
   }
 
   private static String ofUnmatched(UnmatchedArgumentException e) {
-    String word = StoreAddress.redact(e.getUnmatched().get(0));
+    String arg = StoreAddress.redact(e.getUnmatched().get(0));
     CommandSpec spec = e.getCommandLine().getCommandSpec();
     if (e.isUnknownOption()) {
-      return "there is no option " + word.split("=", 2)[0] + didYouMean(e.getSuggestions());
+      return "there is no option " + arg.split("=", 2)[0] + didYouMean(e.getSuggestions());
     } else if (!spec.subcommands().isEmpty()) {
       return "there is no command '%s'; there are: %s"
-          .formatted(word, String.join(", ", spec.subcommands().keySet()));
+          .formatted(arg, String.join(", ", spec.subcommands().keySet()));
     } else if (spec.name().equals(Holdfast.RUN)) {
       return ("unexpected argument '%s': only NAME and options go before '--'. A name with"
               + " spaces needs quotes")
-          .formatted(word);
+          .formatted(arg);
     }
-    return "unexpected argument '" + word + "'";
+    return "unexpected argument '" + arg + "'";
   }
 
   private static String didYouMean(List<String> suggestions) {
@@ -74,13 +74,13 @@ final class UsageMessages {
       return "%s needs a value: %s %s"
           .formatted(option.longestName(), option.longestName(), option.paramLabel());
     }
-    String[] form = e.getCommandLine().getCommandSpec().usageMessage().customSynopsis();
+    String[] synopsis = e.getCommandLine().getCommandSpec().usageMessage().customSynopsis();
     return missing.paramLabel()
         + " is missing. Write:\n  "
-        + (form.length > 0 ? form[0] : "holdfast completion bash");
+        + (synopsis.length > 0 ? synopsis[0] : "holdfast completion bash");
   }
 
-  private static String ofWrongValue(ArgSpec argument, ParameterException e) {
+  private static String ofInvalidValue(ArgSpec argument, ParameterException e) {
     if (argument instanceof OptionSpec option && option.arity().max() == 0) {
       return option.longestName() + " takes no value, but got '" + e.getValue() + "'";
     } else if (argument.completionCandidates() != null) {
@@ -89,7 +89,7 @@ final class UsageMessages {
               .collect(Collectors.joining(" or "));
       return "%s must be %s, not '%s'".formatted(name(argument), candidates, e.getValue());
     }
-    String text = BEFORE_CONVERTER.matcher(String.valueOf(e.getMessage())).replaceFirst("");
+    String text = CONVERTER_PREFIX.matcher(String.valueOf(e.getMessage())).replaceFirst("");
     return name(argument) + ": " + text;
   }
 

@@ -26,13 +26,13 @@ class DurationConverterTest {
     "999999999h, P36500D",
     "PT9223372036854775807S, P36500D"
   })
-  void convert_understands(String text, Duration expected) {
+  void convert_validText_returnsCappedDuration(String text, Duration expected) {
     assertThat(new DurationConverter().convert(text)).isEqualTo(expected);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"10", "-1s", "", "s", "PT-5S", "forever"})
-  void convert_refusesClearly(String text) {
+  void convert_invalidText_throwsWithTheText(String text) {
     assertThatThrownBy(() -> new DurationConverter().convert(text))
         .isInstanceOf(TypeConversionException.class)
         .hasMessageStartingWith("'" + text + "' is not a duration");

@@ -21,22 +21,22 @@ class LimitsTest {
   }
 
   @Test
-  void ttl() {
-    List<Duration> around =
+  void ttlLimits_matchTheLibrary() {
+    List<Duration> boundaries =
         List.of(
             Limits.TTL_MIN.minus(MILLI),
             Limits.TTL_MIN,
             Limits.TTL_MAX,
             Limits.TTL_MAX.plus(MILLI));
-    assertThat(around).extracting(Limits::allowsTtl).containsExactly(false, true, true, false);
-    for (Duration ttl : around) {
+    assertThat(boundaries).extracting(Limits::allowsTtl).containsExactly(false, true, true, false);
+    for (Duration ttl : boundaries) {
       assertThat(Limits.allowsTtl(ttl))
           .isEqualTo(allowed(() -> LockClient.builder("memory:").sessionTtl(ttl)));
     }
   }
 
   @Test
-  void leaseNoteAndName() {
+  void leaseNoteAndNameLimits_matchTheLibrary() {
     try (LockClient client = LockClient.connect("memory:")) {
       for (Duration lease : List.of(MILLI, MILLI.minusNanos(1), Duration.ZERO)) {
         assertThat(Limits.allowsLease(lease))

@@ -12,7 +12,7 @@ class ManPageTest {
 
   @Test
   void everyCommandAndOption_isListed() {
-    CommandLine root = Holdfast.allCommands(CommandWords.split(List.of()), Map.of());
+    CommandLine root = Holdfast.allCommands(RunArguments.split(List.of()), Map.of());
     String page = ManPage.of(root, "1").replace("\\-", "-");
 
     assertThat(page).doesNotContain("%n", "${DEFAULT", "${COMPLETION");

@@ -18,14 +18,14 @@ class UsageMessagesTest {
 
   private static String messageOf(Object command, String line) {
     CommandLine parser = Holdfast.configured(new CommandLine(command));
-    String[] words = line.split(" ");
+    String[] args = line.split(" ");
     return UsageMessages.of(
-        catchThrowableOfType(ParameterException.class, () -> parser.parseArgs(words)));
+        catchThrowableOfType(ParameterException.class, () -> parser.parseArgs(args)));
   }
 
   private static String messageOfRun(String line) {
-    CommandWords words = new CommandWords(List.of(), List.of(), true);
-    return messageOf(new RunCommand(words, Map.of()), line);
+    RunArguments args = new RunArguments(List.of(), List.of(), true);
+    return messageOf(new RunCommand(args, Map.of()), line);
   }
 
   @ParameterizedTest
@@ -51,18 +51,18 @@ class UsageMessagesTest {
           x --kill-after -1s   | --kill-after: '-1s' is not a duration: it is negative
           x --lease 10         | --lease: '10' is not a duration: it has no unit; write 10s or 10ms
           """)
-  void run_saysWhatToWriteInstead(String line, String message) {
+  void run_invalidArguments_suggestsACorrection(String line, String message) {
     assertThat(messageOfRun(line)).isEqualTo(message);
   }
 
   /** A line that is too long is broken at a place of its own, and its rest looks like another. */
   @Test
-  void help_fitsIntoATerminal_asItIsWritten() {
-    CommandWords words = new CommandWords(List.of(), List.of(), true);
+  void help_fitsTheTerminalWithoutWrapping() {
+    RunArguments args = new RunArguments(List.of(), List.of(), true);
     List<Object> commands =
         List.of(
             new Holdfast(),
-            new RunCommand(words, Map.of()),
+            new RunCommand(args, Map.of()),
             new ListCommand(Map.of()),
             new ShowCommand(Map.of()),
             new ReleaseCommand(Map.of()),
@@ -70,16 +70,16 @@ class UsageMessagesTest {
             new CompletionCommand());
     for (Object command : commands) {
       CommandLine parser = Holdfast.configured(new CommandLine(command));
-      UsageMessageSpec texts = parser.getCommandSpec().usageMessage();
+      UsageMessageSpec usage = parser.getCommandSpec().usageMessage();
       List<String> help =
           parser.getUsageMessage(CommandLine.Help.Ansi.OFF).lines().map(String::strip).toList();
 
       assertThat(help)
           .containsAll(
-              Stream.of(texts.description()).map(line -> line.formatted().strip()).toList())
-          .containsAll(Stream.of(texts.footer()).map(line -> line.formatted().strip()).toList());
+              Stream.of(usage.description()).map(line -> line.formatted().strip()).toList())
+          .containsAll(Stream.of(usage.footer()).map(line -> line.formatted().strip()).toList());
       // The list of all commands shows it alone.
-      assertThat(Stream.of(texts.description()).filter(line -> !line.isEmpty()).findFirst())
+      assertThat(Stream.of(usage.description()).filter(line -> !line.isEmpty()).findFirst())
           .hasValueSatisfying(first -> assertThat(first).endsWith("."));
     }
   }

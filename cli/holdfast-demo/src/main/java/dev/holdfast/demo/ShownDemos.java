@@ -12,10 +12,10 @@ import dev.holdfast.cli.report.NoticeLoggerFinder;
 import dev.holdfast.cli.report.TextNotices;
 import dev.holdfast.cli.report.Verbosity;
 import dev.holdfast.demo.event.DemoFailedException;
-import dev.holdfast.demo.play.Outcome;
-import dev.holdfast.demo.play.Play;
 import dev.holdfast.demo.redis.PlainRedis;
 import dev.holdfast.demo.redis.RedisAddress;
+import dev.holdfast.demo.scenario.Demo;
+import dev.holdfast.demo.scenario.DemoResult;
 import dev.holdfast.embedded.EmbeddedRedisException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,7 +31,7 @@ import java.util.Optional;
 /** Runs the demos that are asked for, one after the other. */
 public final class ShownDemos implements Demos {
 
-  private static final int CTRL_C = 2;
+  private static final int SIGINT = 2;
 
   private final PrintStream out;
   private final PrintStream err;
@@ -48,8 +48,8 @@ public final class ShownDemos implements Demos {
 
   @Override
   public int run(DemoRequest request) throws InterruptedException {
-    List<Play> plays = plays(request.name());
-    checkStore(request, plays);
+    List<Demo> demos = demos(request.name());
+    checkStore(request, demos);
     // What the library has to warn of here is what the demo is about, and tells itself.
     NoticeLoggerFinder.sendTo(
         new TextNotices(
@@ -57,33 +57,33 @@ public final class ShownDemos implements Demos {
             Verbosity.QUIET),
         Verbosity.QUIET);
     try {
-      return runAll(plays, request);
+      return runAll(demos, request);
     } catch (DemoFailedException e) {
       if (e.interrupted()) {
-        return ExitCode.ofSignal(CTRL_C);
+        return ExitCode.ofSignal(SIGINT);
       }
-      return failed(ExitCode.INTERNAL, "the demo did not finish: " + e.getMessage());
+      return fail(ExitCode.INTERNAL, "the demo did not finish: " + e.getMessage());
     } catch (StoreUnavailableException | StoreRefusedException | EmbeddedRedisException e) {
-      return failed(ExitCode.UNAVAILABLE, String.valueOf(e.getMessage()));
+      return fail(ExitCode.UNAVAILABLE, String.valueOf(e.getMessage()));
     } catch (InterruptedException | RuntimeException e) {
-      if (isEnding()) {
-        return ExitCode.ofSignal(CTRL_C);
+      if (isShuttingDown()) {
+        return ExitCode.ofSignal(SIGINT);
       }
       throw e;
     } catch (Exception e) {
-      return failed(ExitCode.INTERNAL, "the demo did not finish: " + e);
+      return fail(ExitCode.INTERNAL, "the demo did not finish: " + e);
     }
   }
 
-  private int failed(ExitCode code, String message) {
-    if (!isEnding()) {
+  private int fail(ExitCode code, String message) {
+    if (!isShuttingDown()) {
       err.println("holdfast: " + message);
     }
     return code.code();
   }
 
   /** After a Ctrl-C all processes are killed at once: then nothing that fails is worth a word. */
-  private static boolean isEnding() {
+  private static boolean isShuttingDown() {
     try {
       Runtime.getRuntime().removeShutdownHook(new Thread());
       return false;
@@ -92,18 +92,18 @@ public final class ShownDemos implements Demos {
     }
   }
 
-  private static List<Play> plays(DemoName name) {
+  private static List<Demo> demos(DemoName name) {
     return Arrays.stream(DemoName.values())
         .filter(each -> each != DemoName.all && (name == DemoName.all || name == each))
-        .map(each -> Play.of(each.name()))
+        .map(each -> Demo.of(each.name()))
         .toList();
   }
 
-  private static void checkStore(DemoRequest request, List<Play> plays) {
+  private static void checkStore(DemoRequest request, List<Demo> demos) {
     if (request.store().isEmpty()) {
       return;
     }
-    if (plays.stream().noneMatch(Play::takesStore)) {
+    if (demos.stream().noneMatch(Demo::acceptsExternalStore)) {
       throw new DemoRefusedException(
           "%s kills servers, so it starts its own: omit --url".formatted(request.name()));
     }
@@ -115,39 +115,40 @@ public final class ShownDemos implements Demos {
     }
   }
 
-  private int runAll(List<Play> plays, DemoRequest request) throws Exception {
-    Optional<String> unreachable = unreachable(request.store());
-    if (unreachable.isPresent()) {
-      return failed(ExitCode.UNAVAILABLE, unreachable.get());
+  private int runAll(List<Demo> demos, DemoRequest request) throws Exception {
+    Optional<String> problem = connectionProblem(request.store());
+    if (problem.isPresent()) {
+      return fail(ExitCode.UNAVAILABLE, problem.get());
     }
-    Optional<Path> folder = made(request.folder());
-    List<String> broken = new ArrayList<>();
-    for (Play play : plays) {
-      out.printf("%s%s: %s%n", play == plays.get(0) ? "" : "\n", play.name(), play.title());
-      if (request.store().isPresent() && !play.takesStore()) {
+    Optional<Path> folder = prepareFolder(request.folder());
+    List<String> failedDemos = new ArrayList<>();
+    for (Demo demo : demos) {
+      out.printf("%s%s: %s%n", demo == demos.get(0) ? "" : "\n", demo.name(), demo.title());
+      if (request.store().isPresent() && !demo.acceptsExternalStore()) {
         out.println("(on temporary servers, because it kills them)");
       }
-      Outcome outcome =
-          play.run(request.store().filter(any -> play.takesStore()), request.guarded(), out);
+      DemoResult result =
+          demo.run(
+              request.store().filter(any -> demo.acceptsExternalStore()), request.guarded(), out);
       out.println();
-      outcome.lines().forEach(out::println);
+      result.lines().forEach(out::println);
       // Not before there is a picture: a demo that is broken off leaves nothing.
       if (folder.isEmpty()) {
         folder = Optional.of(Files.createTempDirectory("holdfast-pictures-"));
       }
-      Path file = folder.get().resolve(play.name() + ".svg");
-      Files.writeString(file, outcome.svg());
+      Path file = folder.get().resolve(demo.name() + ".svg");
+      Files.writeString(file, result.svg());
       out.printf("%nThe picture: %s%n", file);
-      out.println(verdict(outcome.kept(), play.name(), request.guarded()));
-      if (!outcome.kept()) {
-        broken.add(play.name());
+      out.println(verdict(result.passed(), demo.name(), request.guarded()));
+      if (!result.passed()) {
+        failedDemos.add(demo.name());
       }
     }
-    return (broken.isEmpty() ? ExitCode.DONE : ExitCode.PROMISE_BROKEN).code();
+    return (failedDemos.isEmpty() ? ExitCode.OK : ExitCode.DEMO_FAILED).code();
   }
 
-  private static String verdict(boolean kept, String name, boolean guarded) {
-    if (kept) {
+  private static String verdict(boolean passed, String name, boolean guarded) {
+    if (passed) {
       return name + ": passed with Holdfast.";
     }
     return name
@@ -155,7 +156,7 @@ public final class ShownDemos implements Demos {
         + (guarded ? "." : ": without the guard nothing stops a late write.");
   }
 
-  private static Optional<String> unreachable(Optional<String> store) {
+  private static Optional<String> connectionProblem(Optional<String> store) {
     if (store.isEmpty()) {
       return Optional.empty();
     }
@@ -170,12 +171,12 @@ public final class ShownDemos implements Demos {
     }
   }
 
-  private static Optional<Path> made(Optional<Path> wanted) {
-    if (wanted.isEmpty()) {
-      return wanted;
+  private static Optional<Path> prepareFolder(Optional<Path> requested) {
+    if (requested.isEmpty()) {
+      return requested;
     }
     try {
-      Path folder = Files.createDirectories(wanted.get());
+      Path folder = Files.createDirectories(requested.get());
       // Only a file that is there shows that one can be written: not all of that is a matter of
       // rights.
       Files.delete(Files.createTempFile(folder, "holdfast-", ".svg"));

@@ -52,7 +52,8 @@ final class BinaryCache {
       if (!digest.equals(resource.sha256())) {
         throw new EmbeddedRedisException(
             "The embedded Redis %s has the digest %s instead of %s: its jar was modified. %s"
-                .formatted(resource.path(), digest, resource.sha256(), BinaryResource.INSTEAD),
+                .formatted(
+                    resource.path(), digest, resource.sha256(), BinaryResource.EXTERNAL_REDIS_HINT),
             null);
       }
       ExecutableCheck.run(part);
@@ -69,7 +70,7 @@ final class BinaryCache {
         throw new EmbeddedRedisException(
             ("The embedded Redis %s is not on the class path: the library"
                     + " com.github.codemonstur:embedded-redis is missing, or another version. %s")
-                .formatted(resource.path(), BinaryResource.INSTEAD),
+                .formatted(resource.path(), BinaryResource.EXTERNAL_REDIS_HINT),
             null);
       }
       try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE);

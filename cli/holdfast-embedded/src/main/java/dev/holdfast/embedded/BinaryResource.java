@@ -17,7 +17,7 @@ import java.util.Locale;
 record BinaryResource(String os, String arch, String version, String sha256) {
 
   /** What to do where there is no executable, or none that runs. */
-  static final String INSTEAD =
+  static final String EXTERNAL_REDIS_HINT =
       "Start a Redis 6.2 or newer yourself and pass its address with --url redis://HOST:PORT"
           + " (or in HOLDFAST_URL).";
 
@@ -61,7 +61,7 @@ record BinaryResource(String os, String arch, String version, String sha256) {
             () ->
                 new EmbeddedRedisException(
                     "There is no embedded Redis for this platform (%s, %s). %s"
-                        .formatted(osName, osArch, INSTEAD),
+                        .formatted(osName, osArch, EXTERNAL_REDIS_HINT),
                     null));
   }
 

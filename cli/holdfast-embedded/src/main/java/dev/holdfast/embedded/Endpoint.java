@@ -20,7 +20,7 @@ record Endpoint(int port, String password) {
   private static final int PASSWORD_BYTES = 24;
 
   /** A port that is free now. Another process may take it before the server does. */
-  static Endpoint fresh() throws IOException {
+  static Endpoint allocate() throws IOException {
     byte[] secret = new byte[PASSWORD_BYTES];
     new SecureRandom().nextBytes(secret);
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

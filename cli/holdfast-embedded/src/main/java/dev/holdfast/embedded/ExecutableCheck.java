@@ -17,7 +17,7 @@ final class ExecutableCheck {
   /** Linux' error 26, of an executable that somebody has open for writing, as each JDK says it. */
   private static final Pattern TEXT_FILE_BUSY = Pattern.compile("error(=|: )26\\b");
 
-  private static final int BUSY_TRIES = 40;
+  private static final int BUSY_ATTEMPTS = 40;
   private static final int BUSY_PAUSE_MILLIS = 50;
   private static final int RUN_SECONDS_MAX = 10;
 
@@ -48,7 +48,7 @@ final class ExecutableCheck {
    * file that is open for writing. That passes by itself.
    */
   private static Process start(Path executable) throws IOException, InterruptedException {
-    for (int tries = 1; ; tries++) {
+    for (int attempt = 1; ; attempt++) {
       try {
         return new ProcessBuilder(executable.toString(), "--version")
             .redirectErrorStream(true)
@@ -57,7 +57,7 @@ final class ExecutableCheck {
         if (!TEXT_FILE_BUSY.matcher(String.valueOf(e.getMessage())).find()) {
           throw failure(executable, String.valueOf(e.getMessage()), e);
         }
-        if (tries == BUSY_TRIES) {
+        if (attempt == BUSY_ATTEMPTS) {
           throw e;
         }
         Thread.sleep(BUSY_PAUSE_MILLIS);
@@ -69,7 +69,7 @@ final class ExecutableCheck {
       Path executable, String detail, @Nullable Throwable cause) {
     return new EmbeddedRedisException(
         "The embedded Redis does not run on this machine (%s: %s). %s"
-            .formatted(executable, detail, BinaryResource.INSTEAD),
+            .formatted(executable, detail, BinaryResource.EXTERNAL_REDIS_HINT),
         cause);
   }
 }

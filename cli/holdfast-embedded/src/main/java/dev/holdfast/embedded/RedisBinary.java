@@ -53,7 +53,7 @@ public final class RedisBinary {
       throw new EmbeddedRedisException(
           ("The embedded Redis could not be unpacked into %s (%s). Set XDG_CACHE_HOME"
                   + " to a writable directory. Or: %s")
-              .formatted(cache, e, BinaryResource.INSTEAD),
+              .formatted(cache, e, BinaryResource.EXTERNAL_REDIS_HINT),
           e);
     }
   }

@@ -77,12 +77,12 @@ final class ServerFolder {
    */
   void write(Endpoint endpoint) throws IOException {
     Files.createDirectories(folder);
-    put("supervise.sh", script());
-    put("redis.conf", configuration(endpoint));
-    put("endpoint", String.join("\n", endpoint.lines()) + "\n");
+    writeAtomically("supervise.sh", script());
+    writeAtomically("redis.conf", configuration(endpoint));
+    writeAtomically("endpoint", String.join("\n", endpoint.lines()) + "\n");
   }
 
-  private void put(String name, String text) throws IOException {
+  private void writeAtomically(String name, String text) throws IOException {
     // The folder above lets only its owner in, so the files need no permissions of their own.
     Path part = folder.resolve(name + ".part");
     Files.writeString(part, text);
@@ -166,13 +166,13 @@ final class ServerFolder {
 
   /** Removes what a supervisor that was killed has left. One that lives may be quicker. */
   void remove() throws IOException {
-    Path aside = folder.resolveSibling(folder.getFileName() + ".ended." + UUID.randomUUID());
+    Path renamed = folder.resolveSibling(folder.getFileName() + ".ended." + UUID.randomUUID());
     try {
-      Files.move(folder, aside, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(folder, renamed, StandardCopyOption.ATOMIC_MOVE);
     } catch (NoSuchFileException e) {
       return;
     }
-    try (Stream<Path> files = Files.walk(aside)) {
+    try (Stream<Path> files = Files.walk(renamed)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);
       }

@@ -17,18 +17,18 @@ final class ServerProbe {
 
   private ServerProbe() {}
 
-  static boolean answers(Endpoint endpoint) {
+  static boolean responds(Endpoint endpoint) {
     try (Socket socket = connect(endpoint)) {
-      BufferedReader answers = send(socket, endpoint, "PING");
-      return "+OK".equals(answers.readLine()) && "+PONG".equals(answers.readLine());
+      BufferedReader replies = send(socket, endpoint, "PING");
+      return "+OK".equals(replies.readLine()) && "+PONG".equals(replies.readLine());
     } catch (IOException e) {
       return false; // Not there, not yet, or not a Redis: all the same to the caller, who decides.
     }
   }
 
-  static boolean awaitAnswer(Endpoint endpoint, Duration atMost) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + atMost.toNanos();
-    while (!answers(endpoint)) {
+  static boolean awaitResponse(Endpoint endpoint, Duration timeout) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    while (!responds(endpoint)) {
       if (System.nanoTime() - deadlineNanos > 0) {
         return false;
       }
@@ -40,8 +40,8 @@ final class ServerProbe {
   /** Ends a server that has lost its supervisor, if there is one. */
   static void shutDown(Endpoint endpoint) {
     try (Socket socket = connect(endpoint)) {
-      BufferedReader answers = send(socket, endpoint, "SHUTDOWN NOSAVE");
-      while (answers.readLine() != null) {
+      BufferedReader replies = send(socket, endpoint, "SHUTDOWN NOSAVE");
+      while (replies.readLine() != null) {
         // The server closes the connection when it ends.
       }
     } catch (IOException e) {

@@ -22,12 +22,16 @@ public final class SharedRedis implements AutoCloseable {
 
   private final Endpoint endpoint;
   private final boolean startedHere;
-  private final Presence presence;
+  private final PresencePipe presence;
   private final Path user;
   private final ServerFolder folder;
 
   SharedRedis(
-      Endpoint endpoint, boolean startedHere, Presence presence, Path user, ServerFolder folder) {
+      Endpoint endpoint,
+      boolean startedHere,
+      PresencePipe presence,
+      Path user,
+      ServerFolder folder) {
     this.endpoint = endpoint;
     this.startedHere = startedHere;
     this.presence = presence;
@@ -59,7 +63,7 @@ public final class SharedRedis implements AutoCloseable {
   public static SharedRedis join(Path stateFolder) throws InterruptedException {
     try {
       StateFolder.prepare(stateFolder);
-      return new Joining(stateFolder, RedisBinary.locate(stateFolder)).join();
+      return new ServerJoiner(stateFolder, RedisBinary.locate(stateFolder)).join();
     } catch (IOException e) {
       throw new EmbeddedRedisException(
           ("The embedded Redis could not be started with its state in %s (%s). Set %s"
@@ -94,7 +98,7 @@ public final class SharedRedis implements AutoCloseable {
       return Optional.empty();
     }
     try {
-      return new Joining(stateFolder, RedisBinary.locate(stateFolder)).joinIfUsed();
+      return new ServerJoiner(stateFolder, RedisBinary.locate(stateFolder)).joinIfUsed();
     } catch (IOException e) {
       throw new EmbeddedRedisException(
           "The state of the embedded Redis in %s can't be read (%s).".formatted(stateFolder, e), e);

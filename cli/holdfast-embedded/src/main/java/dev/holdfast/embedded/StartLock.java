@@ -29,10 +29,10 @@ final class StartLock implements AutoCloseable {
   }
 
   /** Waits for the lock; it is held only while a server is looked for or started. */
-  static StartLock acquire(Path file, Duration atMost) throws IOException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + atMost.toNanos();
-    if (!IN_THIS_JVM.tryLock(atMost.toNanos(), TimeUnit.NANOSECONDS)) {
-      throw busy(file, atMost);
+  static StartLock acquire(Path file, Duration timeout) throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    if (!IN_THIS_JVM.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw busy(file, timeout);
     }
     boolean locked = false;
     try {
@@ -46,7 +46,7 @@ final class StartLock implements AutoCloseable {
         }
       }
       if (!locked) {
-        throw busy(file, atMost);
+        throw busy(file, timeout);
       }
       return new StartLock(channel);
     } finally {
@@ -70,10 +70,10 @@ final class StartLock implements AutoCloseable {
     }
   }
 
-  private static EmbeddedRedisException busy(Path file, Duration atMost) {
+  private static EmbeddedRedisException busy(Path file, Duration timeout) {
     return new EmbeddedRedisException(
         "Timed out after "
-            + atMost.toSeconds()
+            + timeout.toSeconds()
             + "s waiting for another process to start the embedded Redis; it holds the lock"
             + " on "
             + file

@@ -18,15 +18,15 @@ final class RawRedis {
 
   private RawRedis() {}
 
-  static String ask(Endpoint endpoint, String command) throws IOException {
+  static String execute(Endpoint endpoint, String command) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), endpoint.port())) {
-      BufferedReader answers = send(socket, "AUTH " + endpoint.password() + "\r\n" + command);
-      answers.readLine();
-      return answers.readLine();
+      BufferedReader replies = send(socket, "AUTH " + endpoint.password() + "\r\n" + command);
+      replies.readLine();
+      return replies.readLine();
     }
   }
 
-  static String askWithoutPassword(int port, String command) throws IOException {
+  static String executeWithoutPassword(int port, String command) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       return send(socket, command).readLine();
     }
@@ -39,19 +39,20 @@ final class RawRedis {
   }
 
   /** Kills a server and takes its port, while whoever would start it again is stopped. */
-  static PortTaker killAndTakePort(long pid, int port) throws IOException, InterruptedException {
+  static OccupiedPort killAndOccupyPort(long pid, int port)
+      throws IOException, InterruptedException {
     ProcessHandle server = ProcessHandle.of(pid).orElseThrow();
-    long keeper = server.parent().orElseThrow().pid();
-    signal("STOP", keeper);
+    long restarter = server.parent().orElseThrow().pid();
+    signal("STOP", restarter);
     try {
       server.destroyForcibly();
-      return takePort(port);
+      return occupyPort(port);
     } finally {
-      signal("CONT", keeper);
+      signal("CONT", restarter);
     }
   }
 
-  private static PortTaker takePort(int port) throws IOException {
+  private static OccupiedPort occupyPort(int port) throws IOException {
     ServerSocket socket = new ServerSocket();
     socket.setReuseAddress(true);
     await("the end of the server")
@@ -62,7 +63,7 @@ final class RawRedis {
               socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
               return true;
             });
-    return new PortTaker(socket);
+    return new OccupiedPort(socket);
   }
 
   private static void signal(String name, long pid) throws IOException, InterruptedException {
@@ -70,7 +71,7 @@ final class RawRedis {
   }
 
   /** Holds a port. */
-  record PortTaker(ServerSocket socket) implements AutoCloseable {
+  record OccupiedPort(ServerSocket socket) implements AutoCloseable {
     @Override
     public void close() throws IOException {
       socket.close();

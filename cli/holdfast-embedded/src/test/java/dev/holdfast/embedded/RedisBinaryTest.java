@@ -31,12 +31,12 @@ class RedisBinaryTest {
 
   @TempDir Path cache;
 
-  private static BinaryResource here() {
+  private static BinaryResource currentPlatform() {
     return BinaryResource.forPlatform(System.getProperty("os.name"), System.getProperty("os.arch"));
   }
 
   @Test
-  void locate_givesServerOfSupportedVersion() throws Exception {
+  void locate_returnsServerOfSupportedVersion() throws Exception {
     Path executable = RedisBinary.locate();
 
     Process process = new ProcessBuilder(executable.toString(), "--version").start();
@@ -48,11 +48,11 @@ class RedisBinaryTest {
 
   @Test
   void locate_secondTime_reusesFile() throws Exception {
-    Path first = RedisBinary.locate(here(), cache);
+    Path first = RedisBinary.locate(currentPlatform(), cache);
     FileTime past = FileTime.from(Instant.parse("2001-01-01T00:00:00Z"));
     Files.setLastModifiedTime(first, past);
 
-    Path second = RedisBinary.locate(here(), cache);
+    Path second = RedisBinary.locate(currentPlatform(), cache);
 
     assertThat(second).isEqualTo(first);
     assertThat(Files.getLastModifiedTime(second)).isEqualTo(past);
@@ -60,7 +60,7 @@ class RedisBinaryTest {
 
   @Test
   void locate_leavesOneFileForTheOwnerOnly() throws Exception {
-    Path executable = RedisBinary.locate(here(), cache);
+    Path executable = RedisBinary.locate(currentPlatform(), cache);
 
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(executable)))
         .isEqualTo("rwx------");
@@ -70,7 +70,7 @@ class RedisBinaryTest {
   }
 
   @Test
-  void locate_manyAtOnce_allGetRunnableFile() throws Exception {
+  void locate_concurrently_returnsRunnableFile() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(8);
     try {
       List<Future<Integer>> runs =
@@ -79,7 +79,7 @@ class RedisBinaryTest {
                   i ->
                       threads.submit(
                           () -> {
-                            Path executable = RedisBinary.locate(here(), cache);
+                            Path executable = RedisBinary.locate(currentPlatform(), cache);
                             return new ProcessBuilder(executable.toString(), "--version")
                                 .start()
                                 .waitFor();
@@ -95,7 +95,7 @@ class RedisBinaryTest {
 
   @ParameterizedTest
   @CsvSource({"Windows 11, amd64", "SunOS, sparcv9", "Linux, riscv64"})
-  void forPlatform_unknown_saysToPassUrl(String os, String arch) {
+  void forPlatform_unknown_suggestsUrlOption(String os, String arch) {
     assertThatThrownBy(() -> BinaryResource.forPlatform(os, arch))
         .isInstanceOf(EmbeddedRedisException.class)
         .hasMessageContaining(os)
@@ -110,7 +110,7 @@ class RedisBinaryTest {
     "Mac OS X, x86_64, darwin, amd64",
     "Mac OS X, aarch64, darwin, arm64"
   })
-  void forPlatform_known_givesItsResource(String osName, String osArch, String os, String arch) {
+  void forPlatform_known_returnsItsResource(String osName, String osArch, String os, String arch) {
     BinaryResource resource = BinaryResource.forPlatform(osName, osArch);
 
     assertThat(resource.os()).isEqualTo(os);
@@ -132,8 +132,8 @@ class RedisBinaryTest {
   }
 
   @Test
-  void locate_wrongDigest_refusesAndLeavesNothing() throws Exception {
-    BinaryResource real = here();
+  void locate_wrongDigest_throwsAndLeavesNoFile() throws Exception {
+    BinaryResource real = currentPlatform();
     BinaryResource changed =
         new BinaryResource(real.os(), real.arch(), real.version(), "0".repeat(64));
 
@@ -145,9 +145,9 @@ class RedisBinaryTest {
   }
 
   @Test
-  void locate_executableOfAnotherMachine_saysThatItDoesNotRun() throws Exception {
+  void locate_executableOfAnotherPlatform_reportsThatItDoesNotRun() throws Exception {
     BinaryResource foreign = BinaryResource.forPlatform("Mac OS X", "aarch64");
-    assumeTrue(here().os().equals("linux"));
+    assumeTrue(currentPlatform().os().equals("linux"));
 
     assertThatThrownBy(() -> RedisBinary.locate(foreign, cache))
         .isInstanceOf(EmbeddedRedisException.class)
@@ -157,10 +157,10 @@ class RedisBinaryTest {
   }
 
   @Test
-  void locate_cacheIsAFile_saysWhichFolder() throws Exception {
+  void locate_cacheIsAFile_namesTheFolder() throws Exception {
     Path file = Files.createFile(cache.resolve("holdfast"));
 
-    assertThatThrownBy(() -> RedisBinary.locate(here(), file))
+    assertThatThrownBy(() -> RedisBinary.locate(currentPlatform(), file))
         .isInstanceOf(EmbeddedRedisException.class)
         .hasMessageContaining(file.toString())
         .hasMessageContaining("XDG_CACHE_HOME")

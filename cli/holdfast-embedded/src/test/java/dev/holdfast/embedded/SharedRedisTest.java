@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SharedRedisTest {
 
-  private static final Duration SOON = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
   @TempDir Path temporary;
   private final List<UserProcess> processes = new ArrayList<>();
@@ -40,23 +40,23 @@ class SharedRedisTest {
     return temporary.resolve("state");
   }
 
-  private UserProcess user() throws IOException {
+  private UserProcess startUser() throws IOException {
     UserProcess process = UserProcess.start(state());
     processes.add(process);
     return process;
   }
 
   @AfterEach
-  void nothing_isLeft() {
+  void tearDown() {
     processes.forEach(UserProcess::close);
     awaitNothingLeft();
   }
 
   /** Neither a process that works in the folder nor a file in it but the lock. */
   private void awaitNothingLeft() {
-    await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
     await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               if (Files.exists(state())) {
@@ -92,14 +92,14 @@ class SharedRedisTest {
         .orElse(-1);
   }
 
-  private static boolean answers(String uri) {
-    return answers(URI.create(uri));
+  private static boolean responds(String uri) {
+    return responds(URI.create(uri));
   }
 
   /** Takes its time: a server on a busy machine is slow to answer, and lives. */
-  private static boolean answers(URI uri) {
+  private static boolean responds(URI uri) {
     try {
-      return "+PONG".equals(RawRedis.ask(endpoint(uri), "PING"));
+      return "+PONG".equals(RawRedis.execute(endpoint(uri), "PING"));
     } catch (IOException e) {
       return false;
     }
@@ -114,7 +114,7 @@ class SharedRedisTest {
   }
 
   @Test
-  void joinIfUsed_startsNothing_butSeesWhatOthersUse() throws Exception {
+  void joinIfUsed_joinsARunningServer_butStartsNone() throws Exception {
     assertThat(SharedRedis.joinIfUsed(state())).isEmpty();
     assertThat(Files.exists(state())).isFalse();
     try (SharedRedis used = SharedRedis.join(state())) {
@@ -130,16 +130,16 @@ class SharedRedisTest {
   @Test
   void retainedData_outlivesTheServer_untilItsDeadline() throws Exception {
     try (SharedRedis first = SharedRedis.join(state())) {
-      RawRedis.ask(endpoint(URI.create(first.uriWithPassword())), "INCR runs");
+      RawRedis.execute(endpoint(URI.create(first.uriWithPassword())), "INCR runs");
       first.retainFor(Duration.ofHours(1));
       first.retainFor(Duration.ofHours(-1));
     }
-    await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
     try (SharedRedis next = SharedRedis.joinIfUsed(state()).orElseThrow()) {
-      assertThat(RawRedis.ask(endpoint(URI.create(next.uriWithPassword())), "INCR runs"))
+      assertThat(RawRedis.execute(endpoint(URI.create(next.uriWithPassword())), "INCR runs"))
           .isEqualTo(":2");
     }
-    await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
     try (Stream<Path> deadlines = Files.list(state().resolve("retained/retain"))) {
       Path deadline = deadlines.findFirst().orElseThrow();
       Files.move(deadline, deadline.resolveSibling("1"));
@@ -148,10 +148,10 @@ class SharedRedisTest {
   }
 
   @Test
-  void join_whenNobodyUsesIt_startsARealRedis() throws Exception {
+  void join_withoutOtherUsers_startsRedis() throws Exception {
     try (SharedRedis redis = SharedRedis.join(state())) {
       assertThat(redis.startedHere()).isTrue();
-      assertThat(answers(redis.uriWithPassword())).isTrue();
+      assertThat(responds(redis.uriWithPassword())).isTrue();
       assertThat(redis.uriWithPassword()).contains(redis.address().substring("redis://".length()));
       assertThat(redis.address()).matches("redis://127\\.0\\.0\\.1:[0-9]+");
     }
@@ -166,34 +166,34 @@ class SharedRedisTest {
       assertThat(second.uriWithPassword()).isEqualTo(first.uriWithPassword());
       first.close();
       first.close();
-      assertThat(answers(second.uriWithPassword())).isTrue();
+      assertThat(responds(second.uriWithPassword())).isTrue();
     }
   }
 
   @Test
   void join_byEightProcessesAtOnce_getsOneServer() throws Exception {
     for (int i = 0; i < 8; i++) {
-      user();
+      startUser();
     }
     Set<String> uris = new HashSet<>();
     for (UserProcess process : processes) {
       uris.add(process.uri());
     }
     assertThat(uris).hasSize(1);
-    assertThat(answers(uris.iterator().next())).isTrue();
+    assertThat(responds(uris.iterator().next())).isTrue();
     for (UserProcess process : processes) {
-      process.end();
+      process.shutDown();
     }
     awaitNothingLeft();
   }
 
   @Test
-  void join_whileTheLastUserEnds_alwaysGetsALivingServer() throws Exception {
+  void join_whileTheLastUserLeaves_alwaysGetsALiveServer() throws Exception {
     Callable<Void> joinAndLeave =
         () -> {
           for (int i = 0; i < 25; i++) {
             try (SharedRedis redis = SharedRedis.join(state())) {
-              assertThat(answers(redis.uriWithPassword())).isTrue();
+              assertThat(responds(redis.uriWithPassword())).isTrue();
             }
           }
           return null;
@@ -209,55 +209,55 @@ class SharedRedisTest {
   }
 
   @Test
-  void killOfTheStarter_leavesTheServerToTheOthers() throws Exception {
-    UserProcess starter = user();
+  void starterKilled_serverKeepsRunningForOtherUsers() throws Exception {
+    UserProcess starter = startUser();
     String uri = starter.uri();
-    UserProcess other = user();
+    UserProcess other = startUser();
     assertThat(other.uri()).isEqualTo(uri);
 
     starter.kill();
-    UserProcess third = user();
+    UserProcess third = startUser();
     assertThat(third.uri()).isEqualTo(uri);
-    assertThat(answers(uri)).isTrue();
+    assertThat(responds(uri)).isTrue();
   }
 
   @Test
-  void killOfTheOnlyUser_endsTheServer() throws Exception {
-    UserProcess only = user();
+  void onlyUserKilled_serverStops() throws Exception {
+    UserProcess only = startUser();
     only.uri();
     only.kill();
     awaitNothingLeft();
   }
 
   @Test
-  void killOfTheStarter_atAnyMoment_leavesNothing() throws Exception {
+  void starterKilledDuringStartup_leaksNoFilesOrProcesses() throws Exception {
     for (int round = 0; round < 12; round++) {
-      UserProcess starter = user();
+      UserProcess starter = startUser();
       if (round % 2 == 0) {
-        Path sign = state().resolve("run");
-        await().atMost(SOON).pollInterval(SHORT).until(() -> Files.exists(sign));
+        Path serverFolder = state().resolve("run");
+        await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> Files.exists(serverFolder));
       } else {
-        await().atMost(SOON).pollInterval(SHORT).until(() -> serverPid() > 0);
+        await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> serverPid() > 0);
       }
       starter.kill();
       try (SharedRedis redis = SharedRedis.join(state())) {
-        assertThat(answers(redis.uriWithPassword())).isTrue();
+        assertThat(responds(redis.uriWithPassword())).isTrue();
       }
     }
     awaitNothingLeft();
   }
 
   @Test
-  void serverKilled_isBackAtTheSameAddressWithItsData() throws Exception {
+  void serverKilled_restartsAtTheSameAddressWithItsData() throws Exception {
     try (SharedRedis redis = SharedRedis.join(state())) {
       URI uri = URI.create(redis.uriWithPassword());
       Endpoint endpoint = endpoint(uri);
-      assertThat(RawRedis.ask(endpoint, "SET held yes")).isEqualTo("+OK");
+      assertThat(RawRedis.execute(endpoint, "SET held yes")).isEqualTo("+OK");
       long before = serverPid();
 
       kill(before);
-      await().atMost(SOON).until(() -> answers(uri) && serverPid() != before);
-      assertThat(RawRedis.ask(endpoint, "STRLEN held")).isEqualTo(":3");
+      await().atMost(TIMEOUT).until(() -> responds(uri) && serverPid() != before);
+      assertThat(RawRedis.execute(endpoint, "STRLEN held")).isEqualTo(":3");
 
       try (SharedRedis next = SharedRedis.join(state())) {
         assertThat(next.uriWithPassword()).isEqualTo(redis.uriWithPassword());
@@ -266,12 +266,12 @@ class SharedRedisTest {
   }
 
   @Test
-  void serverKilled_thenJoin_getsALivingServer() throws Exception {
-    UserProcess user = user();
+  void serverKilled_thenJoin_getsALiveServer() throws Exception {
+    UserProcess user = startUser();
     String uri = user.uri();
     kill(serverPid());
     try (SharedRedis next = SharedRedis.join(state())) {
-      assertThat(answers(next.uriWithPassword())).isTrue();
+      assertThat(responds(next.uriWithPassword())).isTrue();
       assertThat(next.uriWithPassword()).isEqualTo(uri);
     }
   }
@@ -281,17 +281,17 @@ class SharedRedisTest {
     try (SharedRedis redis = SharedRedis.join(state())) {
       URI uri = URI.create(redis.uriWithPassword());
       Endpoint endpoint = endpoint(uri);
-      RawRedis.ask(endpoint, "SET held yes");
+      RawRedis.execute(endpoint, "SET held yes");
       processesIn(temporary).forEach(SharedRedisTest::kill);
-      await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+      await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
 
       try (SharedRedis next = SharedRedis.join(state())) {
         assertThat(next.startedHere()).isTrue();
         assertThat(next.uriWithPassword()).isEqualTo(redis.uriWithPassword());
-        assertThat(RawRedis.ask(endpoint, "STRLEN held")).isEqualTo(":3");
+        assertThat(RawRedis.execute(endpoint, "STRLEN held")).isEqualTo(":3");
         // The first user counts for the new supervisor too.
         next.close();
-        assertThat(answers(uri)).isTrue();
+        assertThat(responds(uri)).isTrue();
         try (SharedRedis third = SharedRedis.join(state())) {
           assertThat(third.startedHere()).isFalse();
         }
@@ -300,21 +300,21 @@ class SharedRedisTest {
   }
 
   @Test
-  void supervisorKilled_takesTheServerWithIt() throws Exception {
-    UserProcess user = user();
+  void supervisorKilled_serverStops() throws Exception {
+    UserProcess user = startUser();
     user.uri();
     long server = serverPid();
-    ProcessHandle keeper = ProcessHandle.of(server).orElseThrow().parent().orElseThrow();
-    kill(keeper.parent().orElseThrow().pid());
-    await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+    ProcessHandle restarter = ProcessHandle.of(server).orElseThrow().parent().orElseThrow();
+    kill(restarter.parent().orElseThrow().pid());
+    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
     user.kill();
     // Nobody could clear up; the next user does.
     SharedRedis.join(state()).close();
   }
 
   @Test
-  void folderRemovedByHand_serverStillEndsWithItsLastUser() throws Exception {
-    UserProcess user = user();
+  void folderDeleted_serverStillStopsWithItsLastUser() throws Exception {
+    UserProcess user = startUser();
     user.uri();
     try (Stream<Path> files = Files.walk(state())) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -322,40 +322,40 @@ class SharedRedisTest {
       }
     }
     assertThat(processesIn(temporary)).isNotEmpty();
-    user.end();
-    await().atMost(SOON).until(() -> processesIn(temporary), List::isEmpty);
+    user.shutDown();
+    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
   }
 
   @Test
-  void portTaken_movesTheServer() throws Exception {
+  void portOccupied_serverMovesToAnotherPort() throws Exception {
     try (SharedRedis redis = SharedRedis.join(state())) {
       URI uri = URI.create(redis.uriWithPassword());
       Endpoint endpoint = endpoint(uri);
-      RawRedis.ask(endpoint, "SET held yes");
-      try (RawRedis.PortTaker taker = RawRedis.killAndTakePort(serverPid(), uri.getPort());
+      RawRedis.execute(endpoint, "SET held yes");
+      try (RawRedis.OccupiedPort occupied = RawRedis.killAndOccupyPort(serverPid(), uri.getPort());
           SharedRedis next = SharedRedis.join(state())) {
         URI moved = URI.create(next.uriWithPassword());
         assertThat(moved.getPort()).isNotEqualTo(uri.getPort());
-        assertThat(RawRedis.ask(endpoint(moved), "STRLEN held")).isEqualTo(":3");
+        assertThat(RawRedis.execute(endpoint(moved), "STRLEN held")).isEqualTo(":3");
       }
     }
   }
 
   @Test
-  void folder_letsOnlyItsOwnerIn() throws Exception {
+  void folderAndServer_areAccessibleOnlyToTheOwner() throws Exception {
     Files.createDirectory(
         state(),
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxrwxrwx")));
     try (SharedRedis redis = SharedRedis.join(state())) {
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(state())))
           .isEqualTo("rwx------");
-      assertThat(RawRedis.askWithoutPassword(URI.create(redis.address()).getPort(), "PING"))
+      assertThat(RawRedis.executeWithoutPassword(URI.create(redis.address()).getPort(), "PING"))
           .startsWith("-NOAUTH");
     }
   }
 
   @Test
-  void folderThatIsAFile_isRefusedClearly() throws IOException {
+  void stateFolderIsAFile_throwsWithAHint() throws IOException {
     Files.writeString(state(), "");
     assertThatThrownBy(() -> SharedRedis.join(state()))
         .isInstanceOf(EmbeddedRedisException.class)
@@ -365,7 +365,7 @@ class SharedRedisTest {
   }
 
   @Test
-  void stateFolder_doesNotDependOnTheSession() {
+  void stateFolder_doesNotDependOnTheLoginSession() {
     Path plain = StateFolder.find(Map.of(), "/home/ann");
     assertThat(plain.toString()).startsWith("/home/ann/.cache/holdfast/shared-redis-");
     assertThat(

@@ -54,7 +54,7 @@ final class UserProcess implements AutoCloseable {
   }
 
   /** Ends the process in the orderly way. */
-  void end() throws IOException, InterruptedException {
+  void shutDown() throws IOException, InterruptedException {
     process.getOutputStream().close();
     process.waitFor();
   }

@@ -27,16 +27,16 @@ class ApplicationTest {
   @Autowired private LockClient locks;
 
   @DynamicPropertySource
-  static void whereRedisIs(DynamicPropertyRegistry properties) {
+  static void redisProperties(DynamicPropertyRegistry properties) {
     properties.add("spring.data.redis.host", REDIS::host);
     properties.add("spring.data.redis.port", REDIS::port);
   }
 
   @Test
-  void payment_takesTheLockOfItsOrder_inThatRedis() throws Exception {
+  void payment_locksItsOrder_inTheConfiguredRedis() throws Exception {
     assertThat(orders.pay("42")).startsWith("order 42 is paid under token ");
-    try (LockClient elsewhere = LockClient.connect(REDIS.uri());
-        Lease busy = elsewhere.lock("order:42").acquire(Duration.ofSeconds(10))) {
+    try (LockClient otherClient = LockClient.connect(REDIS.uri());
+        Lease busy = otherClient.lock("order:42").acquire(Duration.ofSeconds(10))) {
       assertThat(locks.lock("order:42").isLocked()).isTrue();
       assertThatThrownBy(() -> orders.pay("42")).isInstanceOf(LockNotAcquiredException.class);
       assertThat(orders.pay("43")).startsWith("order 43 is paid");

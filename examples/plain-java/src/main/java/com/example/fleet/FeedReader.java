@@ -34,11 +34,11 @@ public final class FeedReader implements Runnable {
           while (term.isHeld()) {
             step.read(term.fencingToken());
           }
-        } catch (LockLostException | StoreUnavailableException cutOff) {
+        } catch (LockLostException | StoreUnavailableException leadershipLost) {
           // Another one may read by now; stand again.
         }
       }
-    } catch (InterruptedException end) {
+    } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
   }

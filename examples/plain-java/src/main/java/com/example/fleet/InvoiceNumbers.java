@@ -11,7 +11,7 @@ import java.time.Duration;
 /** Numbers without gaps and without doubles, from a file that several processes share. */
 public final class InvoiceNumbers {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
   private final LockClient locks;
   private final FileGuard file;
@@ -26,7 +26,7 @@ public final class InvoiceNumbers {
     return locks
         .lock("invoice-numbers")
         .call(
-            PATIENCE,
+            MAX_WAIT,
             lease -> {
               long token = lease.fencingToken();
               long last =

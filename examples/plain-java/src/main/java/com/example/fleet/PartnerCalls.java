@@ -9,20 +9,20 @@ import java.util.concurrent.Callable;
 /** Calls to a partner who wants few of them at a time, from all our processes together. */
 public final class PartnerCalls {
 
-  private static final int AT_A_TIME = 3;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final int MAX_CONCURRENT_CALLS = 3;
+  private static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
-  private final DistributedSemaphore places;
+  private final DistributedSemaphore semaphore;
 
   public PartnerCalls(LockClient locks) {
-    places = locks.semaphore("partner-calls");
+    semaphore = locks.semaphore("partner-calls");
     // Whoever comes first sets it for everybody.
-    places.trySetPermits(AT_A_TIME);
+    semaphore.trySetPermits(MAX_CONCURRENT_CALLS);
   }
 
   /** Calls when there is a place. */
   public <T> T call(Callable<T> request) throws Exception {
-    try (Permits place = places.acquire(1, PATIENCE)) {
+    try (Permits permit = semaphore.acquire(1, MAX_WAIT)) {
       return request.call();
     }
   }

@@ -45,18 +45,18 @@ class FleetTest {
     redis.close();
   }
 
-  private <T> List<Future<T>> callOften(List<Callable<T>> oneForEachClient) throws Exception {
+  private <T> List<Future<T>> callConcurrently(List<Callable<T>> taskPerClient) throws Exception {
     return threads.invokeAll(
-        IntStream.range(0, CALLS).mapToObj(i -> oneForEachClient.get(i % 2)).toList());
+        IntStream.range(0, CALLS).mapToObj(i -> taskPerClient.get(i % 2)).toList());
   }
 
   @Test
-  void invoiceNumbers_haveNoGapsAndNoDoubles(@TempDir Path folder) throws Exception {
+  void invoiceNumbers_haveNoGapsOrDuplicates(@TempDir Path folder) throws Exception {
     Path file = folder.resolve("last-invoice");
     InvoiceNumbers one = new InvoiceNumbers(clients.get(0), file);
     InvoiceNumbers other = new InvoiceNumbers(clients.get(1), file);
     List<Long> numbers = new ArrayList<>();
-    for (Future<Long> number : callOften(List.<Callable<Long>>of(one::next, other::next))) {
+    for (Future<Long> number : callConcurrently(List.<Callable<Long>>of(one::next, other::next))) {
       numbers.add(number.get());
     }
     assertThat(numbers)
@@ -64,7 +64,7 @@ class FleetTest {
   }
 
   @Test
-  void feed_isReadByOne_andByTheOtherWhenThatEnds() {
+  void feed_isReadByTheLeader_untilTheFollowerTakesOver() {
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
     Future<?> leader = threads.submit(new FeedReader(clients.get(0), token -> read(first)));
@@ -83,19 +83,20 @@ class FleetTest {
   }
 
   @Test
-  void partner_isCalledByThreeAtATime() throws Exception {
-    AtomicInteger atATime = new AtomicInteger();
+  void partner_getsAtMostThreeConcurrentCalls() throws Exception {
+    AtomicInteger concurrentCalls = new AtomicInteger();
     Callable<Integer> request =
         () -> {
-          int now = atATime.incrementAndGet();
+          int now = concurrentCalls.incrementAndGet();
           Thread.sleep(10);
-          atATime.decrementAndGet();
+          concurrentCalls.decrementAndGet();
           return now;
         };
     PartnerCalls one = new PartnerCalls(clients.get(0));
     PartnerCalls other = new PartnerCalls(clients.get(1));
     for (Future<Integer> call :
-        callOften(List.<Callable<Integer>>of(() -> one.call(request), () -> other.call(request)))) {
+        callConcurrently(
+            List.<Callable<Integer>>of(() -> one.call(request), () -> other.call(request)))) {
       assertThat(call.get()).isLessThanOrEqualTo(3);
     }
   }

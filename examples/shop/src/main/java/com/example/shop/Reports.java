@@ -20,7 +20,7 @@ public class Reports {
    */
   @Scheduled(cron = "${shop.report.cron:0 0 3 * * *}")
   @Locked(name = "report", atLeast = "1m", atMost = "1h")
-  public void make() {
+  public void generate() {
     database.update("INSERT INTO report SELECT now(), count(*) FROM purchase");
   }
 }

@@ -43,10 +43,10 @@ public class Shop {
     String payment = payments.charge(customer, item);
     try {
       transactions.executeWithoutResult(status -> record(item, customer, payment, stock - 1));
-    } catch (FencedRollbackException tooLate) {
+    } catch (FencedRollbackException lockLost) {
       // We were away for so long that others got the lock, and perhaps the last piece.
       payments.refund(payment);
-      throw tooLate;
+      throw lockLost;
     }
     return payment;
   }

@@ -19,8 +19,8 @@ final class PaymentService implements AutoCloseable {
   /** Customers who have paid, and have not got their money back. */
   final Set<String> paid = ConcurrentHashMap.newKeySet();
 
-  final CountDownLatch slowOneBegan = new CountDownLatch(1);
-  final CountDownLatch slowOneGoesOn = new CountDownLatch(1);
+  final CountDownLatch slowChargeStarted = new CountDownLatch(1);
+  final CountDownLatch resumeSlowCharge = new CountDownLatch(1);
 
   private final AtomicInteger numbers = new AtomicInteger();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -36,7 +36,7 @@ final class PaymentService implements AutoCloseable {
     this.whileCharging = whileCharging;
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setExecutor(threads);
-    server.createContext("/payments", this::answer);
+    server.createContext("/payments", this::handle);
     server.start();
   }
 
@@ -44,7 +44,7 @@ final class PaymentService implements AutoCloseable {
     return "http://localhost:" + server.getAddress().getPort();
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void handle(HttpExchange exchange) throws IOException {
     String query = exchange.getRequestURI().getQuery();
     String customer = query.replaceAll("(customer|number)=([a-z]+).*", "$2");
     if (exchange.getRequestMethod().equals("DELETE")) {
@@ -52,8 +52,8 @@ final class PaymentService implements AutoCloseable {
       exchange.sendResponseHeaders(204, -1);
     } else {
       if (customer.equals("slow")) {
-        slowOneBegan.countDown();
-        awaitUninterrupted();
+        slowChargeStarted.countDown();
+        awaitResume();
       }
       whileCharging.accept(customer);
       paid.add(customer);
@@ -64,9 +64,9 @@ final class PaymentService implements AutoCloseable {
     exchange.close();
   }
 
-  private void awaitUninterrupted() {
+  private void awaitResume() {
     try {
-      slowOneGoesOn.await();
+      resumeSlowCharge.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -42,16 +42,16 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class RollingRestartTest {
 
-  private static final int TERMS = 10;
+  private static final int RESTARTS = 10;
   private static final int STOCK = 1_000_000;
-  private static final Duration LONG = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final List<String> NAMES = List.of("blue", "green");
 
   private record Instance(LineProcess process, int port) {}
 
   /** Holds up the next payment that an instance makes. */
   private record Stall(
-      String instance, CompletableFuture<Void> began, CompletableFuture<Void> end) {}
+      String instance, CompletableFuture<Void> started, CompletableFuture<Void> end) {}
 
   private final RedisServer redis =
       RedisServer.builder().config("maxmemory 6mb").config("maxmemory-policy volatile-lru").start();
@@ -81,7 +81,7 @@ class RollingRestartTest {
   }
 
   @Test
-  void tenTerms_causeNoOverlapAndNoLostUpdate() throws InterruptedException {
+  void tenSigterms_causeNoOverlapAndNoLostUpdate() throws InterruptedException {
     NAMES.forEach(this::start);
     JdbcTemplate database = new JdbcTemplate(new DriverManagerDataSource(postgres.jdbcUrl()));
     database.update("INSERT INTO item VALUES ('chair', ?)", STOCK);
@@ -91,18 +91,18 @@ class RollingRestartTest {
       customers.scheduleWithFixedDelay(() -> buy(name), 0, 250, TimeUnit.MILLISECONDS);
     }
 
-    for (int term = 1; term <= TERMS; term++) {
-      String name = NAMES.get(term % 2);
+    for (int restart = 1; restart <= RESTARTS; restart++) {
+      String name = NAMES.get(restart % 2);
       terminateDuringAPurchase(name);
-      if (term < TERMS) {
+      if (restart < RESTARTS) {
         start(name);
       }
     }
     customers.shutdown();
-    assertThat(customers.awaitTermination(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(customers.awaitTermination(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
     assertThat(overlaps).hasValue(0);
-    assertThat(statuses).containsOnly(201).hasSizeGreaterThan(TERMS);
+    assertThat(statuses).containsOnly(201).hasSizeGreaterThan(RESTARTS);
     assertThat(database.queryForObject("SELECT count(*) FROM purchase", Integer.class))
         .isEqualTo(charges.get());
     assertThat(database.queryForObject("SELECT stock FROM item", Integer.class))
@@ -124,7 +124,7 @@ class RollingRestartTest {
             .options("-Xmx192m")
             .start();
     processes.add(process);
-    process.await(line -> line.contains("Started Application"), LONG);
+    process.await(line -> line.contains("Started Application"), TIMEOUT);
     serving.put(name, new Instance(process, port));
   }
 
@@ -132,16 +132,16 @@ class RollingRestartTest {
     stall = new Stall(name, new CompletableFuture<>(), new CompletableFuture<>());
     LineProcess process = serving.get(name).process();
     try {
-      assertThat(stall.began()).succeedsWithin(LONG);
+      assertThat(stall.started()).succeedsWithin(TIMEOUT);
       serving.remove(name);
       process.terminate();
-      process.await(line -> line.contains("Commencing graceful shutdown"), LONG);
+      process.await(line -> line.contains("Commencing graceful shutdown"), TIMEOUT);
       overflowCache();
       await("no overlap").during(Duration.ofMillis(300)).until(() -> overlaps.get() == 0);
     } finally {
       stall.end().complete(null);
     }
-    process.awaitExit(LONG);
+    process.awaitExit(TIMEOUT);
   }
 
   /** The shop charges inside its critical section, so two charges at once are two holders. */
@@ -151,7 +151,9 @@ class RollingRestartTest {
       overlaps.incrementAndGet();
     }
     Stall current = stall;
-    if (current != null && current.instance().equals(instance) && current.began().complete(null)) {
+    if (current != null
+        && current.instance().equals(instance)
+        && current.started().complete(null)) {
       current.end().join();
     }
     charging.decrementAndGet();

@@ -27,7 +27,8 @@ class ShopControllerTest {
   @MockitoBean Shop shop;
 
   @Test
-  void rollback_asksTheCustomerToRetry(@Autowired ShopController controller) throws Exception {
+  void fencedRollback_returnsServiceUnavailable(@Autowired ShopController controller)
+      throws Exception {
     when(shop.buy("lamp", "ann")).thenThrow(FencedRollbackException.class);
     MockMvcBuilders.standaloneSetup(controller)
         .build()

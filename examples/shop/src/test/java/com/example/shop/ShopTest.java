@@ -41,12 +41,12 @@ class ShopTest {
   private static JdbcTemplate database;
 
   /** Sees the seconds pass in each instance. */
-  static class Seconds {
-    final AtomicInteger passed = new AtomicInteger();
+  static class SecondCounter {
+    final AtomicInteger ticks = new AtomicInteger();
 
     @Scheduled(cron = "* * * * * *")
-    void pass() {
-      passed.incrementAndGet();
+    void tick() {
+      ticks.incrementAndGet();
     }
   }
 
@@ -60,7 +60,7 @@ class ShopTest {
   }
 
   private static ConfigurableApplicationContext instance() {
-    return new SpringApplicationBuilder(Application.class, Seconds.class)
+    return new SpringApplicationBuilder(Application.class, SecondCounter.class)
         .run(
             "--server.port=0",
             "--spring.data.redis.port=" + redis.port(),
@@ -95,44 +95,44 @@ class ShopTest {
   }
 
   @Test
-  void everyPiece_isSoldOnce() {
+  void everyUnit_isSoldOnce() {
     database.update("INSERT INTO item VALUES ('chair', 10)");
-    List<CompletableFuture<Integer>> answers =
+    List<CompletableFuture<Integer>> responses =
         IntStream.range(0, 26).mapToObj(i -> buy(i % 2, "chair", "c" + (char) ('a' + i))).toList();
     Map<Integer, Long> statuses =
-        answers.stream().map(CompletableFuture::join).collect(groupingBy(it -> it, counting()));
+        responses.stream().map(CompletableFuture::join).collect(groupingBy(it -> it, counting()));
     assertThat(statuses).isEqualTo(Map.of(201, 10L, 410, 16L));
     assertThat(stock("chair")).isZero();
     assertThat(bank.paid.stream().filter(it -> it.startsWith("c"))).hasSize(10);
   }
 
   @Test
-  void whoComesTooLate_getsNothing_andTheMoneyBack() throws Exception {
+  void purchaseThatLostItsLock_isRolledBackAndRefunded() throws Exception {
     database.update("INSERT INTO item VALUES ('lamp', 1)");
     CompletableFuture<Integer> late = buy(0, "lamp", "slow");
-    bank.slowOneBegan.await();
+    bank.slowChargeStarted.await();
     // As if the instance had been paused for longer than its lease lasts.
     try (LockClient operator = LockClient.connect(redis.uri())) {
       long token = operator.lock("item:lamp").inspect().holders().get(0).fencingToken();
       operator.revoke("item:lamp", token, RevokeMode.FORCE, Duration.ZERO);
     }
     assertThat(buy(1, "lamp", "quick").join()).isEqualTo(201);
-    bank.slowOneGoesOn.countDown();
+    bank.resumeSlowCharge.countDown();
     assertThat(late.join()).isEqualTo(503);
     assertThat(stock("lamp")).isZero();
     assertThat(bank.paid).contains("quick").doesNotContain("slow");
   }
 
   @Test
-  void report_isMadeByOneInstance() {
+  void report_isGeneratedByOneInstance() {
     for (ConfigurableApplicationContext instance : instances) {
-      AtomicInteger seconds = instance.getBean(Seconds.class).passed;
+      AtomicInteger seconds = instance.getBean(SecondCounter.class).ticks;
       await().atMost(Duration.ofSeconds(30)).until(() -> seconds.get() >= 3);
     }
     // The lock is kept for a minute, and the next report may have been made since.
-    String together =
+    String countFirstReports =
         "SELECT count(*) FROM report"
             + " WHERE made < (SELECT min(made) FROM report) + interval '30 seconds'";
-    assertThat(database.queryForObject(together, Integer.class)).isEqualTo(1);
+    assertThat(database.queryForObject(countFirstReports, Integer.class)).isEqualTo(1);
   }
 }

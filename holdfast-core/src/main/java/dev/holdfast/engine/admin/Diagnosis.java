@@ -50,11 +50,11 @@ public final class Diagnosis {
       // No server is usable, so a handoff would only repeat the error.
       return List.copyOf(findings);
     }
-    findings.add(handoffs());
+    findings.add(checkHandoffs());
     return List.copyOf(findings);
   }
 
-  private StoreFinding handoffs() {
+  private StoreFinding checkHandoffs() {
     try {
       for (ResourceId scratch : scratchLocks()) {
         try (HandoffProbe probe = new HandoffProbe(client, this, scratch)) {
@@ -90,8 +90,8 @@ public final class Diagnosis {
 
   /** Throws only {@link HoldfastException}. */
   <T> T await(CompletionStage<T> call) {
-    CompletableFuture<T> answer = call.toCompletableFuture();
+    CompletableFuture<T> response = call.toCompletableFuture();
     Duration limit = store.commandTimeout().multipliedBy(TIMEOUTS_MAX).plusMinutes(1);
-    return StoreQueries.await(client, answer, limit);
+    return StoreQueries.await(client, response, limit);
   }
 }

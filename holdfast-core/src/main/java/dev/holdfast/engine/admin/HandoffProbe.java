@@ -39,7 +39,7 @@ final class HandoffProbe implements AutoCloseable {
   private final Diagnosis diagnosis;
   private final ResourceId lock;
   private final CompletableFuture<Grant> notified = new CompletableFuture<>();
-  private final Deque<Supplier<? extends CompletionStage<?>>> undo = new ArrayDeque<>();
+  private final Deque<Supplier<? extends CompletionStage<?>>> cleanupSteps = new ArrayDeque<>();
 
   /** Both sessions held the lock. */
   static final class GrantedTwiceException extends Exception {}
@@ -52,10 +52,10 @@ final class HandoffProbe implements AutoCloseable {
   }
 
   void run() throws GrantedTwiceException {
-    undo.push(diagnosis.await(store.prepareCleanup(lock)));
+    cleanupSteps.push(diagnosis.await(store.prepareCleanup(lock)));
     long startNanos = client.nanos();
-    StoreSession holder = open();
-    StoreSession waiter = open();
+    StoreSession holder = openSession();
+    StoreSession waiter = openSession();
     RequestId held = client.nextRequestId();
     expect(
         request(holder, held, false) instanceof RequestAnswer.Granted,
@@ -80,23 +80,23 @@ final class HandoffProbe implements AutoCloseable {
         "the waiter was not notified within " + DurationText.of(wait) + " of the release");
   }
 
-  private StoreSession open() {
+  private StoreSession openSession() {
     StoreSession session =
         diagnosis.await(
             store.openSession(store.shardOf(lock), client.sessionTtl(), new GrantListener()));
-    undo.push(session::close);
+    cleanupSteps.push(session::close);
     return session;
   }
 
   private RequestAnswer request(StoreSession session, RequestId id, boolean mayWait) {
-    undo.push(() -> session.release(lock, id));
+    cleanupSteps.push(() -> session.release(lock, id));
     return diagnosis.await(
         session.request(new Request(id, lock, mayWait, false, Optional.empty(), "doctor", "")));
   }
 
-  private void expect(boolean condition, String otherwise) {
+  private void expect(boolean condition, String failureMessage) {
     if (!condition) {
-      throw new StoreUnavailableException(otherwise, lock.name(), store.address(), null);
+      throw new StoreUnavailableException(failureMessage, lock.name(), store.address(), null);
     }
   }
 
@@ -104,9 +104,9 @@ final class HandoffProbe implements AutoCloseable {
   @Override
   public void close() {
     List<HoldfastException> failures = new ArrayList<>();
-    while (!undo.isEmpty()) {
+    while (!cleanupSteps.isEmpty()) {
       try {
-        diagnosis.await(undo.pop().get());
+        diagnosis.await(cleanupSteps.pop().get());
       } catch (HoldfastException e) {
         failures.add(e);
       }

@@ -61,8 +61,9 @@ public final class LockAdmin {
   public Stream<LockSummary> list(String pattern) {
     client.checkOpen();
     Iterator<LockSummary> listing = new LockIterator(client, NamePattern.of(pattern));
-    int facts = Spliterator.NONNULL | Spliterator.IMMUTABLE;
-    return StreamSupport.stream(Spliterators.spliteratorUnknownSize(listing, facts), false);
+    int characteristics = Spliterator.NONNULL | Spliterator.IMMUTABLE;
+    return StreamSupport.stream(
+        Spliterators.spliteratorUnknownSize(listing, characteristics), false);
   }
 
   /** Sequences are unique within a shard, so the token identifies the resource kind. */
@@ -86,13 +87,13 @@ public final class LockAdmin {
 
   private RevokeOutcome revoke(ResourceId resource, long token, RevokeMode mode, long waitNanos)
       throws InterruptedException {
-    CompletableFuture<RevokeOutcome> revoking =
+    CompletableFuture<RevokeOutcome> revocation =
         new RevokeOperation(client, resource, token, mode, waitNanos).start();
     // A backstop for a store that never responds.
     long limitNanos = waitNanos + client.graceNanos();
     try {
-      return revoking.get(limitNanos, TimeUnit.NANOSECONDS);
-    } catch (TimeoutException silent) {
+      return revocation.get(limitNanos, TimeUnit.NANOSECONDS);
+    } catch (TimeoutException timeout) {
       throw new StoreUnavailableException(
           "The store "
               + client.store()
@@ -103,10 +104,10 @@ public final class LockAdmin {
           client.store(),
           null);
     } catch (ExecutionException failed) {
-      HoldfastException known = Failures.of(failed, client.store());
-      throw Failures.forCaller(known, resource);
+      HoldfastException failure = Failures.of(failed, client.store());
+      throw Failures.forCaller(failure, resource);
     } finally {
-      revoking.cancel(false);
+      revocation.cancel(false);
     }
   }
 }

@@ -25,12 +25,12 @@ final class LockIterator implements Iterator<LockSummary> {
   private static final int NAMES_MAX = 100_000;
   private static final int TIMEOUTS_PER_PAGE = 10;
 
-  private record Seen(Enum<?> kind, String name) {}
+  private record Key(Enum<?> kind, String name) {}
 
   private final SessionServices client;
   private final NamePattern pattern;
   private final Queue<LockSummary> page = new ArrayDeque<>();
-  private final Set<Seen> seen = new HashSet<>();
+  private final Set<Key> seen = new HashSet<>();
   private Optional<String> cursor = Optional.of("");
 
   LockIterator(SessionServices client, NamePattern pattern) {
@@ -41,7 +41,7 @@ final class LockIterator implements Iterator<LockSummary> {
   @Override
   public boolean hasNext() {
     while (page.isEmpty() && cursor.isPresent()) {
-      ListPage next = read(cursor.get());
+      ListPage next = readPage(cursor.get());
       next.found().stream().filter(this::isNew).forEach(page::add);
       cursor = next.next();
     }
@@ -49,8 +49,8 @@ final class LockIterator implements Iterator<LockSummary> {
   }
 
   private boolean isNew(LockSummary found) {
-    Seen it = new Seen(found.kind(), found.name());
-    return seen.size() < NAMES_MAX ? seen.add(it) : !seen.contains(it);
+    Key key = new Key(found.kind(), found.name());
+    return seen.size() < NAMES_MAX ? seen.add(key) : !seen.contains(key);
   }
 
   @Override
@@ -62,11 +62,11 @@ final class LockIterator implements Iterator<LockSummary> {
   }
 
   /** A page takes the store several calls, each of which has its time-out. */
-  private ListPage read(String from) {
+  private ListPage readPage(String pageCursor) {
     client.checkOpen();
-    CompletableFuture<ListPage> asked =
-        RetryingQuery.run(client, () -> client.context().store().list(pattern, from));
+    CompletableFuture<ListPage> response =
+        RetryingQuery.run(client, () -> client.context().store().list(pattern, pageCursor));
     Duration limit = client.context().store().commandTimeout().multipliedBy(TIMEOUTS_PER_PAGE);
-    return StoreQueries.await(client, asked, limit);
+    return StoreQueries.await(client, response, limit);
   }
 }

@@ -32,7 +32,7 @@ final class RevokeOperation {
   private static final Logger LOGGER = System.getLogger(RevokeOperation.class.getName());
   private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final int NOTES_MAX = 3;
+  private static final int RECORDINGS_MAX = 3;
 
   private final SessionServices client;
   private final EngineContext context;
@@ -42,7 +42,7 @@ final class RevokeOperation {
   private final long deadlineNanos;
   private final CompletableFuture<RevokeOutcome> result = new CompletableFuture<>();
   private long pauseNanos = PAUSE_NANOS_MIN;
-  private int notes;
+  private int recordings;
 
   RevokeOperation(
       SessionServices client, ResourceId resource, long token, RevokeMode mode, long waitNanos) {
@@ -76,16 +76,16 @@ final class RevokeOperation {
       onFailure(failure);
     } else if (answer.equals(RevokeAnswer.HOLD_ENDED)) {
       result.complete(RevokeOutcome.RELEASED);
-    } else if (answer instanceof RevokeAnswer.Noted noted) {
-      onNoted(noted);
+    } else if (answer instanceof RevokeAnswer.Noted recorded) {
+      onRecorded(recorded);
     } else {
-      result.complete(notes == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
+      result.complete(recordings == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
     }
   }
 
   /** A notified holder may still release while this client is disconnected. */
   private void onFailure(@Nullable Throwable failure) {
-    if (notes == 0) {
+    if (recordings == 0) {
       result.completeExceptionally(
           failure == null ? new IllegalStateException("The store returned null") : failure);
     } else {
@@ -93,16 +93,16 @@ final class RevokeOperation {
     }
   }
 
-  private void onNoted(RevokeAnswer.Noted noted) {
-    if (notes == 0) {
+  private void onRecorded(RevokeAnswer.Noted recorded) {
+    if (recordings == 0) {
       log();
     }
-    if (!noted.before() || notes == 0) {
-      notes++;
+    if (!recorded.before() || recordings == 0) {
+      recordings++;
     }
     if (mode == RevokeMode.FORCE) {
-      release(noted.holder());
-    } else if (notes >= NOTES_MAX) {
+      release(recorded.holder());
+    } else if (recordings >= RECORDINGS_MAX) {
       result.complete(RevokeOutcome.HANDED_ON);
     } else {
       retry();
@@ -113,7 +113,7 @@ final class RevokeOperation {
     LOGGER.log(
         Level.WARNING,
         "{0}'' in {1}: the lease with token {2} is being revoked{3}",
-        Failures.title(resource),
+        Failures.messagePrefix(resource),
         context.store().address(),
         Long.toString(token),
         mode == RevokeMode.FORCE ? " by force; its holder may not notice immediately" : "");

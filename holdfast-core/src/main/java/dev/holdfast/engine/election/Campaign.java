@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 final class Campaign {
 
   private final Candidate candidate;
-  private final PendingAcquisition pending;
+  private final PendingAcquisition acquisition;
   // Completed on an engine thread, so no application code may depend on it directly.
   private final CompletableFuture<Optional<Lease>> elected = new CompletableFuture<>();
 
   // Both guarded by the candidate's mutex.
-  private boolean givenUp;
-  private @Nullable LeaseHandle won;
+  private boolean cancelled;
+  private @Nullable LeaseHandle wonTerm;
 
-  Campaign(Candidate candidate, PendingAcquisition pending) {
+  Campaign(Candidate candidate, PendingAcquisition acquisition) {
     this.candidate = candidate;
-    this.pending = pending;
+    this.acquisition = acquisition;
   }
 
   /** Completes with the term, or empty on timeout. */
@@ -33,73 +33,73 @@ final class Campaign {
   }
 
   void start() {
-    boolean begun = false;
+    boolean started = false;
     try {
-      var unused = pending.start().thenAccept(this::ended);
-      begun = true;
+      var unused = acquisition.start().thenAccept(this::onAcquisitionEnded);
+      started = true;
     } finally {
-      if (!begun) {
-        var unused = candidate.ended(this, null);
+      if (!started) {
+        var unused = candidate.endCampaign(this, null);
       }
     }
-    if (candidate.hasGivenUp(this)) {
+    if (candidate.isCancelled(this)) {
       // Cancelled before the request could be withdrawn.
-      pending.withdraw();
+      acquisition.withdraw();
     }
   }
 
-  private void ended(Waiter waiter) {
-    if (waiter.state() == Waiter.State.GIVEN) {
-      given(waiter);
+  private void onAcquisitionEnded(Waiter waiter) {
+    if (waiter.state() == Waiter.State.GRANTED) {
+      onGranted(waiter);
       return;
     }
-    var unused = candidate.ended(this, null);
-    pending.report();
+    var unused = candidate.endCampaign(this, null);
+    acquisition.report();
     if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
       elected.complete(Optional.empty());
     } else {
-      elected.completeExceptionally(waiter.failure() == null ? cancelled() : waiter.failure());
+      elected.completeExceptionally(waiter.failure() == null ? cancellation() : waiter.failure());
     }
   }
 
-  private void given(Waiter waiter) {
+  private void onGranted(Waiter waiter) {
     LeaseHandle term = new LeaseHandle(candidate.client(), waiter.lease());
-    if (candidate.ended(this, term)) {
-      pending.report();
+    if (candidate.endCampaign(this, term)) {
+      acquisition.report();
       elected.complete(Optional.of(term));
     } else {
       term.release();
-      pending.report(AcquireOutcome.CANCELLED);
-      elected.completeExceptionally(cancelled());
+      acquisition.report(AcquireOutcome.CANCELLED);
+      elected.completeExceptionally(cancellation());
     }
   }
 
-  private CancellationException cancelled() {
+  private CancellationException cancellation() {
     return new CancellationException("The campaign for '" + candidate.name() + "' was cancelled");
   }
 
   /** Cancels the attempt and releases anything it has acquired. */
-  void giveUp() {
-    LeaseHandle unwanted = candidate.givenUp(this);
-    if (unwanted != null) {
-      unwanted.release();
+  void cancel() {
+    LeaseHandle unwantedTerm = candidate.markCancelled(this);
+    if (unwantedTerm != null) {
+      unwantedTerm.release();
     } else {
-      pending.withdraw();
+      acquisition.withdraw();
     }
   }
 
   // ---- under the candidate's mutex ---------------------------------------------------------
 
-  boolean givenUp() {
-    return givenUp;
+  boolean isCancelled() {
+    return cancelled;
   }
 
-  void won(LeaseHandle term) {
-    won = term;
+  void setTerm(LeaseHandle term) {
+    wonTerm = term;
   }
 
-  @Nullable LeaseHandle markGivenUp() {
-    givenUp = true;
-    return won;
+  @Nullable LeaseHandle markCancelled() {
+    cancelled = true;
+    return wonTerm;
   }
 }

@@ -56,7 +56,7 @@ public final class Candidate implements LeaderElection {
   private volatile @Nullable LeaseHandle term;
   // Guarded by mutex.
   private boolean closed;
-  private final Set<LeaderPoller> watches = ConcurrentHashMap.newKeySet();
+  private final Set<LeaderPoller> pollers = ConcurrentHashMap.newKeySet();
 
   public Candidate(LeaseServices client, ResourceId resource, LockOptions options) {
     this.client = client;
@@ -89,18 +89,18 @@ public final class Candidate implements LeaderElection {
     }
     AcquireSpec spec = spec(waitNanos);
     if (spec.mayWait()) {
-      ownership.refuseWaitForSelf();
+      ownership.checkSelfDeadlock();
     }
-    Campaign begun = begin(spec);
+    Campaign started = startCampaign(spec);
     try {
-      return begun.elected().get();
+      return started.elected().get();
     } catch (InterruptedException interrupt) {
-      begun.giveUp();
-      Rollback.awaitLocal(begun.elected());
+      started.cancel();
+      Rollback.awaitLocal(started.elected());
       throw interrupt;
     } catch (ExecutionException failed) {
-      if (failed.getCause() instanceof HoldfastException known) {
-        throw Failures.forCaller(known, resource);
+      if (failed.getCause() instanceof HoldfastException failure) {
+        throw Failures.forCaller(failure, resource);
       }
       throw new IllegalStateException("A campaign for '" + name() + "' failed", failed.getCause());
     }
@@ -108,44 +108,46 @@ public final class Candidate implements LeaderElection {
 
   @Override
   public CompletableFuture<Lease> campaignAsync() {
-    ReentrantWaitException refusal = ownership.waitForSelf();
+    ReentrantWaitException refusal = ownership.selfDeadlockFailure();
     if (refusal != null) {
       return CompletableFuture.failedFuture(refusal);
     }
-    Campaign begun = begin(spec(Waits.MAX.toNanos()));
+    Campaign started = startCampaign(spec(Waits.MAX.toNanos()));
     CompletableFuture<Lease> elected =
-        Futures.mapFailure(begun.elected(), this::named)
+        Futures.mapFailure(started.elected(), this::forCaller)
             .thenApply(Optional::orElseThrow)
             .toCompletableFuture();
-    return CallbackFutures.of(elected, client, begun::giveUp);
+    return CallbackFutures.of(elected, client, started::cancel);
   }
 
-  private Throwable named(Throwable cause) {
-    return cause instanceof HoldfastException known ? Failures.forCaller(known, resource) : cause;
+  private Throwable forCaller(Throwable cause) {
+    return cause instanceof HoldfastException failure
+        ? Failures.forCaller(failure, resource)
+        : cause;
   }
 
-  private Campaign begin(AcquireSpec spec) {
-    Campaign begun = new Campaign(this, new PendingAcquisition(client, resource, spec));
+  private Campaign startCampaign(AcquireSpec spec) {
+    Campaign started = new Campaign(this, new PendingAcquisition(client, resource, spec));
     mutex.lock();
     try {
-      refuseIfClosed();
+      checkOpen();
       LeaseHandle last = term;
-      if (campaign != null || (last != null && !last.over())) {
+      if (campaign != null || (last != null && !last.hasEnded())) {
         throw new IllegalStateException(
             "This candidate of '"
                 + name()
                 + (campaign != null ? "' is already campaigning" : "' has a term: resign first")
                 + ". For a second candidate, call election() again.");
       }
-      campaign = begun;
+      campaign = started;
     } finally {
       mutex.unlock();
     }
-    begun.start();
-    return begun;
+    started.start();
+    return started;
   }
 
-  private void refuseIfClosed() {
+  private void checkOpen() {
     if (closed) {
       throw new IllegalStateException("This candidate of '" + name() + "' is closed");
     }
@@ -156,20 +158,20 @@ public final class Candidate implements LeaderElection {
   }
 
   /** Ends a campaign; false if it was won after being cancelled. */
-  boolean ended(Campaign over, @Nullable LeaseHandle won) {
+  boolean endCampaign(Campaign endedCampaign, @Nullable LeaseHandle wonTerm) {
     mutex.lock();
     try {
-      if (campaign == over) {
+      if (campaign == endedCampaign) {
         campaign = null;
       }
-      if (won == null) {
+      if (wonTerm == null) {
         return true;
       }
-      if (over.givenUp() || closed) {
+      if (endedCampaign.isCancelled() || closed) {
         return false;
       }
-      over.won(won);
-      term = won;
+      endedCampaign.setTerm(wonTerm);
+      term = wonTerm;
       return true;
     } finally {
       mutex.unlock();
@@ -177,23 +179,23 @@ public final class Candidate implements LeaderElection {
   }
 
   /** Marks a campaign cancelled; returns its term if it had already won. */
-  @Nullable LeaseHandle givenUp(Campaign unwanted) {
+  @Nullable LeaseHandle markCancelled(Campaign target) {
     mutex.lock();
     try {
-      LeaseHandle won = unwanted.markGivenUp();
-      if (won != null && term == won) {
+      LeaseHandle wonTerm = target.markCancelled();
+      if (wonTerm != null && term == wonTerm) {
         term = null;
       }
-      return won;
+      return wonTerm;
     } finally {
       mutex.unlock();
     }
   }
 
-  boolean hasGivenUp(Campaign asked) {
+  boolean isCancelled(Campaign target) {
     mutex.lock();
     try {
-      return asked.givenUp();
+      return target.isCancelled();
     } finally {
       mutex.unlock();
     }
@@ -212,22 +214,22 @@ public final class Candidate implements LeaderElection {
 
   @Override
   public Optional<Lease> term() {
-    LeaseHandle present = term;
-    return present != null && present.isHeld() ? Optional.of(present) : Optional.empty();
+    LeaseHandle current = term;
+    return current != null && current.isHeld() ? Optional.of(current) : Optional.empty();
   }
 
   @Override
   public void resign() {
-    LeaseHandle ended;
+    LeaseHandle endedTerm;
     mutex.lock();
     try {
-      ended = term;
+      endedTerm = term;
       term = null;
     } finally {
       mutex.unlock();
     }
-    if (ended != null) {
-      ended.close();
+    if (endedTerm != null) {
+      endedTerm.close();
     }
   }
 
@@ -251,17 +253,17 @@ public final class Candidate implements LeaderElection {
       throw new IllegalArgumentException(
           "The polling interval must be at least 10 milliseconds: " + DurationText.of(interval));
     }
-    Duration bounded = interval.compareTo(Waits.MAX) > 0 ? Waits.MAX : interval;
-    LeaderPoller watch = new LeaderPoller(client, resource, bounded, listener, watches::remove);
+    Duration capped = interval.compareTo(Waits.MAX) > 0 ? Waits.MAX : interval;
+    LeaderPoller poller = new LeaderPoller(client, resource, capped, listener, pollers::remove);
     mutex.lock();
     try {
-      refuseIfClosed();
-      watches.add(watch);
+      checkOpen();
+      pollers.add(poller);
     } finally {
       mutex.unlock();
     }
-    watch.start();
-    return watch;
+    poller.start();
+    return poller;
   }
 
   // ---- the end -----------------------------------------------------------------------------
@@ -276,9 +278,9 @@ public final class Candidate implements LeaderElection {
     } finally {
       mutex.unlock();
     }
-    List.copyOf(watches).forEach(LeaderPoller::close);
+    List.copyOf(pollers).forEach(LeaderPoller::close);
     if (running != null) {
-      running.giveUp();
+      running.cancel();
     }
     resign();
   }

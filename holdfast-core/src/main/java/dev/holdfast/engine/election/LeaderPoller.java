@@ -27,19 +27,19 @@ final class LeaderPoller implements LeaderElection.Observation {
   private final ResourceId resource;
   private final long intervalNanos;
   private final LeaderListener listener;
-  private final Consumer<LeaderPoller> onEnd;
+  private final Consumer<LeaderPoller> onClose;
   private final TimerSlot timer;
   private final Runnable closingTask = this::close;
 
   // Confined to the poll in progress. Null before the first notification.
-  private @Nullable Reported reported;
+  private @Nullable LeaderState lastReported;
   // Written by any thread that ends it.
-  private volatile boolean ended;
+  private volatile boolean closed;
 
   /** A leader's token, a vacancy, or unknown. */
-  private record Reported(boolean known, Optional<Long> token) {
+  private record LeaderState(boolean known, Optional<Long> token) {
 
-    static final Reported UNKNOWN = new Reported(false, Optional.empty());
+    static final LeaderState UNKNOWN = new LeaderState(false, Optional.empty());
   }
 
   LeaderPoller(
@@ -47,13 +47,13 @@ final class LeaderPoller implements LeaderElection.Observation {
       ResourceId resource,
       Duration interval,
       LeaderListener listener,
-      Consumer<LeaderPoller> onEnd) {
+      Consumer<LeaderPoller> onClose) {
     this.client = client;
     this.context = client.context();
     this.resource = resource;
     this.intervalNanos = interval.toNanos();
     this.listener = listener;
-    this.onEnd = onEnd;
+    this.onClose = onClose;
     this.timer = new TimerSlot(context.scheduler());
   }
 
@@ -77,7 +77,7 @@ final class LeaderPoller implements LeaderElection.Observation {
   }
 
   private void poll() {
-    if (ended) {
+    if (closed) {
       return;
     }
     var unused =
@@ -91,7 +91,7 @@ final class LeaderPoller implements LeaderElection.Observation {
 
   private void reportAndReschedule(@Nullable LockView view, @Nullable Throwable failure) {
     try {
-      if (!ended) {
+      if (!closed) {
         report(view, failure);
       }
     } finally {
@@ -101,19 +101,19 @@ final class LeaderPoller implements LeaderElection.Observation {
 
   private void report(@Nullable LockView view, @Nullable Throwable failure) {
     if (view == null) {
-      if (!Reported.UNKNOWN.equals(reported)) {
-        reported = Reported.UNKNOWN;
-        HoldfastException known = Failures.of(failure, client.store());
-        listener.onUnknown(Failures.forCaller(known, resource));
+      if (!LeaderState.UNKNOWN.equals(lastReported)) {
+        lastReported = LeaderState.UNKNOWN;
+        HoldfastException cause = Failures.of(failure, client.store());
+        listener.onUnknown(Failures.forCaller(cause, resource));
       }
       return;
     }
     Optional<Leader> leader = leader(view);
-    Reported now = new Reported(true, leader.map(Leader::fencingToken));
-    if (now.equals(reported)) {
+    LeaderState current = new LeaderState(true, leader.map(Leader::fencingToken));
+    if (current.equals(lastReported)) {
       return;
     }
-    reported = now;
+    lastReported = current;
     if (leader.isPresent()) {
       listener.onLeader(leader.get());
     } else {
@@ -123,9 +123,9 @@ final class LeaderPoller implements LeaderElection.Observation {
 
   @Override
   public void close() {
-    ended = true;
+    closed = true;
     timer.close();
     client.closingTasks().remove(closingTask);
-    onEnd.accept(this);
+    onClose.accept(this);
   }
 }

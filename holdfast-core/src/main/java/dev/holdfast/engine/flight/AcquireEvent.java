@@ -26,10 +26,10 @@ public final class AcquireEvent extends Event {
   @Label("Outcome")
   @Nullable String outcome;
 
-  void end(LockKind ofKind, String ofLock, AcquireOutcome its) {
-    kind = ofKind.name();
-    lock = ofLock;
-    outcome = its.name();
+  void end(LockKind lockKind, String lockName, AcquireOutcome acquireOutcome) {
+    kind = lockKind.name();
+    lock = lockName;
+    outcome = acquireOutcome.name();
     commit();
   }
 }

@@ -36,7 +36,7 @@ public final class Backlog {
    * Counts an outcome until its callback starts. Otherwise a slow executor would let callers add
    * work without limit.
    */
-  public Runnable untilRun(Runnable delivery) {
+  public Runnable countUntilStarted(Runnable delivery) {
     size.incrementAndGet();
     return () -> {
       remove();
@@ -49,7 +49,7 @@ public final class Backlog {
   }
 
   /** Why a call's wait ended before it was sent. */
-  public ClientOverloadedException late(String name) {
+  public ClientOverloadedException timeoutFailure(String name) {
     return new ClientOverloadedException(
         "The lock client is overloaded: the store responds, but the wait ended behind earlier"
             + " calls. Nothing was sent. Retry later, wait longer, or start fewer calls at once.",
@@ -59,7 +59,7 @@ public final class Backlog {
   }
 
   /** Why a call was not added. */
-  public ClientOverloadedException full(String name) {
+  public ClientOverloadedException fullFailure(String name) {
     return new ClientOverloadedException(
         "The lock client is overloaded: its backlog has reached the limit of "
             + max

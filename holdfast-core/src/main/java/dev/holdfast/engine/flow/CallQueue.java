@@ -41,7 +41,7 @@ public final class CallQueue {
 
   private final TimeSource time;
   private final Scheduler scheduler;
-  private final long silenceNanos;
+  private final long unresponsiveAfterNanos;
   private final ReentrantLock mutex = new ReentrantLock();
 
   // Guarded by mutex. Iterates in the order of the priorities.
@@ -51,15 +51,15 @@ public final class CallQueue {
   private int queued;
   private int inFlight;
   private boolean draining;
-  private boolean unbounded;
-  private long answeredNanos;
+  private boolean unlimited;
+  private long lastResponseNanos;
 
   public CallQueue(TimeSource time, Scheduler scheduler, Duration commandTimeout, Duration ttl) {
     this.time = time;
     this.scheduler = scheduler;
-    this.silenceNanos = commandTimeout.toNanos() / 2;
+    this.unresponsiveAfterNanos = commandTimeout.toNanos() / 2;
     this.window = new CallWindow(commandTimeout, ttl);
-    this.answeredNanos = time.nanos();
+    this.lastResponseNanos = time.nanos();
   }
 
   /** Queues a call. Completing or cancelling the result withdraws it, unless it has been sent. */
@@ -78,12 +78,12 @@ public final class CallQueue {
                     failure instanceof NotSentException ? failure.getCause() : failure);
               }
             });
-    var unused = result.exceptionally(failure -> cancelled(call));
+    var unused = result.exceptionally(failure -> cancelAndReturnNull(call));
     submit(call);
     return result;
   }
 
-  private <T> @Nullable T cancelled(QueuedCall<T> call) {
+  private <T> @Nullable T cancelAndReturnNull(QueuedCall<T> call) {
     cancel(call);
     return null;
   }
@@ -98,7 +98,7 @@ public final class CallQueue {
       }
       direct = queued == 0 && !draining && hasSlot(call.priority);
       if (direct) {
-        take(call);
+        markDispatched(call);
       } else {
         call.state = State.QUEUED;
         queueOf(call).add(call);
@@ -118,14 +118,14 @@ public final class CallQueue {
   public boolean cancel(QueuedCall<?> call) {
     mutex.lock();
     try {
-      if (call.state == State.TAKEN) {
+      if (call.state == State.DEQUEUED) {
         return false;
       }
       if (call.state == State.QUEUED) {
         queueOf(call).remove(call);
         queued--;
       }
-      call.state = State.TAKEN;
+      call.state = State.DEQUEUED;
       return true;
     } finally {
       mutex.unlock();
@@ -143,10 +143,10 @@ public final class CallQueue {
   }
 
   /** For a closing client, which has no lease left to protect: nothing waits from now on. */
-  public void removeBound() {
+  public void removeLimit() {
     mutex.lock();
     try {
-      unbounded = true;
+      unlimited = true;
     } finally {
       mutex.unlock();
     }
@@ -158,11 +158,11 @@ public final class CallQueue {
   }
 
   private boolean hasSlot(Priority priority) {
-    return unbounded || inFlight < window.size() + (priority == Priority.LEASE ? LEASE_RESERVE : 0);
+    return unlimited || inFlight < window.size() + (priority == Priority.LEASE ? LEASE_RESERVE : 0);
   }
 
-  private void take(QueuedCall<?> call) {
-    call.state = State.TAKEN;
+  private void markDispatched(QueuedCall<?> call) {
+    call.state = State.DEQUEUED;
     if (call.usesSlot) {
       call.inFlight = ++inFlight;
     }
@@ -176,11 +176,11 @@ public final class CallQueue {
         if (sent == 0 && draining) {
           return;
         }
-        if (sent >= DRAINED_MAX && !unbounded) {
+        if (sent >= DRAINED_MAX && !unlimited) {
           draining = false;
           break;
         }
-        call = takeNext();
+        call = dequeueNext();
         draining = call != null;
       } finally {
         mutex.unlock();
@@ -193,7 +193,7 @@ public final class CallQueue {
     var unused = scheduler.schedule(this::drain, 0);
   }
 
-  private @Nullable QueuedCall<?> takeNext() {
+  private @Nullable QueuedCall<?> dequeueNext() {
     for (Set<QueuedCall<?>> queue : queues.values()) {
       if (!queue.isEmpty()) {
         Iterator<QueuedCall<?>> oldest = queue.iterator();
@@ -203,7 +203,7 @@ public final class CallQueue {
         }
         oldest.remove();
         queued--;
-        take(call);
+        markDispatched(call);
         return call;
       }
     }
@@ -219,10 +219,10 @@ public final class CallQueue {
       // The slot must be freed, and the queue drained, whatever a store does.
       stage = CompletableFuture.failedFuture(failure);
     }
-    stage.whenComplete((value, failure) -> ended(call, sentNanos, value, failure));
+    stage.whenComplete((value, failure) -> onCallEnded(call, sentNanos, value, failure));
   }
 
-  private <T> void ended(
+  private <T> void onCallEnded(
       QueuedCall<T> call, long sentNanos, @Nullable T value, @Nullable Throwable failure) {
     Throwable cause = failure == null ? null : Futures.cause(failure);
     if (!call.usesSlot) {
@@ -230,21 +230,22 @@ public final class CallQueue {
       return;
     }
     long nowNanos = time.nanos();
-    boolean answered =
+    boolean responded =
         !(cause instanceof StoreUnavailableException || cause instanceof NotSentException);
     List<QueuedCall<?>> dropped = List.of();
-    boolean more;
+    boolean moreQueued;
     mutex.lock();
     try {
       inFlight--;
-      window.adapt(call.inFlight, nowNanos - sentNanos, answered);
-      if (answered) {
-        answeredNanos = nowNanos;
-      } else if (Math.min(nowNanos - sentNanos, nowNanos - answeredNanos) >= silenceNanos) {
+      window.adapt(call.inFlight, nowNanos - sentNanos, responded);
+      if (responded) {
+        lastResponseNanos = nowNanos;
+      } else if (Math.min(nowNanos - sentNanos, nowNanos - lastResponseNanos)
+          >= unresponsiveAfterNanos) {
         // The store is silent. Each queued call would wait out a timeout of its own.
-        dropped = takeAll();
+        dropped = dequeueAll();
       }
-      more = queued > 0;
+      moreQueued = queued > 0;
     } finally {
       mutex.unlock();
     }
@@ -253,14 +254,14 @@ public final class CallQueue {
       NotSentException notSent = new NotSentException(cause);
       List<Runnable> failures =
           dropped.stream().<Runnable>map(other -> () -> complete(other, null, notSent)).toList();
-      var unused = scheduler.schedule(() -> Slices.run(failures, scheduler), 0);
+      var unused = scheduler.schedule(() -> SlicedRunner.run(failures, scheduler), 0);
     }
-    if (more) {
+    if (moreQueued) {
       drain();
     }
   }
 
-  private List<QueuedCall<?>> takeAll() {
+  private List<QueuedCall<?>> dequeueAll() {
     List<QueuedCall<?>> all = new ArrayList<>(queued);
     for (Set<QueuedCall<?>> queue : queues.values()) {
       if (!queue.isEmpty()) {
@@ -268,7 +269,7 @@ public final class CallQueue {
         queue.clear();
       }
     }
-    all.forEach(call -> call.state = State.TAKEN);
+    all.forEach(call -> call.state = State.DEQUEUED);
     queued = 0;
     return all;
   }

@@ -29,12 +29,12 @@ final class CallWindow {
    *
    * @param inFlight the calls in flight when it was sent, itself included
    */
-  void adapt(int inFlight, long latencyNanos, boolean answered) {
+  void adapt(int inFlight, long latencyNanos, boolean responded) {
     if (latencyNanos > targetNanos) {
       // Little's law: this many calls would have taken the target time.
-      double fitting = (double) inFlight * targetNanos / latencyNanos;
-      size = Math.max(SIZE_MIN, Math.min(size, fitting));
-    } else if (answered && 2 * inFlight >= size) {
+      double sizeAtTarget = (double) inFlight * targetNanos / latencyNanos;
+      size = Math.max(SIZE_MIN, Math.min(size, sizeAtTarget));
+    } else if (responded && 2 * inFlight >= size) {
       // Doubles with each round trip, or grows by an eighth if that could overshoot the target.
       size = Math.min(SIZE_MAX, size + (latencyNanos <= targetNanos / 2 ? 1 : 0.125));
     }

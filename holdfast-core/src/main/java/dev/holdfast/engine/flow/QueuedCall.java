@@ -12,7 +12,7 @@ public final class QueuedCall<T> {
     NEW,
     QUEUED,
     /** Sent, cancelled or failed. */
-    TAKEN
+    DEQUEUED
   }
 
   final Priority priority;

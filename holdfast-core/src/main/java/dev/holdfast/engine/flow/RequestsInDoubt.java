@@ -15,10 +15,10 @@ public final class RequestsInDoubt {
 
   private final AtomicInteger count = new AtomicInteger();
   // Written by any thread: why the latest one is in doubt.
-  private volatile @Nullable HoldfastException reason;
+  private volatile @Nullable HoldfastException lastFailure;
 
   public void add(HoldfastException failure) {
-    reason = failure;
+    lastFailure = failure;
     count.incrementAndGet();
   }
 
@@ -28,6 +28,6 @@ public final class RequestsInDoubt {
 
   /** The failure of a new request, if the limit is reached. */
   public Optional<HoldfastException> refusal() {
-    return count.get() < MAX ? Optional.empty() : Optional.ofNullable(reason);
+    return count.get() < MAX ? Optional.empty() : Optional.ofNullable(lastFailure);
   }
 }

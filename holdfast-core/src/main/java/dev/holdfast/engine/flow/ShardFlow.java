@@ -5,12 +5,12 @@ import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 
 /** The flow control of one shard, which outlives its sessions. */
-public record ShardFlow(CallQueue calls, Retries retries, RequestsInDoubt inDoubt) {
+public record ShardFlow(CallQueue calls, RetryBatcher retries, RequestsInDoubt inDoubt) {
 
   public ShardFlow(TimeSource time, Scheduler scheduler, Duration commandTimeout, Duration ttl) {
     this(
         new CallQueue(time, scheduler, commandTimeout, ttl),
-        new Retries(scheduler),
+        new RetryBatcher(scheduler),
         new RequestsInDoubt());
   }
 }

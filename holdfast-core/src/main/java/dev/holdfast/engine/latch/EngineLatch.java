@@ -27,13 +27,13 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   private final SessionServices client;
   private final EngineContext context;
-  private final Latches latches;
+  private final LatchRegistry latches;
   private final ResourceId resource;
 
   /** The round that this object started and has not finished awaiting, or 0. */
-  private final AtomicLong own = new AtomicLong();
+  private final AtomicLong startedRound = new AtomicLong();
 
-  public EngineLatch(SessionServices client, Latches latches, ResourceId resource) {
+  public EngineLatch(SessionServices client, LatchRegistry latches, ResourceId resource) {
     this.client = client;
     this.context = client.context();
     this.latches = latches;
@@ -53,17 +53,17 @@ public final class EngineLatch implements DistributedCountDownLatch {
       throw new IllegalArgumentException(
           "The count of a latch must be from 0 to " + COUNT_MAX + ": " + count);
     }
-    Outcome outcome = doOrGiveUp(new LatchOperation.SetCount(count));
-    if (outcome.done()) {
-      own.set(outcome.state().round());
+    Outcome outcome = executeOrAbandon(new LatchOperation.SetCount(count));
+    if (outcome.changed()) {
+      startedRound.set(outcome.state().round());
     }
-    return outcome.done();
+    return outcome.changed();
   }
 
   @Override
   public boolean delete() {
-    boolean wasOpen = doOrGiveUp(new LatchOperation.Delete()).done();
-    own.set(0);
+    boolean wasOpen = executeOrAbandon(new LatchOperation.Delete()).changed();
+    startedRound.set(0);
     return wasOpen;
   }
 
@@ -72,9 +72,9 @@ public final class EngineLatch implements DistributedCountDownLatch {
     return StoreQueries.inspect(client, resource).capacity();
   }
 
-  private Outcome doOrGiveUp(LatchOperation operation) {
-    LatchCommand command = begin(operation);
-    if (!confirmed(command)) {
+  private Outcome executeOrAbandon(LatchOperation operation) {
+    LatchCommand command = startCommand(operation);
+    if (!awaitConfirmation(command)) {
       command.abandon();
     }
     try {
@@ -86,17 +86,18 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   @Override
   public void countDown() {
-    if (!confirmed(begin(new LatchOperation.CountDown()))) {
-      throw Failures.forCaller(LatchFailures.unknown(resource, client.store(), null), resource);
+    if (!awaitConfirmation(startCommand(new LatchOperation.CountDown()))) {
+      throw Failures.forCaller(
+          LatchFailures.countDownUnknown(resource, client.store(), null), resource);
     }
   }
 
-  private LatchCommand begin(LatchOperation operation) {
+  private LatchCommand startCommand(LatchOperation operation) {
     client.checkOpen(resource);
-    return latches.begin(resource, operation);
+    return latches.startCommand(resource, operation);
   }
 
-  private boolean confirmed(LatchCommand command) {
+  private boolean awaitConfirmation(LatchCommand command) {
     try {
       return Blocking.await(command.outcome(), CONFIRMATION_MAX.toNanos(), context.time());
     } catch (RuntimeException failure) {
@@ -106,7 +107,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   @Override
   public CompletableFuture<Void> countDownAsync() {
-    return deliver(begin(new LatchOperation.CountDown()).outcome(), outcome -> null);
+    return deliver(startCommand(new LatchOperation.CountDown()).outcome(), outcome -> null);
   }
 
   // ---- awaiting ----------------------------------------------------------------------------
@@ -130,11 +131,11 @@ public final class EngineLatch implements DistributedCountDownLatch {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before awaiting '" + name() + "'");
     }
-    long round = own.get();
+    long round = startedRound.get();
     Wait wait = beginWait(round, waitNanos);
     try {
       boolean ended = wait.done().get();
-      forgetIf(ended, round);
+      clearRoundIfEnded(ended, round);
       return ended;
     } catch (InterruptedException interrupt) {
       wait.cancel().run();
@@ -145,31 +146,31 @@ public final class EngineLatch implements DistributedCountDownLatch {
   }
 
   /** Once a round has ended, the next await applies to the current round. */
-  private void forgetIf(boolean ended, long round) {
+  private void clearRoundIfEnded(boolean ended, long round) {
     if (ended) {
-      own.compareAndSet(round, 0);
+      startedRound.compareAndSet(round, 0);
     }
   }
 
   @Override
   public CompletableFuture<Void> awaitAsync() {
-    return start(Waits.MAX.toNanos(), ended -> null);
+    return startAsyncWait(Waits.MAX.toNanos(), ended -> null);
   }
 
   @Override
   public CompletableFuture<Boolean> awaitAsync(Duration wait) {
-    return start(Waits.checkedNanos(wait), ended -> ended);
+    return startAsyncWait(Waits.checkedNanos(wait), ended -> ended);
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> start(
+  private <T extends @Nullable Object> CompletableFuture<T> startAsyncWait(
       long waitNanos, Function<Boolean, T> value) {
-    long round = own.get();
+    long round = startedRound.get();
     Wait wait = beginWait(round, waitNanos);
     CompletableFuture<T> result =
         deliver(
             wait.done(),
             ended -> {
-              forgetIf(ended, round);
+              clearRoundIfEnded(ended, round);
               return value.apply(ended);
             });
     // The application may cancel the future or complete it, as orTimeout does.
@@ -182,21 +183,22 @@ public final class EngineLatch implements DistributedCountDownLatch {
   private Wait beginWait(long round, long waitNanos) {
     client.checkOpen(resource);
     if (!client.backlog().tryAdd()) {
-      return new Wait(CompletableFuture.failedFuture(client.backlog().full(name())), () -> {});
+      return new Wait(
+          CompletableFuture.failedFuture(client.backlog().fullFailure(name())), () -> {});
     }
     LatchAwaiter awaiter = new LatchAwaiter(round, waitNanos >= Waits.MAX.toNanos());
-    LatchWatch watch = latches.enter(resource, awaiter);
+    LatchWatch watch = latches.addWaiter(resource, awaiter);
     TimerSlot timer = new TimerSlot(context.waitTimer());
     var unused = awaiter.done().whenComplete((ended, failure) -> timer.close());
-    Runnable onSendingOver =
+    Runnable onSendDeadline =
         () -> {
           watch.failIfBacklogged(awaiter);
           timer.schedule(() -> watch.fail(awaiter), client.graceNanos() - client.sendingNanos());
         };
     Runnable onDeadline =
         () -> {
-          if (!watch.waitOver(awaiter)) {
-            timer.schedule(onSendingOver, client.sendingNanos());
+          if (!watch.timeOut(awaiter)) {
+            timer.schedule(onSendDeadline, client.sendingNanos());
           }
         };
     if (waitNanos == 0) {

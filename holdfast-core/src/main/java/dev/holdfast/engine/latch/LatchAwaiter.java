@@ -18,9 +18,9 @@ public final class LatchAwaiter {
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
   private long round;
-  private int askedBefore;
-  private boolean answered;
-  private boolean late;
+  private int requestsBeforeArrival;
+  private boolean responseReceived;
+  private boolean timedOut;
 
   /**
    * Somebody comes.
@@ -39,18 +39,18 @@ public final class LatchAwaiter {
   }
 
   /** It comes after so many askings were sent. */
-  void enter(int asked) {
-    askedBefore = asked;
+  void onArrival(int requestsSent) {
+    requestsBeforeArrival = requestsSent;
   }
 
   /** An answer has come to the last of so many askings. Returns whether it is one for it. */
-  boolean hears(int asked) {
-    answered |= asked > askedBefore;
-    return answered;
+  boolean acceptResponse(int requestsSent) {
+    responseReceived |= requestsSent > requestsBeforeArrival;
+    return responseReceived;
   }
 
-  boolean answered() {
-    return answered;
+  boolean hasResponse() {
+    return responseReceived;
   }
 
   /** The round that it awaits; 0 as long as that is unknown. */
@@ -58,17 +58,17 @@ public final class LatchAwaiter {
     return round;
   }
 
-  void adopt(long open) {
-    round = open;
+  void setRound(long openRound) {
+    round = openRound;
   }
 
   /** Its wait is over, and only the first answer is awaited. */
-  void setLate() {
-    late = true;
+  void markTimedOut() {
+    timedOut = true;
   }
 
-  boolean late() {
-    return late;
+  boolean timedOut() {
+    return timedOut;
   }
 
   boolean unlimited() {

@@ -31,41 +31,41 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Guarded by its channel's mutex.
  */
-public final class LatchCommand implements LatchChannel.User {
+public final class LatchCommand implements LatchRequestDriver.Handler {
 
   /** A round that no latch has: none was learnt yet. */
-  private static final long UNKNOWN = -1;
+  private static final long UNKNOWN_ROUND = -1;
 
   /**
    * How a command ended.
    *
-   * @param done whether this command has done it
+   * @param changed whether this command has done it
    * @param state the latch when the store answered last
    */
-  public record Outcome(boolean done, LatchState state) {}
+  public record Outcome(boolean changed, LatchState state) {}
 
   private final SessionServices client;
   private final ResourceId latch;
   private final LatchOperation operation;
-  private final LatchChannel channel;
+  private final LatchRequestDriver driver;
   // Completed by a thread of the store or the timer; dependents only pass the word on.
   private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
-  private long round = UNKNOWN;
+  private long round = UNKNOWN_ROUND;
   private boolean foundOpen;
   // How often it was sent for this round.
-  private int sendings;
+  private int attempts;
   private boolean ended;
 
   LatchCommand(SessionServices client, ResourceId latch, LatchOperation operation) {
     this.client = client;
     this.latch = latch;
     this.operation = operation;
-    this.channel = new LatchChannel(client, latch, this);
+    this.driver = new LatchRequestDriver(client, latch, this);
   }
 
   void start() {
-    channel.step(channel::advance);
+    driver.transition(driver::advance);
   }
 
   /** Completes when the store has confirmed, or it can't be done. */
@@ -74,47 +74,47 @@ public final class LatchCommand implements LatchChannel.User {
   }
 
   /** Completes when nothing is sent any more. */
-  CompletableFuture<Boolean> over() {
-    return channel.over();
+  CompletableFuture<Boolean> done() {
+    return driver.done();
   }
 
   /** The caller has given up: nothing is sent any more. */
   public void abandon() {
-    channel.step(effects -> fail(channel.unreachable(), effects));
+    driver.transition(effects -> fail(driver.unavailableFailure(), effects));
   }
 
   @Override
-  public Optional<LatchRequest> next() {
+  public Optional<LatchRequest> nextRequest() {
     if (ended) {
       return Optional.empty();
     }
     return Optional.of(
-        round == UNKNOWN
-            ? new LatchRequest.Look(channel.id(), latch)
-            : operation.request(channel.id(), latch, round));
+        round == UNKNOWN_ROUND
+            ? new LatchRequest.Look(driver.id(), latch)
+            : operation.request(driver.id(), latch, round));
   }
 
   @Override
   public void onSending() {
-    if (round != UNKNOWN) {
-      sendings++;
+    if (round != UNKNOWN_ROUND) {
+      attempts++;
     }
   }
 
   @Override
   public void onAnswer(LatchAnswer answer, Effects effects) {
-    if (answer instanceof LatchAnswer.Applied applied && round == UNKNOWN) {
-      learn(applied.state(), effects);
+    if (answer instanceof LatchAnswer.Applied applied && round == UNKNOWN_ROUND) {
+      onRoundRead(applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Applied applied) {
       // Deleting is of interest to its caller only if a round was open.
-      boolean done = !(operation instanceof LatchOperation.Delete) || foundOpen;
-      complete(done, applied.state(), effects);
+      boolean changed = !(operation instanceof LatchOperation.Delete) || foundOpen;
+      complete(changed, applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Other other) {
-      otherRound(other.state(), effects);
+      onOtherRound(other.state(), effects);
     }
   }
 
-  private void learn(LatchState state, Effects effects) {
+  private void onRoundRead(LatchState state, Effects effects) {
     boolean open = state.count() > 0;
     boolean nothingToDo =
         (operation instanceof LatchOperation.SetCount && open)
@@ -125,18 +125,18 @@ public final class LatchCommand implements LatchChannel.User {
     } else {
       round = state.round();
       foundOpen = open;
-      sendings = 0;
+      attempts = 0;
     }
   }
 
-  private void otherRound(LatchState state, Effects effects) {
-    boolean first = sendings == 1;
+  private void onOtherRound(LatchState state, Effects effects) {
+    boolean firstAttempt = attempts == 1;
     boolean lost = state.standingOf(round) == Standing.LOST;
     boolean nothingNewer = state.round() < round;
-    if (operation instanceof LatchOperation.CountDown && lost && (nothingNewer || !first)) {
+    if (operation instanceof LatchOperation.CountDown && lost && (nothingNewer || !firstAttempt)) {
       fail(LatchFailures.lost(latch, client.store()), effects);
-    } else if (first && (operation instanceof LatchOperation.SetCount || !nothingNewer)) {
-      learn(state, effects);
+    } else if (firstAttempt && (operation instanceof LatchOperation.SetCount || !nothingNewer)) {
+      onRoundRead(state, effects);
     } else {
       complete(operation instanceof LatchOperation.Delete && foundOpen, state, effects);
     }
@@ -148,18 +148,20 @@ public final class LatchCommand implements LatchChannel.User {
     boolean refused = failure instanceof StoreRefusedException;
     if (closed || refused) {
       // A refused sending has changed nothing, one without an answer perhaps.
-      boolean unknown =
-          operation instanceof LatchOperation.CountDown && sendings > (refused ? 1 : 0);
-      HoldfastException plain = refused ? failure : client.closedFailure(latch.name());
-      fail(unknown ? LatchFailures.unknown(latch, client.store(), plain) : plain, effects);
+      boolean outcomeUnknown =
+          operation instanceof LatchOperation.CountDown && attempts > (refused ? 1 : 0);
+      HoldfastException cause = refused ? failure : client.closedFailure(latch.name());
+      fail(
+          outcomeUnknown ? LatchFailures.countDownUnknown(latch, client.store(), cause) : cause,
+          effects);
     }
   }
 
-  private void complete(boolean done, LatchState state, Effects effects) {
+  private void complete(boolean changed, LatchState state, Effects effects) {
     if (!ended) {
       ended = true;
-      effects.add(() -> outcome.complete(new Outcome(done, state)));
-      channel.end(effects);
+      effects.add(() -> outcome.complete(new Outcome(changed, state)));
+      driver.end(effects);
     }
   }
 
@@ -167,7 +169,7 @@ public final class LatchCommand implements LatchChannel.User {
     if (!ended) {
       ended = true;
       effects.add(() -> outcome.completeExceptionally(failure));
-      channel.end(effects);
+      driver.end(effects);
     }
   }
 }

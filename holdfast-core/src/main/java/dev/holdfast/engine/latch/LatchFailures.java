@@ -23,7 +23,7 @@ public final class LatchFailures {
   }
 
   /** Whether a count-down was carried out is unknown. */
-  public static HoldfastException unknown(
+  public static HoldfastException countDownUnknown(
       ResourceId latch, String store, @Nullable HoldfastException cause) {
     String detail = cause == null ? "no response" : String.valueOf(cause.getMessage());
     return new CountDownUnknownException(

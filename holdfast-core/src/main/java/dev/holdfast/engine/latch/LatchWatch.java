@@ -24,32 +24,32 @@ import java.util.function.Predicate;
  * arrives, after a reconnect, and periodically. The last waiter to leave cancels the subscription
  * and retires this object. Guarded by its channel's mutex.
  */
-final class LatchWatch implements LatchChannel.User {
+final class LatchWatch implements LatchRequestDriver.Handler {
 
   private final SessionServices client;
   private final ResourceId latch;
   private final Consumer<LatchWatch> onRetired;
-  private final LatchChannel channel;
-  private final Set<LatchAwaiter> awaiting = new LinkedHashSet<>();
+  private final LatchRequestDriver driver;
+  private final Set<LatchAwaiter> waiters = new LinkedHashSet<>();
 
   // Those that no response has applied to yet.
-  private final Set<LatchAwaiter> unanswered = new LinkedHashSet<>();
+  private final Set<LatchAwaiter> waitersWithoutResponse = new LinkedHashSet<>();
   // The round that was open in the last response, which all others await; 0 for none.
   private long openRound;
   private boolean retired;
-  private boolean toAsk;
-  private int asked;
+  private boolean requestNeeded;
+  private int requestsSent;
   // The round whose end the store is going to tell; 0 for none.
-  private long expected;
+  private long subscribedRound;
   // The last round of whose end the store has told, which an answer sent before may not know yet.
-  private long told;
-  private LatchEnd toldEnd = LatchEnd.COUNTED_DOWN;
+  private long lastEndedRound;
+  private LatchEnd lastRoundEnd = LatchEnd.COUNTED_DOWN;
 
   LatchWatch(SessionServices client, ResourceId latch, Consumer<LatchWatch> onRetired) {
     this.client = client;
     this.latch = latch;
     this.onRetired = onRetired;
-    this.channel = new LatchChannel(client, latch, this);
+    this.driver = new LatchRequestDriver(client, latch, this);
   }
 
   ResourceId latch() {
@@ -57,24 +57,24 @@ final class LatchWatch implements LatchChannel.User {
   }
 
   /** Completes when the store has nothing of it left. */
-  CompletableFuture<Boolean> over() {
-    return channel.over();
+  CompletableFuture<Boolean> done() {
+    return driver.done();
   }
 
   // ---- callers -----------------------------------------------------------------------------
 
   /** Lets somebody in; false if this object is retired and another one must be asked. */
-  boolean enter(LatchAwaiter awaiter) {
-    return channel.call(
+  boolean addWaiter(LatchAwaiter awaiter) {
+    return driver.transitionAndGet(
         effects -> {
           if (retired) {
             return false;
           }
-          awaiter.enter(asked);
-          awaiting.add(awaiter);
-          unanswered.add(awaiter);
-          toAsk = true;
-          channel.advance(effects);
+          awaiter.onArrival(requestsSent);
+          waiters.add(awaiter);
+          waitersWithoutResponse.add(awaiter);
+          requestNeeded = true;
+          driver.advance(effects);
           return true;
         });
   }
@@ -85,18 +85,18 @@ final class LatchWatch implements LatchChannel.User {
    * @return whether the awaiter has ended; otherwise only the answer to its first asking is
    *     awaited, which ends it
    */
-  boolean waitOver(LatchAwaiter awaiter) {
-    return channel.call(
+  boolean timeOut(LatchAwaiter awaiter) {
+    return driver.transitionAndGet(
         effects -> {
-          if (!awaiting.contains(awaiter)) {
+          if (!waiters.contains(awaiter)) {
             return true;
           }
-          if (!awaiter.answered() && !channel.failing()) {
-            awaiter.setLate();
+          if (!awaiter.hasResponse() && !driver.failing()) {
+            awaiter.markTimedOut();
             return false;
           }
-          if (channel.failing()) {
-            fail(awaiter, channel.unreachable(), effects);
+          if (driver.failing()) {
+            fail(awaiter, driver.unavailableFailure(), effects);
           } else {
             end(awaiter, false, effects);
           }
@@ -106,27 +106,27 @@ final class LatchWatch implements LatchChannel.User {
 
   /** The store did not answer within any bound; the caller must go on nevertheless. */
   void fail(LatchAwaiter awaiter) {
-    channel.step(
+    driver.transition(
         effects -> {
-          if (awaiting.contains(awaiter)) {
-            fail(awaiter, channel.unreachable(), effects);
+          if (waiters.contains(awaiter)) {
+            fail(awaiter, driver.unavailableFailure(), effects);
           }
         });
   }
 
   /** Fails a late awaiter whose call is still waiting to be sent. */
   void failIfBacklogged(LatchAwaiter awaiter) {
-    channel.step(
+    driver.transition(
         effects -> {
-          if (awaiting.contains(awaiter) && channel.backlogged()) {
-            fail(awaiter, channel.unreachable(), effects);
+          if (waiters.contains(awaiter) && driver.backlogged()) {
+            fail(awaiter, driver.unavailableFailure(), effects);
           }
         });
   }
 
   /** The caller has given up. */
   void withdraw(LatchAwaiter awaiter) {
-    channel.step(
+    driver.transition(
         effects -> {
           if (remove(awaiter)) {
             retireIfEmpty(effects);
@@ -136,7 +136,8 @@ final class LatchWatch implements LatchChannel.User {
 
   /** The client closes. */
   void close() {
-    channel.step(effects -> failAll(a -> true, client.closedFailure(latch.name()), effects));
+    driver.transition(
+        effects -> failAll(waiter -> true, client.closedFailure(latch.name()), effects));
   }
 
   private void end(LatchAwaiter awaiter, boolean ended, Effects effects) {
@@ -152,17 +153,17 @@ final class LatchWatch implements LatchChannel.User {
   }
 
   private boolean remove(LatchAwaiter awaiter) {
-    boolean present = awaiting.remove(awaiter);
+    boolean present = waiters.remove(awaiter);
     if (present) {
-      unanswered.remove(awaiter);
+      waitersWithoutResponse.remove(awaiter);
       client.backlog().remove();
     }
     return present;
   }
 
-  private void failAll(Predicate<LatchAwaiter> which, HoldfastException failure, Effects effects) {
-    for (LatchAwaiter awaiter : List.copyOf(awaiting)) {
-      if (which.test(awaiter)) {
+  private void failAll(Predicate<LatchAwaiter> filter, HoldfastException failure, Effects effects) {
+    for (LatchAwaiter awaiter : List.copyOf(waiters)) {
+      if (filter.test(awaiter)) {
         fail(awaiter, failure, effects);
       }
     }
@@ -170,26 +171,26 @@ final class LatchWatch implements LatchChannel.User {
   }
 
   private void retireIfEmpty(Effects effects) {
-    if (awaiting.isEmpty() && !retired) {
+    if (waiters.isEmpty() && !retired) {
       retired = true;
       effects.add(() -> onRetired.accept(this));
-      channel.end(effects);
+      driver.end(effects);
     }
   }
 
   // ---- the line ----------------------------------------------------------------------------
 
   @Override
-  public Optional<LatchRequest> next() {
-    return toAsk && !retired
-        ? Optional.of(new LatchRequest.Await(channel.id(), latch))
+  public Optional<LatchRequest> nextRequest() {
+    return requestNeeded && !retired
+        ? Optional.of(new LatchRequest.Await(driver.id(), latch))
         : Optional.empty();
   }
 
   @Override
   public void onSending() {
-    toAsk = false;
-    asked++;
+    requestNeeded = false;
+    requestsSent++;
   }
 
   @Override
@@ -198,37 +199,39 @@ final class LatchWatch implements LatchChannel.User {
       throw new IllegalStateException("Unexpected response to a latch await: " + answer);
     }
     LatchState state = applied.state();
-    expected = state.count() > 0 && state.round() != told ? state.round() : 0;
-    if (expected == 0) {
-      channel.awaitsNothing();
+    subscribedRound = state.count() > 0 && state.round() != lastEndedRound ? state.round() : 0;
+    if (subscribedRound == 0) {
+      driver.clearSubscription();
     }
     // Each arrival causes a response, which must not cost a pass over all earlier waiters.
-    boolean unchanged = expected != 0 && expected == openRound;
-    openRound = expected;
-    for (LatchAwaiter awaiter : List.copyOf(unchanged ? unanswered : awaiting)) {
-      if (awaiter.hears(asked)) {
-        unanswered.remove(awaiter);
-        judge(awaiter, state, effects);
+    boolean unchanged = subscribedRound != 0 && subscribedRound == openRound;
+    openRound = subscribedRound;
+    for (LatchAwaiter awaiter : List.copyOf(unchanged ? waitersWithoutResponse : waiters)) {
+      if (awaiter.acceptResponse(requestsSent)) {
+        waitersWithoutResponse.remove(awaiter);
+        evaluate(awaiter, state, effects);
       }
     }
-    if (!awaiting.isEmpty() && !toAsk) {
-      channel.checkLater();
+    if (!waiters.isEmpty() && !requestNeeded) {
+      driver.schedulePoll();
     }
   }
 
-  private void judge(LatchAwaiter awaiter, LatchState state, Effects effects) {
+  private void evaluate(LatchAwaiter awaiter, LatchState state, Effects effects) {
     if (awaiter.round() == 0) {
       if (state.count() == 0) {
         end(awaiter, true, effects);
         return;
       }
-      awaiter.adopt(state.round());
+      awaiter.setRound(state.round());
     }
     Standing standing =
-        awaiter.round() == told ? standing(toldEnd) : state.standingOf(awaiter.round());
+        awaiter.round() == lastEndedRound
+            ? standing(lastRoundEnd)
+            : state.standingOf(awaiter.round());
     if (standing != Standing.OPEN) {
       end(awaiter, standing, effects);
-    } else if (awaiter.late()) {
+    } else if (awaiter.timedOut()) {
       end(awaiter, false, effects);
     }
   }
@@ -247,50 +250,53 @@ final class LatchWatch implements LatchChannel.User {
 
   @Override
   public void onLatchEnded(long round, LatchEnd end, Effects effects) {
-    told = round;
-    toldEnd = end;
-    if (expected == round) {
-      expected = 0;
-      channel.awaitsNothing();
+    lastEndedRound = round;
+    lastRoundEnd = end;
+    if (subscribedRound == round) {
+      subscribedRound = 0;
+      driver.clearSubscription();
     }
-    for (LatchAwaiter awaiter : List.copyOf(awaiting)) {
+    for (LatchAwaiter awaiter : List.copyOf(waiters)) {
       if (awaiter.round() == round) {
         end(awaiter, standing(end), effects);
       }
     }
     // Whoever is left awaits another round, of which the store may not remember to tell.
-    toAsk = !awaiting.isEmpty();
+    requestNeeded = !waiters.isEmpty();
   }
 
   @Override
   public void onFailure(HoldfastException failure, Effects effects) {
-    toAsk = true;
+    requestNeeded = true;
     long nowNanos = client.nanos();
     if (client.closed() || failure instanceof ClientClosedException) {
       failAll(awaiter -> true, client.closedFailure(latch.name()), effects);
     } else if (failure instanceof StoreRefusedException) {
       failAll(awaiter -> true, failure, effects);
     } else {
-      boolean tooLong = channel.outage().tooLong(nowNanos);
-      failAll(a -> a.late() || (a.unlimited() && tooLong), channel.unreachable(), effects);
+      boolean tooLong = driver.outage().limitExceeded(nowNanos);
+      failAll(
+          waiter -> waiter.timedOut() || (waiter.unlimited() && tooLong),
+          driver.unavailableFailure(),
+          effects);
     }
   }
 
   @Override
   public void onStillDetached(Effects effects) {
-    if (channel.outage().tooLong(client.nanos())) {
-      failAll(LatchAwaiter::unlimited, channel.unreachable(), effects);
+    if (driver.outage().limitExceeded(client.nanos())) {
+      failAll(LatchAwaiter::unlimited, driver.unavailableFailure(), effects);
     }
   }
 
   @Override
-  public void onDoubt() {
-    toAsk = true;
+  public void onRefreshNeeded() {
+    requestNeeded = true;
   }
 
   @Override
   public void onSessionLost() {
-    toAsk = true;
-    expected = 0;
+    requestNeeded = true;
+    subscribedRound = 0;
   }
 }

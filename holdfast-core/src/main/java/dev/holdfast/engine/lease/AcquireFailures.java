@@ -29,11 +29,11 @@ public final class AcquireFailures {
       ResourceId resource,
       AcquireSpec spec,
       Optional<QueueHead> head,
-      String addition) {
-    StringBuilder text = new StringBuilder(Failures.title(resource));
+      String extraDetail) {
+    StringBuilder text = new StringBuilder(Failures.messagePrefix(resource));
     text.append(spec.mayWait() ? "' was not granted within the wait" : "' is not free");
-    head.ifPresent(known -> describe(resource, spec, known, text));
-    text.append(addition).append(". Wait longer, or try again later.");
+    head.ifPresent(queueHead -> describe(resource, spec, queueHead, text));
+    text.append(extraDetail).append(". Wait longer, or try again later.");
     String message = text.toString();
     LockView listed = head.map(QueueHead::view).orElse(null);
     if (listed == null || head.orElseThrow().isComplete()) {
@@ -52,7 +52,7 @@ public final class AcquireFailures {
     if (resource.kind() == ResourceKind.SEMAPHORE) {
       text.append(": ").append(spec.units() == 1 ? "1 permit was" : spec.units() + " permits were");
       text.append(" requested, and of ").append(head.view().capacity()).append(" in total ");
-      text.append(atLeast(head)).append(head.heldUnits());
+      text.append(lowerBoundPrefix(head)).append(head.heldUnits());
       text.append(head.heldUnits() == 1 ? " is held" : " are held");
       appendHolders(head, " by ", "other", text);
     } else {
@@ -63,21 +63,26 @@ public final class AcquireFailures {
   }
 
   /** Names the first holder and counts the others. */
-  private static void appendHolders(QueueHead head, String by, String others, StringBuilder text) {
+  private static void appendHolders(
+      QueueHead head, String prefix, String otherHolderNoun, StringBuilder text) {
     if (!head.view().holders().isEmpty()) {
       LockView.Holder holder = head.view().holders().get(0);
-      text.append(by).append(holder.party());
+      text.append(prefix).append(holder.party());
       text.append(holder.since().equals(Instant.EPOCH) ? "" : " since " + holder.since());
       text.append(", token ").append(holder.fencingToken());
       int more = head.holders() - 1;
       if (more > 0) {
-        text.append(", and by ").append(atLeast(head)).append(more).append(' ').append(others);
+        text.append(", and by ")
+            .append(lowerBoundPrefix(head))
+            .append(more)
+            .append(' ')
+            .append(otherHolderNoun);
         text.append(more == 1 ? "" : "s");
       }
     }
   }
 
-  private static String atLeast(QueueHead head) {
+  private static String lowerBoundPrefix(QueueHead head) {
     return head.holdersCounted() ? "" : "at least ";
   }
 }

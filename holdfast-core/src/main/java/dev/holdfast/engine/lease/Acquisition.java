@@ -3,7 +3,7 @@ package dev.holdfast.engine.lease;
 import dev.holdfast.AcquireOutcome;
 import dev.holdfast.LockKind;
 import dev.holdfast.engine.flight.AcquireEvent;
-import dev.holdfast.engine.flight.Flight;
+import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
@@ -38,7 +38,7 @@ public abstract class Acquisition {
   final ResourceId resource;
   final AcquireSpec spec;
   private final long startNanos;
-  private final @Nullable AcquireEvent event = Flight.acquireBegins();
+  private final @Nullable AcquireEvent event = FlightEvents.beginAcquire();
   private final AtomicBoolean reported = new AtomicBoolean();
 
   // Confined to the parked caller, or to one timer task after the other.
@@ -58,7 +58,7 @@ public abstract class Acquisition {
 
   final LocalQueue enqueue() {
     client.checkOpen(resource);
-    return client.enter(resource, waiter());
+    return client.addWaiter(resource, waiter());
   }
 
   /** The time until {@link #onDeadline} is due. */
@@ -70,7 +70,7 @@ public abstract class Acquisition {
   final void onDeadline(LocalQueue queue) {
     switch (phase) {
       case WAITING -> {
-        if (!queue.waitOver(waiter())) {
+        if (!queue.timeOut(waiter())) {
           phase = Phase.SENDING;
           deadlineNanos = client.nanos() + client.sendingNanos();
         }
@@ -106,7 +106,7 @@ public abstract class Acquisition {
   public final void report() {
     report(
         switch (waiter().state()) {
-          case GIVEN -> waiter().local() ? AcquireOutcome.LOCAL : AcquireOutcome.STORE;
+          case GRANTED -> waiter().handedOff() ? AcquireOutcome.LOCAL : AcquireOutcome.STORE;
           case NOT_ACQUIRED -> AcquireOutcome.NOT_ACQUIRED;
           case WITHDRAWN -> AcquireOutcome.CANCELLED;
           case FAILED, WAITING -> AcquireOutcome.FAILED;
@@ -118,12 +118,12 @@ public abstract class Acquisition {
     if (reported.compareAndSet(false, true)) {
       LockKind kind = resource.kind().shown();
       String name = resource.name();
-      Flight.acquireEnds(event, kind, name, outcome);
+      FlightEvents.endAcquire(event, kind, name, outcome);
       Duration waited = Duration.ofNanos(client.nanos() - startNanos);
       client
           .context()
           .callbacks()
-          .tell(listener -> listener.onAcquire(kind, name, outcome, waited));
+          .notifyListeners(listener -> listener.onAcquire(kind, name, outcome, waited));
     }
   }
 }

@@ -22,72 +22,75 @@ public final class AsyncAcquisition<T> {
   private final Executor callbacks;
   private final ResourceId resource;
   private final AcquireSpec spec;
-  private final Function<EngineLease, T> wrap;
-  private final PendingAcquisition pending;
+  private final Function<EngineLease, T> handleFactory;
+  private final PendingAcquisition acquisition;
   private final CompletableFuture<T> result = new CompletableFuture<>();
 
   public AsyncAcquisition(
-      LeaseServices client, ResourceId resource, AcquireSpec spec, Function<EngineLease, T> wrap) {
+      LeaseServices client,
+      ResourceId resource,
+      AcquireSpec spec,
+      Function<EngineLease, T> handleFactory) {
     this.client = client;
     this.callbacks = client::deliver;
     this.resource = resource;
     this.spec = spec;
-    this.wrap = wrap;
-    this.pending = new PendingAcquisition(client, resource, spec);
+    this.handleFactory = handleFactory;
+    this.acquisition = new PendingAcquisition(client, resource, spec);
   }
 
   public CompletableFuture<T> start() {
-    CompletableFuture<Waiter> end = pending.start();
-    if (end.isDone() && end.join().failure() instanceof ClientOverloadedException) {
+    CompletableFuture<Waiter> completion = acquisition.start();
+    if (completion.isDone() && completion.join().failure() instanceof ClientOverloadedException) {
       // Nothing depends on the result yet, and refusals must not queue up for the executor.
-      notGranted(end.join());
+      onNotGranted(completion.join());
       return result;
     }
-    var unusedEnd = end.thenAccept(this::ended);
+    var unusedEnd = completion.thenAccept(this::onWaiterEnded);
     // Cancelled, or completed by the application in another way, as orTimeout does.
-    var unusedResult = result.whenComplete((lease, failure) -> pending.withdraw());
+    var unusedResult = result.whenComplete((lease, failure) -> acquisition.withdraw());
     return result;
   }
 
-  private void ended(Waiter waiter) {
-    if (waiter.state() == Waiter.State.GIVEN) {
+  private void onWaiterEnded(Waiter waiter) {
+    if (waiter.state() == Waiter.State.GRANTED) {
       var unused =
           client
               .minimumHolds()
               .store(waiter.lease())
-              .thenAccept(failure -> callbacks.execute(() -> granted(failure)));
+              .thenAccept(failure -> callbacks.execute(() -> onGranted(failure)));
     } else if (waiter.state() == Waiter.State.WITHDRAWN) {
-      pending.report();
+      acquisition.report();
     } else {
-      callbacks.execute(() -> notGranted(waiter));
+      callbacks.execute(() -> onNotGranted(waiter));
     }
   }
 
-  private void granted(Optional<HoldfastException> minimumFailure) {
+  private void onGranted(Optional<HoldfastException> minimumFailure) {
     if (minimumFailure.isPresent()) {
-      var unused = pending.rollBack(AcquireOutcome.FAILED);
+      var unused = acquisition.rollBack(AcquireOutcome.FAILED);
       result.completeExceptionally(Failures.forCaller(minimumFailure.get(), resource));
-    } else if (result.complete(wrap.apply(pending.lease()))) {
-      pending.report();
+    } else if (result.complete(handleFactory.apply(acquisition.lease()))) {
+      acquisition.report();
     } else {
       // The grant raced with a cancellation.
-      var unused = pending.rollBack(AcquireOutcome.CANCELLED);
+      var unused = acquisition.rollBack(AcquireOutcome.CANCELLED);
     }
   }
 
-  private void notGranted(Waiter waiter) {
-    pending.report();
+  private void onNotGranted(Waiter waiter) {
+    acquisition.report();
     HoldfastException failure = waiter.failure();
     if (failure != null) {
       result.completeExceptionally(Failures.forCaller(failure, resource));
     } else if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
       var unused =
           FailureDetails.headAsync(client, resource)
-              .thenAccept(head -> callbacks.execute(() -> refuse(head)));
+              .thenAccept(head -> callbacks.execute(() -> failNotAcquired(head)));
     }
   }
 
-  private void refuse(Optional<QueueHead> head) {
+  private void failNotAcquired(Optional<QueueHead> head) {
     result.completeExceptionally(AcquireFailures.failure(client, resource, spec, head, ""));
   }
 }

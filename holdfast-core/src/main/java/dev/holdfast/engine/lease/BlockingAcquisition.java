@@ -19,7 +19,7 @@ public final class BlockingAcquisition extends Acquisition {
 
   public BlockingAcquisition(LeaseServices client, ResourceId resource, AcquireSpec spec) {
     super(client, resource, spec);
-    this.waiter = Waiter.parking(spec);
+    this.waiter = Waiter.forCurrentThread(spec);
   }
 
   @Override
@@ -50,7 +50,7 @@ public final class BlockingAcquisition extends Acquisition {
     if (withdrawal != null) {
       Blocking.await(withdrawal, Rollback.WITHDRAWAL_NANOS, client.context().time());
     }
-    if (waiter.state() == Waiter.State.GIVEN && !spec.options().atLeast().isZero()) {
+    if (waiter.state() == Waiter.State.GRANTED && !spec.options().atLeast().isZero()) {
       storeMinimum(queue, interruptible);
     }
     report();
@@ -105,7 +105,7 @@ public final class BlockingAcquisition extends Acquisition {
 
   private void cancel(LocalQueue queue) {
     report(AcquireOutcome.CANCELLED);
-    if (!queue.withdraw(waiter) && waiter.state() == Waiter.State.GIVEN) {
+    if (!queue.withdraw(waiter) && waiter.state() == Waiter.State.GRANTED) {
       // The grant raced with the interrupt.
       var unused = rollBack(AcquireOutcome.CANCELLED);
     }

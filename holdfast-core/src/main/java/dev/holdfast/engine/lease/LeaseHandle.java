@@ -21,14 +21,16 @@ import org.jspecify.annotations.Nullable;
 /** A lease as the application sees it: any thread may use and close it. */
 public final class LeaseHandle implements Lease, StoreLease {
 
-  private static final AtomicReferenceFieldUpdater<LeaseHandle, @Nullable CloseDeadline> END =
-      AtomicReferenceFieldUpdater.newUpdater(LeaseHandle.class, CloseDeadline.class, "end");
+  private static final AtomicReferenceFieldUpdater<LeaseHandle, @Nullable CloseDeadline>
+      CLOSE_DEADLINE =
+          AtomicReferenceFieldUpdater.newUpdater(
+              LeaseHandle.class, CloseDeadline.class, "closeDeadline");
 
   private final LeaseServices client;
   private final EngineLease lease;
 
   // Written atomically; the thread that sets CLOSED releases the lease. Null without a deadline.
-  private volatile @Nullable CloseDeadline end;
+  private volatile @Nullable CloseDeadline closeDeadline;
 
   public LeaseHandle(LeaseServices client, EngineLease lease) {
     this.client = client;
@@ -48,19 +50,20 @@ public final class LeaseHandle implements Lease, StoreLease {
   @Override
   public boolean isHeld() {
     long nowNanos = client.nanos();
-    return lease.held(nowNanos) && CloseDeadline.remainingNanos(end, nowNanos) > 0;
+    return lease.held(nowNanos) && CloseDeadline.remainingNanos(closeDeadline, nowNanos) > 0;
   }
 
   @Override
   public Duration remaining() {
-    Duration own = Duration.ofNanos(CloseDeadline.remainingNanos(end, client.nanos()));
-    Duration remaining = LeaseTime.remaining(client, lease);
-    return own.compareTo(remaining) < 0 ? own : remaining;
+    Duration untilClose =
+        Duration.ofNanos(CloseDeadline.remainingNanos(closeDeadline, client.nanos()));
+    Duration remaining = RemainingValidity.remaining(client, lease);
+    return untilClose.compareTo(remaining) < 0 ? untilClose : remaining;
   }
 
   @Override
   public void requireRemaining(Duration atLeast) {
-    LeaseTime.require(client, lease, "Lease of '", remaining(), atLeast);
+    RemainingValidity.require(client, lease, "Lease of '", remaining(), atLeast);
   }
 
   @Override
@@ -80,24 +83,24 @@ public final class LeaseHandle implements Lease, StoreLease {
           "A lease can't be closed in the past: " + DurationText.of(time));
     }
     long nanos = Waits.checkedNanos(time);
-    return !over() && setDeadline(nanos);
+    return !hasEnded() && setDeadline(nanos);
   }
 
   /** Replaces the deadline; false if the handle is already closed or due. */
   private boolean setDeadline(long delayNanos) {
     CloseDeadline next = new CloseDeadline(client.nanos() + delayNanos);
-    CloseDeadline before;
+    CloseDeadline previous;
     do {
-      before = end;
-      if (CloseDeadline.remainingNanos(before, client.nanos()) == 0) {
+      previous = closeDeadline;
+      if (CloseDeadline.remainingNanos(previous, client.nanos()) == 0) {
         return false;
       }
-    } while (!END.compareAndSet(this, before, next));
-    if (before != null) {
-      before.cancel();
+    } while (!CLOSE_DEADLINE.compareAndSet(this, previous, next));
+    if (previous != null) {
+      previous.cancel();
     }
     next.timer = client.context().scheduler().schedule(() -> closeByTimer(next), delayNanos);
-    if (end != next) {
+    if (closeDeadline != next) {
       // Replaced or closed before the timer was published.
       next.cancel();
     }
@@ -106,7 +109,7 @@ public final class LeaseHandle implements Lease, StoreLease {
   }
 
   private void cancelDeadline() {
-    CloseDeadline deadline = end;
+    CloseDeadline deadline = closeDeadline;
     if (deadline != null) {
       deadline.cancel();
     }
@@ -114,19 +117,19 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   /** Returns true to the one caller that must release the lease. */
   private boolean markClosed() {
-    CloseDeadline before = END.getAndSet(this, CloseDeadline.CLOSED);
-    if (before != null) {
-      before.cancel();
+    CloseDeadline previous = CLOSE_DEADLINE.getAndSet(this, CloseDeadline.CLOSED);
+    if (previous != null) {
+      previous.cancel();
     }
     // A loss cancels the timer, but a scheduled close that is due still counts as the first one.
     return lease.lossReason() == null
-        ? before != CloseDeadline.CLOSED
-        : CloseDeadline.remainingNanos(before, client.nanos()) > 0;
+        ? previous != CloseDeadline.CLOSED
+        : CloseDeadline.remainingNanos(previous, client.nanos()) > 0;
   }
 
   /** Runs on the timer and does not block. A loss is reported to listeners. */
   private void closeByTimer(CloseDeadline due) {
-    if (END.compareAndSet(this, due, CloseDeadline.CLOSED)) {
+    if (CLOSE_DEADLINE.compareAndSet(this, due, CloseDeadline.CLOSED)) {
       var unused =
           lease
               .queue()
@@ -182,7 +185,7 @@ public final class LeaseHandle implements Lease, StoreLease {
   }
 
   /** Whether the lease has ended, ignoring any suspected suspension. */
-  public boolean over() {
+  public boolean hasEnded() {
     return lease.remainingNanos(client.nanos()) == 0;
   }
 

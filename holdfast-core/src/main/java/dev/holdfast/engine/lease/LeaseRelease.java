@@ -5,7 +5,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LossReason;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.engine.flight.Flight;
+import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.time.Blocking;
@@ -48,8 +48,8 @@ public final class LeaseRelease {
       EngineLease lease,
       CompletableFuture<ReleaseOutcome> release,
       long limit) {
-    if (lease.lossReason() == null && !confirmed(client, release, limit)) {
-      throw unconfirmed(client, lease);
+    if (lease.lossReason() == null && !awaitConfirmation(client, release, limit)) {
+      throw unconfirmedFailure(client, lease);
     }
     report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
   }
@@ -66,9 +66,9 @@ public final class LeaseRelease {
     }
     return within(client, release, limitNanos)
         .thenCompose(
-            over -> {
+            finished -> {
               if (!release.isDone()) {
-                throw unconfirmed(client, lease);
+                throw unconfirmedFailure(client, lease);
               }
               return reportAsync(client, lease, release.join());
             });
@@ -80,54 +80,54 @@ public final class LeaseRelease {
     if (stage.isDone()) {
       return CompletableFuture.completedFuture(true);
     }
-    CompletableFuture<Boolean> over = stage.handle((value, failure) -> true);
+    CompletableFuture<Boolean> finished = stage.handle((value, failure) -> true);
     var unused =
-        Rollback.within(client, over, limitNanos)
+        Rollback.within(client, finished, limitNanos)
             .thenRun(
                 () -> {
-                  if (client.closed() && !over.isDone()) {
-                    endWithoutTimer(client, over, limitNanos);
+                  if (client.closed() && !finished.isDone()) {
+                    completeWithoutTimer(client, finished, limitNanos);
                   } else {
-                    over.complete(true);
+                    finished.complete(true);
                   }
                 });
-    return over;
+    return finished;
   }
 
   /** A closing client still awaits the store's responses, but its timer may stop first. */
-  private static void endWithoutTimer(
-      LeaseServices client, CompletableFuture<Boolean> over, long limitNanos) {
+  private static void completeWithoutTimer(
+      LeaseServices client, CompletableFuture<Boolean> finished, long limitNanos) {
     TimeSource time = new SystemTime();
     long untilNanos = time.nanos() + limitNanos;
     Runnable wait =
         () -> {
-          Blocking.await(over, untilNanos - time.nanos(), time);
-          over.complete(true);
+          Blocking.await(finished, untilNanos - time.nanos(), time);
+          finished.complete(true);
         };
     client.context().callbacks().awaitRelease(wait);
   }
 
   /** False on timeout. */
-  public static boolean confirmed(
+  public static boolean awaitConfirmation(
       LeaseServices client, CompletableFuture<ReleaseOutcome> release, long limitNanos) {
     return release.isDone() || Blocking.await(release, limitNanos, client.context().time());
   }
 
   /** Throws unless the lease was held until its release. */
   public static void report(LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
-    LossReason lost = notifyListeners(client, lease, outcome);
-    if (lost != null) {
-      throw LossFailures.ofRelease(client, lease, lost);
+    LossReason lossReason = notifyListeners(client, lease, outcome);
+    if (lossReason != null) {
+      throw LossFailures.ofRelease(client, lease, lossReason);
     }
   }
 
   /** Like {@link #report}, for threads that must not block. */
   static CompletableFuture<Void> reportAsync(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
-    LossReason lost = notifyListeners(client, lease, outcome);
-    return lost == null
+    LossReason lossReason = notifyListeners(client, lease, outcome);
+    return lossReason == null
         ? CompletableFuture.completedFuture(null)
-        : LossFailures.ofReleaseAsync(client, lease, lost)
+        : LossFailures.ofReleaseAsync(client, lease, lossReason)
             .thenCompose(CompletableFuture::failedFuture);
   }
 
@@ -135,63 +135,66 @@ public final class LeaseRelease {
   private static @Nullable LossReason notifyListeners(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
     ResourceId resource = lease.queue().resource();
-    LossReason lost = lease.lossReason();
-    if (lost != null) {
-      return lost;
+    LossReason lossReason = lease.lossReason();
+    if (lossReason != null) {
+      return lossReason;
     }
     switch (outcome) {
-      case RELEASED, HANDED_ON -> {
-        boolean handedOn = outcome == ReleaseOutcome.HANDED_ON;
+      case RELEASED, HANDED_OFF -> {
+        boolean handedOff = outcome == ReleaseOutcome.HANDED_OFF;
         LockKind kind = resource.kind().shown();
         Duration held = Duration.ofNanos(client.nanos() - lease.acquiredNanos());
-        Flight.held(kind, resource.name(), lease.token(), held, handedOn);
+        FlightEvents.recordRelease(kind, resource.name(), lease.token(), held, handedOff);
         client
             .context()
             .callbacks()
-            .tell(listener -> listener.onRelease(kind, resource.name(), held, handedOn));
+            .notifyListeners(
+                listener -> listener.onRelease(kind, resource.name(), held, handedOff));
       }
       case SHRUNK -> {
         // The lease goes on.
       }
-      case EXPIRED -> lost = LossReason.STORE_SAID;
-      case TAKEN -> lost = LossReason.TAKEN;
-      case UNKNOWN -> throw unknown(client, resource, "the session ended first", null);
+      case EXPIRED -> lossReason = LossReason.STORE_SAID;
+      case TAKEN -> lossReason = LossReason.TAKEN;
+      case UNKNOWN ->
+          throw unknownOutcomeFailure(client, resource, "the session ended first", null);
     }
-    if (lost != null) {
+    if (lossReason != null) {
       // The release discovered the loss.
-      lease.notifyLost(client.context().callbacks(), lost);
+      lease.notifyLost(client.context().callbacks(), lossReason);
     }
-    return lost;
+    return lossReason;
   }
 
   /** The failure of a release that the store has not confirmed in time. */
-  public static ReleaseUnknownException unconfirmed(LeaseServices client, EngineLease lease) {
+  public static ReleaseUnknownException unconfirmedFailure(
+      LeaseServices client, EngineLease lease) {
     ResourceId resource = lease.queue().resource();
     HoldfastException failure = lease.releaseFailure();
     if (failure instanceof StoreRefusedException) {
       return new ReleaseUnknownException(
-          words(client, resource, "the store refused it: " + failure.getMessage())
+          formatMessage(client, resource, "the store refused it: " + failure.getMessage())
               + ". It stays held until the store accepts it or this client is closed.",
           resource.name(),
           client.store(),
           failure);
     }
-    return unknown(client, resource, "the request timed out", failure);
+    return unknownOutcomeFailure(client, resource, "the request timed out", failure);
   }
 
   /** The prefix of messages about a release. */
-  public static String title(ResourceId resource) {
+  public static String messagePrefix(ResourceId resource) {
     boolean permits = resource.kind() == ResourceKind.SEMAPHORE;
     return (permits ? "Release of permits of '" : "Unlock of '") + resource.name() + "'";
   }
 
-  private static ReleaseUnknownException unknown(
+  private static ReleaseUnknownException unknownOutcomeFailure(
       LeaseServices client,
       ResourceId resource,
       String detail,
       @Nullable HoldfastException failure) {
     return new ReleaseUnknownException(
-        words(client, resource, detail)
+        formatMessage(client, resource, detail)
             + ". The client retries in the background; if the store stays unreachable, the "
             + "lease expires once the session TTL of "
             + DurationText.of(client.sessionTtl())
@@ -201,8 +204,8 @@ public final class LeaseRelease {
         failure);
   }
 
-  private static String words(LeaseServices client, ResourceId resource, String detail) {
-    return title(resource)
+  private static String formatMessage(LeaseServices client, ResourceId resource, String detail) {
+    return messagePrefix(resource)
         + ": whether the store "
         + client.store()
         + " has released it is unknown, because "

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public interface LeaseServices extends SessionServices {
 
   /** Adds a waiter to the resource's local queue, and returns that queue. */
-  LocalQueue enter(ResourceId resource, Waiter waiter);
+  LocalQueue addWaiter(ResourceId resource, Waiter waiter);
 
   /** The resource's local queue; null if this client is not using the resource. */
   @Nullable LocalQueue queue(ResourceId resource);

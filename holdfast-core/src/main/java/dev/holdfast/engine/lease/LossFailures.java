@@ -15,9 +15,10 @@ import java.util.concurrent.TimeUnit;
 /** Builds the exceptions for lost leases. */
 public final class LossFailures {
 
-  private static final String LONGER = ", and choose a longer lease time or automatic renewal";
+  private static final String LEASE_TIME_ADVICE =
+      ", and choose a longer lease time or automatic renewal";
 
-  private static final String STEADIER =
+  private static final String CONNECTION_ADVICE =
       ", and verify the connection to the store or choose a longer sessionTtl";
 
   private static final long QUERY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -26,56 +27,61 @@ public final class LossFailures {
 
   /** For a failed release. Queries the store briefly for a new holder. */
   public static LockLostException ofRelease(
-      LeaseServices client, EngineLease lease, LossReason known) {
+      LeaseServices client, EngineLease lease, LossReason knownReason) {
     ResourceId resource = lease.queue().resource();
     Optional<LockView> view =
-        mayBeTaken(client, lease, known)
+        mayHaveNewHolder(client, lease, knownReason)
             ? FailureDetails.freshHead(client, resource).map(QueueHead::view)
             : Optional.empty();
-    return ofRelease(client, lease, known, view);
+    return ofRelease(client, lease, knownReason, view);
   }
 
   /** The same without blocking. Completes on an engine thread. */
   static CompletableFuture<LockLostException> ofReleaseAsync(
-      LeaseServices client, EngineLease lease, LossReason known) {
-    if (!mayBeTaken(client, lease, known)) {
-      return CompletableFuture.completedFuture(ofRelease(client, lease, known, Optional.empty()));
+      LeaseServices client, EngineLease lease, LossReason knownReason) {
+    if (!mayHaveNewHolder(client, lease, knownReason)) {
+      return CompletableFuture.completedFuture(
+          ofRelease(client, lease, knownReason, Optional.empty()));
     }
     CompletableFuture<Optional<LockView>> view =
         FailureDetails.freshHeadAsync(client, lease.queue().resource())
             .thenApply(head -> head.map(QueueHead::view));
     return LeaseRelease.within(client, view, QUERY_NANOS)
-        .thenApply(over -> ofRelease(client, lease, known, view.getNow(Optional.empty())));
+        .thenApply(
+            finished -> ofRelease(client, lease, knownReason, view.getNow(Optional.empty())));
   }
 
   /** Whether to look for a new holder. Other holders of a shared resource imply no takeover. */
-  private static boolean mayBeTaken(LeaseServices client, EngineLease lease, LossReason known) {
-    return (known == LossReason.EXPIRED || known == LossReason.STORE_SAID)
+  private static boolean mayHaveNewHolder(
+      LeaseServices client, EngineLease lease, LossReason knownReason) {
+    return (knownReason == LossReason.EXPIRED || knownReason == LossReason.STORE_SAID)
         && lease.exclusive()
         && !client.abandoned(lease);
   }
 
   private static LockLostException ofRelease(
-      LeaseServices client, EngineLease lease, LossReason known, Optional<LockView> view) {
+      LeaseServices client, EngineLease lease, LossReason knownReason, Optional<LockView> view) {
     ResourceId resource = lease.queue().resource();
     if (client.abandoned(lease)) {
       return new LockLostException(
-          LeaseRelease.title(resource)
+          LeaseRelease.messagePrefix(resource)
               + ": it was still in use when the client shut down, and was left to expire. Finish"
               + " sooner, or choose a longer grace period.",
           resource.name(),
           client.store(),
-          known);
+          knownReason);
     }
-    Optional<LockView.Holder> other = view.flatMap(read -> otherThan(lease, read));
-    LossReason reason = other.isPresent() ? LossReason.TAKEN : known;
+    Optional<LockView.Holder> other = view.flatMap(snapshot -> findOtherHolder(lease, snapshot));
+    LossReason reason = other.isPresent() ? LossReason.TAKEN : knownReason;
     String holder = other.map(next -> ": " + next.party()).orElse("");
     return new LockLostException(
-        LeaseRelease.title(resource)
+        LeaseRelease.messagePrefix(resource)
             + ": the lease was lost: "
-            + words(reason, holder)
+            + describe(reason, holder)
             + ". Work since then was not protected, unless a guard fenced it; check it"
-            + (known != LossReason.EXPIRED ? "" : lease.bounded() ? LONGER : STEADIER)
+            + (knownReason != LossReason.EXPIRED
+                ? ""
+                : lease.hasLeaseTime() ? LEASE_TIME_ADVICE : CONNECTION_ADVICE)
             + ".",
         resource.name(),
         client.store(),
@@ -83,7 +89,7 @@ public final class LossFailures {
   }
 
   /** Describes a loss. {@code holder} is a suffix naming the new holder, or empty. */
-  static String words(LossReason reason, String holder) {
+  static String describe(LossReason reason, String holder) {
     return switch (reason) {
       case TAKEN -> "the lock has another holder" + holder;
       case EXPIRED -> "it expired, and no other holder is known";
@@ -94,10 +100,10 @@ public final class LossFailures {
   }
 
   /** A store may end a lease a little later than its client, and show it as held until then. */
-  private static Optional<LockView.Holder> otherThan(EngineLease lease, LockView view) {
-    long own = Token.sequence(lease.token());
+  private static Optional<LockView.Holder> findOtherHolder(EngineLease lease, LockView view) {
+    long ownSequence = Token.sequence(lease.token());
     return view.holders().stream()
-        .filter(holder -> Token.sequence(holder.fencingToken()) != own)
+        .filter(holder -> Token.sequence(holder.fencingToken()) != ownSequence)
         .findFirst();
   }
 

@@ -60,7 +60,7 @@ public final class MinimumHolds {
         RetryingQuery.run(client, () -> MinimumHold.store(lease, minimum));
     return Rollback.within(client, call.handle((answer, failure) -> true), client.graceNanos())
         .thenApply(
-            over -> {
+            finished -> {
               if (!call.isDone() && lease.lossReason() == null) {
                 throw new StoreUnavailableException(
                     "The store did not confirm the minimum hold time. Try again.",

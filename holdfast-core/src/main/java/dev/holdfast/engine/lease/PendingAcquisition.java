@@ -25,7 +25,7 @@ public final class PendingAcquisition extends Acquisition {
   public PendingAcquisition(LeaseServices client, ResourceId resource, AcquireSpec spec) {
     super(client, resource, spec);
     this.timer = new TimerSlot(client.context().waitTimer());
-    this.waiter = Waiter.calling(spec, this::waiterEnded);
+    this.waiter = Waiter.withCallback(spec, this::onWaiterEnded);
   }
 
   /**
@@ -35,18 +35,18 @@ public final class PendingAcquisition extends Acquisition {
    * @throws dev.holdfast.ClientClosedException if the client is closed
    */
   public CompletableFuture<Waiter> start() {
-    LocalQueue entered = enqueue();
-    queue = entered;
-    scheduleDeadline(entered);
+    LocalQueue localQueue = enqueue();
+    queue = localQueue;
+    scheduleDeadline(localQueue);
     return ended;
   }
 
-  private void scheduleDeadline(LocalQueue entered) {
+  private void scheduleDeadline(LocalQueue localQueue) {
     if (waiter.state() == Waiter.State.WAITING) {
       timer.schedule(
           () -> {
-            onDeadline(entered);
-            scheduleDeadline(entered);
+            onDeadline(localQueue);
+            scheduleDeadline(localQueue);
           },
           remainingNanos());
     }
@@ -59,15 +59,15 @@ public final class PendingAcquisition extends Acquisition {
 
   /** Cancels the request; false if it has not started or has already ended. */
   public boolean withdraw() {
-    LocalQueue entered = queue;
-    if (entered == null || !entered.withdraw(waiter)) {
+    LocalQueue localQueue = queue;
+    if (localQueue == null || !localQueue.withdraw(waiter)) {
       return false;
     }
-    waiterEnded();
+    onWaiterEnded();
     return true;
   }
 
-  private void waiterEnded() {
+  private void onWaiterEnded() {
     BatchRequest.Part part = spec.part();
     if (part != null) {
       part.leave();

@@ -31,15 +31,15 @@ public final class Rollback {
   /** Completes when a stage does, the limit has passed, or the client and its timer are closed. */
   static CompletableFuture<?> within(
       SessionServices client, CompletableFuture<?> stage, long limitNanos) {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    Runnable end = () -> over.complete(true);
-    Timer limit = client.context().waitTimer().schedule(end, limitNanos);
-    client.closingTasks().add(end);
-    var unused = stage.thenRun(end);
-    return over.thenRun(
+    CompletableFuture<Boolean> finished = new CompletableFuture<>();
+    Runnable finish = () -> finished.complete(true);
+    Timer limit = client.context().waitTimer().schedule(finish, limitNanos);
+    client.closingTasks().add(finish);
+    var unused = stage.thenRun(finish);
+    return finished.thenRun(
         () -> {
           limit.cancel();
-          client.closingTasks().remove(end);
+          client.closingTasks().remove(finish);
         });
   }
 
@@ -60,12 +60,12 @@ public final class Rollback {
   /**
    * Completes within the limit: empty if every release is confirmed, otherwise with the failure.
    */
-  public CompletableFuture<Optional<HoldfastException>> confirmed(long limitNanos) {
+  public CompletableFuture<Optional<HoldfastException>> whenConfirmed(long limitNanos) {
     return CompletableFuture.allOf(
             unconfirmed()
                 .map(release -> within(release.getKey().client, release.getValue(), limitNanos))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(over -> unconfirmed().findAny().map(release -> failure(release.getKey())));
+        .thenApply(finished -> unconfirmed().findAny().map(release -> failure(release.getKey())));
   }
 
   private Stream<Map.Entry<PendingAcquisition, CompletableFuture<?>>> unconfirmed() {

@@ -23,14 +23,14 @@ public abstract class AbstractLock implements DistributedLock {
   }
 
   /** Locks for the calling thread. A {@code leaseTime} overrides the lock's own option. */
-  protected abstract boolean own(
+  protected abstract boolean lockForThread(
       long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException;
 
   @Override
   public void lock() {
     try {
-      ownWithoutLimit(false);
+      lockWithoutTimeout(false);
     } catch (InterruptedException impossible) {
       throw new IllegalStateException("An uninterruptible wait was interrupted", impossible);
     }
@@ -38,13 +38,13 @@ public abstract class AbstractLock implements DistributedLock {
 
   @Override
   public void lockInterruptibly() throws InterruptedException {
-    ownWithoutLimit(true);
+    lockWithoutTimeout(true);
   }
 
   @Override
   public boolean tryLock() {
     try {
-      return own(NO_WAIT, Optional.empty(), false);
+      return lockForThread(NO_WAIT, Optional.empty(), false);
     } catch (InterruptedException impossible) {
       throw new IllegalStateException("An uninterruptible attempt was interrupted", impossible);
     }
@@ -52,24 +52,24 @@ public abstract class AbstractLock implements DistributedLock {
 
   @Override
   public boolean tryLock(long wait, TimeUnit unit) throws InterruptedException {
-    return own(Waits.nanos(wait, unit), Optional.empty(), true);
+    return lockForThread(Waits.nanos(wait, unit), Optional.empty(), true);
   }
 
   @Override
   public boolean tryLock(long wait, long leaseTime, TimeUnit unit) throws InterruptedException {
-    Optional<Duration> bound = Waits.checkedLeaseTime(leaseTime, unit);
-    return own(Waits.nanos(wait, unit), bound, true);
+    Optional<Duration> checkedLeaseTime = Waits.checkedLeaseTime(leaseTime, unit);
+    return lockForThread(Waits.nanos(wait, unit), checkedLeaseTime, true);
   }
 
   @Override
   public boolean tryLock(Duration wait) throws InterruptedException {
-    return own(Waits.checkedNanos(wait), Optional.empty(), true);
+    return lockForThread(Waits.checkedNanos(wait), Optional.empty(), true);
   }
 
   @Override
   public boolean tryLock(Duration wait, Duration leaseTime) throws InterruptedException {
-    Optional<Duration> bound = Optional.of(Waits.checkedLeaseTime(leaseTime));
-    return own(Waits.checkedNanos(wait), bound, true);
+    Optional<Duration> checkedLeaseTime = Optional.of(Waits.checkedLeaseTime(leaseTime));
+    return lockForThread(Waits.checkedNanos(wait), checkedLeaseTime, true);
   }
 
   @Override
@@ -83,8 +83,8 @@ public abstract class AbstractLock implements DistributedLock {
   }
 
   /** Throws unless the lock is acquired, because the caller gets no result to check. */
-  private void ownWithoutLimit(boolean interruptible) throws InterruptedException {
-    if (!own(Waits.MAX.toNanos(), Optional.empty(), interruptible)) {
+  private void lockWithoutTimeout(boolean interruptible) throws InterruptedException {
+    if (!lockForThread(Waits.MAX.toNanos(), Optional.empty(), interruptible)) {
       throw new LockNotAcquiredException(
           "Lock '" + name() + "' was not granted. Try again.", name(), client.store(), null);
     }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** An exclusive or read lock with its options. Immutable. */
 public final class EngineLock extends AbstractLock {
 
-  private static final int UNITS_OF_A_READER = 1;
+  private static final int READER_UNITS = 1;
 
   private final ResourceId resource;
   private final LockMode mode;
@@ -57,8 +57,8 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public DistributedLock leaseTime(Duration leaseTime) {
-    Optional<Duration> bound = Optional.of(Objects.requireNonNull(leaseTime, "leaseTime"));
-    return with(options.withLeaseTime(bound));
+    Optional<Duration> fixedLeaseTime = Optional.of(Objects.requireNonNull(leaseTime, "leaseTime"));
+    return with(options.withLeaseTime(fixedLeaseTime));
   }
 
   @Override
@@ -78,25 +78,26 @@ public final class EngineLock extends AbstractLock {
   // ---- owned by the thread -----------------------------------------------------------------
 
   @Override
-  protected boolean own(long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
+  protected boolean lockForThread(
+      long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException {
     AcquireSpec spec =
         spec(waitNanos, leaseTime.isEmpty() ? options : options.withLeaseTime(leaseTime), true);
     if (interruptible && Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring '" + name() + "'");
     }
-    ThreadOwnership.Entry entry = ownership.enter(spec);
-    if (entry != ThreadOwnership.Entry.NEW) {
-      return entry == ThreadOwnership.Entry.REENTERED;
+    ThreadOwnership.ReentryResult reentry = ownership.tryReenter(spec);
+    if (reentry != ThreadOwnership.ReentryResult.NEW) {
+      return reentry == ThreadOwnership.ReentryResult.REENTERED;
     }
-    return await(spec, interruptible).state() == Waiter.State.GIVEN;
+    return await(spec, interruptible).state() == Waiter.State.GRANTED;
   }
 
   private Waiter await(AcquireSpec spec, boolean interruptible) throws InterruptedException {
-    ownership.warnBefore(spec);
+    ownership.warnBeforeWait(spec);
     Waiter waiter = new BlockingAcquisition(client, resource, spec).await(interruptible);
-    if (waiter.state() != Waiter.State.GIVEN) {
-      ownership.warnAfter(spec);
+    if (waiter.state() != Waiter.State.GRANTED) {
+      ownership.warnAfterTimeout(spec);
     }
     return waiter;
   }
@@ -113,7 +114,7 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public int getHoldCount() {
-    return ownership.count();
+    return ownership.holdCount();
   }
 
   @Override
@@ -126,8 +127,8 @@ public final class EngineLock extends AbstractLock {
   @Override
   public Lease acquire(Duration wait) throws InterruptedException {
     AcquireSpec spec = spec(Waits.checkedNanos(wait), options, false);
-    Waiter waiter = handle(spec);
-    if (waiter.state() != Waiter.State.GIVEN) {
+    Waiter waiter = acquireHandle(spec);
+    if (waiter.state() != Waiter.State.GRANTED) {
       throw AcquireFailures.failure(client, resource, spec);
     }
     return new LeaseHandle(client, waiter.lease());
@@ -135,15 +136,15 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
-    Waiter waiter = handle(spec(Waits.checkedNanos(wait), options, false));
-    return waiter.state() == Waiter.State.GIVEN
+    Waiter waiter = acquireHandle(spec(Waits.checkedNanos(wait), options, false));
+    return waiter.state() == Waiter.State.GRANTED
         ? Optional.of(new LeaseHandle(client, waiter.lease()))
         : Optional.empty();
   }
 
-  private Waiter handle(AcquireSpec spec) throws InterruptedException {
+  private Waiter acquireHandle(AcquireSpec spec) throws InterruptedException {
     if (spec.mayWait()) {
-      ownership.refuseWaitForSelf();
+      ownership.checkSelfDeadlock();
     }
     return await(spec, true);
   }
@@ -151,7 +152,7 @@ public final class EngineLock extends AbstractLock {
   @Override
   public CompletableFuture<Lease> acquireAsync(Duration wait) {
     AcquireSpec spec = spec(Waits.checkedNanos(wait), options, false);
-    ReentrantWaitException refusal = spec.mayWait() ? ownership.waitForSelf() : null;
+    ReentrantWaitException refusal = spec.mayWait() ? ownership.selfDeadlockFailure() : null;
     return refusal == null
         ? new AsyncAcquisition<Lease>(
                 client, resource, spec, lease -> new LeaseHandle(client, lease))
@@ -163,18 +164,19 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public boolean isLocked() {
-    return heldHere() != null
-        || StoreQueries.anyHolder(client, resource).holders().stream().anyMatch(this::counts);
+    return localLease() != null
+        || StoreQueries.anyHolder(client, resource).holders().stream()
+            .anyMatch(this::countsAsHolder);
   }
 
   @Override
   public Duration remaining() {
-    EngineLease here = heldHere();
-    if (here != null) {
-      return Duration.ofNanos(here.remainingNanos(client.nanos()));
+    EngineLease local = localLease();
+    if (local != null) {
+      return Duration.ofNanos(local.remainingNanos(client.nanos()));
     }
     return StoreQueries.allHolders(client, resource).holders().stream()
-        .filter(this::counts)
+        .filter(this::countsAsHolder)
         .map(LockView.Holder::remaining)
         .reduce((a, b) -> a.compareTo(b) > 0 ? a : b)
         .orElse(Duration.ZERO);
@@ -191,14 +193,14 @@ public final class EngineLock extends AbstractLock {
   }
 
   /** A writer counts as a holder of the read lock, but not the reverse. */
-  private boolean counts(LockView.Holder holder) {
+  private boolean countsAsHolder(LockView.Holder holder) {
     return mode == LockMode.READ || holder.units() == LockView.ALL_UNITS;
   }
 
-  private @Nullable EngineLease heldHere() {
+  private @Nullable EngineLease localLease() {
     if (mode == LockMode.READ) {
       // A thread that holds the read lock need not query the store.
-      return ownership.held();
+      return ownership.heldLease();
     }
     LocalQueue queue = client.queue(resource);
     EngineLease lease = queue == null ? null : queue.current();
@@ -208,7 +210,7 @@ public final class EngineLock extends AbstractLock {
   // ---- asks --------------------------------------------------------------------------------
 
   public AcquireSpec spec(long waitNanos, LockOptions effective, boolean owned) {
-    int units = mode == LockMode.WRITE ? Request.ALL : UNITS_OF_A_READER;
+    int units = mode == LockMode.WRITE ? Request.ALL : READER_UNITS;
     return AcquireSpec.of(units, waitNanos, client.nanos(), effective, owned);
   }
 

@@ -6,31 +6,31 @@ import dev.holdfast.DistributedReadWriteLock;
 /** The two views of one lock. Immutable. */
 public final class EngineReadWriteLock implements DistributedReadWriteLock {
 
-  private final EngineLock reading;
-  private final EngineLock writing;
+  private final EngineLock readLock;
+  private final EngineLock writeLock;
 
-  public EngineReadWriteLock(EngineLock reading, EngineLock writing) {
-    this.reading = reading;
-    this.writing = writing;
+  public EngineReadWriteLock(EngineLock readLock, EngineLock writeLock) {
+    this.readLock = readLock;
+    this.writeLock = writeLock;
   }
 
   @Override
   public String name() {
-    return writing.name();
+    return writeLock.name();
   }
 
   @Override
   public DistributedLock readLock() {
-    return reading;
+    return readLock;
   }
 
   @Override
   public DistributedLock writeLock() {
-    return writing;
+    return writeLock;
   }
 
   @Override
   public String toString() {
-    return "DistributedReadWriteLock[" + reading + ", " + writing + "]";
+    return "DistributedReadWriteLock[" + readLock + ", " + writeLock + "]";
   }
 }

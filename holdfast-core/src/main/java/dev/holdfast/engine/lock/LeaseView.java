@@ -72,7 +72,7 @@ public record LeaseView(Lease lease, String howToRelease) implements Lease, Stor
 
   @Override
   public Optional<OwnRequest> ownRequest() {
-    return lease instanceof StoreLease own ? own.ownRequest() : Optional.empty();
+    return lease instanceof StoreLease storeLease ? storeLease.ownRequest() : Optional.empty();
   }
 
   @Override

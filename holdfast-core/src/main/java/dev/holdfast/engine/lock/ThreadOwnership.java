@@ -14,7 +14,7 @@ import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.queue.ThreadHold;
-import dev.holdfast.engine.queue.Unlock;
+import dev.holdfast.engine.queue.UnlockResult;
 import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.spi.ResourceId;
@@ -44,7 +44,7 @@ public final class ThreadOwnership {
   }
 
   /** The result of trying to reenter. */
-  public enum Entry {
+  public enum ReentryResult {
     /** It owned the lock before, and owns it once more. */
     REENTERED,
     /** It holds the read lock, which cannot be upgraded. */
@@ -54,12 +54,12 @@ public final class ThreadOwnership {
   }
 
   /** The lease by which the calling thread owns the lock; null if it does not, or not any more. */
-  @Nullable EngineLease held() {
+  @Nullable EngineLease heldLease() {
     LocalQueue queue = client.queue(resource);
-    return held(queue == null ? null : queue.hold(Thread.currentThread(), mode));
+    return heldLease(queue == null ? null : queue.hold(Thread.currentThread(), mode));
   }
 
-  private @Nullable EngineLease held(@Nullable ThreadHold hold) {
+  private @Nullable EngineLease heldLease(@Nullable ThreadHold hold) {
     EngineLease lease = hold == null ? null : hold.lease();
     return lease != null && lease.held(client.nanos()) ? lease : null;
   }
@@ -71,10 +71,10 @@ public final class ThreadOwnership {
     if (hold == null) {
       return false;
     }
-    if (held(hold) != null || (!ended(hold) && awaitConfirmation(hold))) {
+    if (heldLease(hold) != null || (!hasEnded(hold) && awaitConfirmation(hold))) {
       return true;
     }
-    if (!ended(hold)) {
+    if (!hasEnded(hold)) {
       // If it were confirmed later, nobody might ever unlock it.
       hold.lease().queue().expire(hold.lease());
     }
@@ -87,12 +87,15 @@ public final class ThreadOwnership {
     TimeSource time = new SystemTime();
     long deadlineNanos = time.nanos() + client.context().store().commandTimeout().toNanos();
     Blocking.poll(
-        () -> held(hold) != null || ended(hold), new CompletableFuture<>(), deadlineNanos, time);
-    return held(hold) != null;
+        () -> heldLease(hold) != null || hasEnded(hold),
+        new CompletableFuture<>(),
+        deadlineNanos,
+        time);
+    return heldLease(hold) != null;
   }
 
   /** Whether a hold's lease is over, even if nothing has marked it as lost yet. */
-  public boolean ended(ThreadHold hold) {
+  public boolean hasEnded(ThreadHold hold) {
     return hold.lease().remainingNanos(client.nanos()) <= 0;
   }
 
@@ -110,11 +113,11 @@ public final class ThreadOwnership {
 
   /** The calling thread's lease, valid or lost. The caller must not close it. */
   public Optional<LeaseHandle> lease() {
-    return Optional.ofNullable(count() > 0 ? holdToUnlock() : null)
+    return Optional.ofNullable(holdCount() > 0 ? holdToUnlock() : null)
         .map(hold -> new LeaseHandle(client, hold.lease()));
   }
 
-  public int count() {
+  public int holdCount() {
     LocalQueue queue = client.queue(resource);
     return queue == null ? 0 : queue.holdCount(Thread.currentThread(), mode);
   }
@@ -125,35 +128,35 @@ public final class ThreadOwnership {
    * @throws LockLostException if it had one and lost it without knowing
    * @throws ReentrantWaitException if it reads and would wait to write
    */
-  public Entry enter(AcquireSpec spec) {
+  public ReentryResult tryReenter(AcquireSpec spec) {
     LocalQueue queue = client.queue(resource);
     ThreadHold hold = queue == null ? null : queue.anyHold(Thread.currentThread(), mode);
     if (queue == null || hold == null) {
-      return Entry.NEW;
+      return ReentryResult.NEW;
     }
-    if (ended(hold)) {
+    if (hasEnded(hold)) {
       if (!observeLoss(hold)) {
-        throw lost(hold);
+        throw lossFailure(hold);
       }
       queue.supersede(hold.lease());
-      return Entry.NEW;
+      return ReentryResult.NEW;
     }
     if (hold.mode() == mode || mode == LockMode.READ) {
       // The lease may have ended since the check above.
-      return queue.reenter(hold, mode) ? Entry.REENTERED : enter(spec);
+      return queue.reenter(hold, mode) ? ReentryResult.REENTERED : tryReenter(spec);
     }
     if (spec.mayWait()) {
-      throw upgrade();
+      throw upgradeFailure();
     }
-    return Entry.REFUSED;
+    return ReentryResult.REFUSED;
   }
 
-  public LockLostException lost(ThreadHold hold) {
+  public LockLostException lossFailure(ThreadHold hold) {
     LossReason reason = hold.lease().lossReason();
     return LossFailures.ofHold(client, resource, reason == null ? LossReason.EXPIRED : reason);
   }
 
-  private ReentrantWaitException upgrade() {
+  private ReentrantWaitException upgradeFailure() {
     return new ReentrantWaitException(
         "Thread "
             + Thread.currentThread().getName()
@@ -166,7 +169,7 @@ public final class ThreadOwnership {
         null);
   }
 
-  /** Takes one {@link #enter} back. */
+  /** Takes one {@link #tryReenter} back. */
   public void undoReentry() {
     LocalQueue queue = client.queue(resource);
     if (queue != null) {
@@ -175,10 +178,10 @@ public final class ThreadOwnership {
   }
 
   /** The exception for a thread that would wait for its own lock; null if it may wait. */
-  public @Nullable ReentrantWaitException waitForSelf() {
+  public @Nullable ReentrantWaitException selfDeadlockFailure() {
     LocalQueue queue = client.queue(resource);
     ThreadHold hold = queue == null ? null : queue.anyHold(Thread.currentThread(), mode);
-    if (held(hold) == null) {
+    if (heldLease(hold) == null) {
       return null;
     }
     return new ReentrantWaitException(
@@ -193,23 +196,23 @@ public final class ThreadOwnership {
         null);
   }
 
-  /** As {@link #waitForSelf}, but throws. */
-  public void refuseWaitForSelf() {
-    ReentrantWaitException refusal = waitForSelf();
+  /** As {@link #selfDeadlockFailure}, but throws. */
+  public void checkSelfDeadlock() {
+    ReentrantWaitException refusal = selfDeadlockFailure();
     if (refusal != null) {
       throw refusal;
     }
   }
 
   /** Warns if the thread's own handle blocks an unlimited wait. Another thread may close it. */
-  public void warnBefore(AcquireSpec spec) {
+  public void warnBeforeWait(AcquireSpec spec) {
     if (spec.unlimited()) {
       warnIfOwnHandle(spec);
     }
   }
 
   /** Warns after a timeout that the thread's own handle caused. */
-  public void warnAfter(AcquireSpec spec) {
+  public void warnAfterTimeout(AcquireSpec spec) {
     if (spec.mayWait()) {
       warnIfOwnHandle(spec);
     }
@@ -217,7 +220,7 @@ public final class ThreadOwnership {
 
   private void warnIfOwnHandle(AcquireSpec spec) {
     LocalQueue queue = client.queue(resource);
-    EngineLease lease = queue == null ? null : queue.handleInTheWay(spec);
+    EngineLease lease = queue == null ? null : queue.blockingHandle(spec);
     if (lease != null && lease.held(client.nanos())) {
       LOGGER.log(
           Level.WARNING,
@@ -236,16 +239,16 @@ public final class ThreadOwnership {
   public void unlock() {
     LocalQueue queue = client.queue(resource);
     long limit = limitNanos(queue);
-    Unlock unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
-    finish(queue, unlock, limit);
+    UnlockResult unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
+    finishUnlock(queue, unlock, limit);
   }
 
   /** Starts an unlock. The result awaits it and throws what {@link #unlock} would. */
   public Runnable beginUnlock() {
     LocalQueue queue = client.queue(resource);
     long untilNanos = client.nanos() + limitNanos(queue);
-    Unlock unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
-    return () -> finish(queue, unlock, untilNanos - client.nanos());
+    UnlockResult unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
+    return () -> finishUnlock(queue, unlock, untilNanos - client.nanos());
   }
 
   private long limitNanos(@Nullable LocalQueue queue) {
@@ -253,7 +256,7 @@ public final class ThreadOwnership {
     return LeaseRelease.limitNanos(before == null ? null : before.lease(), client.context().time());
   }
 
-  private void finish(@Nullable LocalQueue queue, @Nullable Unlock unlock, long limit) {
+  private void finishUnlock(@Nullable LocalQueue queue, @Nullable UnlockResult unlock, long limit) {
     ThreadHold hold = unlock == null ? null : unlock.hold();
     if (queue == null || unlock == null || hold == null) {
       // A lost hold may have been forgotten.
@@ -261,24 +264,24 @@ public final class ThreadOwnership {
       throw notHeld(queue);
     }
     CompletableFuture<ReleaseOutcome> release = unlock.release();
-    LossReason lost = hold.lease().lossReason();
-    if (lost != null) {
+    LossReason lossReason = hold.lease().lossReason();
+    if (lossReason != null) {
       observeLoss(hold);
     }
     if (release == null) {
       // Validity is computed, so it may be over before anything has marked the lease as lost.
-      if (lost == null && ended(hold)) {
-        lost = LossReason.EXPIRED;
+      if (lossReason == null && hasEnded(hold)) {
+        lossReason = LossReason.EXPIRED;
         observeLoss(hold);
       }
-      if (lost != null) {
-        throw LossFailures.ofRelease(client, hold.lease(), lost);
+      if (lossReason != null) {
+        throw LossFailures.ofRelease(client, hold.lease(), lossReason);
       }
       return;
     }
-    if (lost == null && !LeaseRelease.confirmed(client, release, limit)) {
-      queue.releaseUnknown(hold, release);
-      throw LeaseRelease.unconfirmed(client, hold.lease());
+    if (lossReason == null && !LeaseRelease.awaitConfirmation(client, release, limit)) {
+      queue.onReleaseUnconfirmed(hold, release);
+      throw LeaseRelease.unconfirmedFailure(client, hold.lease());
     }
     queue.forget(hold);
     LeaseRelease.report(client, hold.lease(), release.getNow(ReleaseOutcome.UNKNOWN));

@@ -6,7 +6,7 @@ import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.PendingAcquisition;
 import dev.holdfast.engine.lease.Rollback;
 import dev.holdfast.engine.lock.EngineLock;
-import dev.holdfast.engine.multilock.MultiAcquisition.Wanted;
+import dev.holdfast.engine.multilock.MultiAcquisition.MemberRequest;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.BatchRequest;
 import dev.holdfast.engine.queue.LocalQueue;
@@ -32,13 +32,13 @@ final class BatchAcquisition {
    * @param stoppedAt the member that was not granted; null if all were
    * @param failure why, if it failed; null if it was not free
    */
-  record End(
+  record Result(
       List<PendingAcquisition> granted,
-      @Nullable Wanted stoppedAt,
+      @Nullable MemberRequest stoppedAt,
       @Nullable HoldfastException failure) {}
 
-  private final List<Wanted> run;
-  private final boolean patient;
+  private final List<MemberRequest> members;
+  private final boolean callerWaits;
   private final Rollback rollback;
   private final BatchRequest batch;
   private final List<PendingAcquisition> attempts = new ArrayList<>();
@@ -47,7 +47,7 @@ final class BatchAcquisition {
    * The longest prefix that fits one batch: exclusive locks of one client and shard. It stops at a
    * member that may be obtained by local handoff.
    */
-  static List<Wanted> run(List<Wanted> inOrder) {
+  static List<MemberRequest> batchablePrefix(List<MemberRequest> inOrder) {
     LeaseServices client = inOrder.get(0).member().client();
     LockStore store = client.context().store();
     if (!store.takesTogether()) {
@@ -56,12 +56,12 @@ final class BatchAcquisition {
     int shard = store.shardOf(inOrder.get(0).member().resource());
     int size = 0;
     while (size < inOrder.size()) {
-      Wanted one = inOrder.get(size);
-      ResourceId resource = one.member().resource();
-      if (one.member().client() != client
+      MemberRequest candidate = inOrder.get(size);
+      ResourceId resource = candidate.member().resource();
+      if (candidate.member().client() != client
           || store.shardOf(resource) != shard
-          || one.spec().units() != Request.ALL
-          || (one.spec().mayWait() && busyHere(client.queue(resource)))) {
+          || candidate.spec().units() != Request.ALL
+          || (candidate.spec().mayWait() && isBusyLocally(client.queue(resource)))) {
         break;
       }
       size++;
@@ -69,19 +69,19 @@ final class BatchAcquisition {
     return inOrder.subList(0, Math.max(1, size));
   }
 
-  private static boolean busyHere(@Nullable LocalQueue queue) {
+  private static boolean isBusyLocally(@Nullable LocalQueue queue) {
     return queue != null && queue.busy();
   }
 
-  /** If {@code patient}, the caller will wait for a busy member, so earlier grants are kept. */
-  BatchAcquisition(List<Wanted> run, boolean patient, Rollback rollback) {
+  /** If {@code callerWaits}, the caller will wait for a busy member, so earlier grants are kept. */
+  BatchAcquisition(List<MemberRequest> members, boolean callerWaits, Rollback rollback) {
     this.rollback = rollback;
-    this.run = run;
-    this.patient = patient;
-    this.batch = new BatchRequest(run.size(), !patient);
-    for (int i = 0; i < run.size(); i++) {
-      EngineLock member = run.get(i).member();
-      AcquireSpec spec = run.get(i).spec().batch(batch.part(i));
+    this.members = members;
+    this.callerWaits = callerWaits;
+    this.batch = new BatchRequest(members.size(), !callerWaits);
+    for (int i = 0; i < members.size(); i++) {
+      EngineLock member = members.get(i).member();
+      AcquireSpec spec = members.get(i).spec().inBatch(batch.part(i));
       attempts.add(new PendingAcquisition(member.client(), member.resource(), spec));
     }
   }
@@ -92,48 +92,48 @@ final class BatchAcquisition {
    * @return completes when every attempt has ended
    * @throws dev.holdfast.ClientClosedException if the client is closed
    */
-  CompletableFuture<End> start() {
-    List<CompletableFuture<Waiter>> ends = new ArrayList<>();
+  CompletableFuture<Result> start() {
+    List<CompletableFuture<Waiter>> completions = new ArrayList<>();
     try {
       for (PendingAcquisition attempt : attempts) {
-        ends.add(attempt.start());
+        completions.add(attempt.start());
       }
     } finally {
       // If the client closed midway, the batch must not wait for the remaining members.
-      for (int i = ends.size(); i < attempts.size(); i++) {
+      for (int i = completions.size(); i < attempts.size(); i++) {
         batch.part(i).leave();
       }
     }
-    return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
-        .thenApply(all -> end(ends.stream().map(CompletableFuture::join).toList()));
+    return CompletableFuture.allOf(completions.toArray(CompletableFuture[]::new))
+        .thenApply(all -> toResult(completions.stream().map(CompletableFuture::join).toList()));
   }
 
   void withdraw() {
     attempts.forEach(PendingAcquisition::withdraw);
   }
 
-  private End end(List<Waiter> waiters) {
+  private Result toResult(List<Waiter> waiters) {
     int count = 0;
-    while (count < waiters.size() && waiters.get(count).state() == Waiter.State.GIVEN) {
+    while (count < waiters.size() && waiters.get(count).state() == Waiter.State.GRANTED) {
       count++;
     }
     // Only after faults is anything granted behind the first that was not.
     for (int i = waiters.size() - 1; i > count; i--) {
-      if (waiters.get(i).state() == Waiter.State.GIVEN) {
+      if (waiters.get(i).state() == Waiter.State.GRANTED) {
         rollback.add(attempts.get(i));
       }
     }
     List<PendingAcquisition> granted = List.copyOf(attempts.subList(0, count));
     if (count == waiters.size()) {
-      return new End(granted, null, null);
+      return new Result(granted, null, null);
     }
     int stoppedAt = Math.max(count, batch.stoppedAt());
     HoldfastException failure = waiters.get(count).failure();
-    if (!patient) {
+    if (!callerWaits) {
       attempts
           .get(stoppedAt)
           .report(failure == null ? AcquireOutcome.NOT_ACQUIRED : AcquireOutcome.FAILED);
     }
-    return new End(granted, run.get(stoppedAt), failure);
+    return new Result(granted, members.get(stoppedAt), failure);
   }
 }

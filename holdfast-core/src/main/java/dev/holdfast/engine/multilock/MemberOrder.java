@@ -38,16 +38,16 @@ final class MemberOrder {
   private MemberOrder() {}
 
   /** Flattens nested multi-locks, removes duplicates and sorts. */
-  static List<EngineLock> of(Collection<? extends DistributedLock> given) {
+  static List<EngineLock> of(Collection<? extends DistributedLock> locks) {
     List<EngineLock> members = new ArrayList<>();
     Map<Identity, LockMode> seen = new HashMap<>();
-    for (DistributedLock lock : Objects.requireNonNull(given, "members")) {
+    for (DistributedLock lock : Objects.requireNonNull(locks, "members")) {
       for (EngineLock member : membersOf(lock)) {
-        LockMode before =
+        LockMode previousMode =
             seen.putIfAbsent(new Identity(member.client(), member.resource()), member.mode());
-        if (before == null) {
+        if (previousMode == null) {
           members.add(member);
-        } else if (before != member.mode()) {
+        } else if (previousMode != member.mode()) {
           throw new IllegalArgumentException(
               "A multi-lock can't both read and write '" + member.name() + "'");
         }
@@ -65,8 +65,8 @@ final class MemberOrder {
     if (Objects.requireNonNull(lock, "member") instanceof EngineLock single) {
       return List.of(single);
     }
-    if (lock instanceof MultiLock several) {
-      return several.members();
+    if (lock instanceof MultiLock multiLock) {
+      return multiLock.members();
     }
     throw new IllegalArgumentException(
         "A multi-lock takes locks that a client made, not " + lock.getClass().getName());

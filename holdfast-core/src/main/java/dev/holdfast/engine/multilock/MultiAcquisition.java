@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class MultiAcquisition {
 
   /** A member, its acquisition, and the lease time to set once all are held. */
-  record Wanted(EngineLock member, AcquireSpec spec, Optional<Duration> leaseTime) {}
+  record MemberRequest(EngineLock member, AcquireSpec spec, Optional<Duration> leaseTime) {}
 
   /**
    * How an attempt ended.
@@ -44,8 +44,10 @@ final class MultiAcquisition {
    * @param stoppedAt the member that was not granted; null if all were
    * @param failure why, if it failed; null if somebody else held it
    */
-  record End(
-      List<EngineLease> leases, @Nullable Wanted stoppedAt, @Nullable HoldfastException failure) {}
+  record Result(
+      List<EngineLease> leases,
+      @Nullable MemberRequest stoppedAt,
+      @Nullable HoldfastException failure) {}
 
   private enum Status {
     /** A request or step is in progress. */
@@ -53,17 +55,17 @@ final class MultiAcquisition {
     /** Nothing is held; a timer begins again. */
     PAUSING,
     /** All were granted. */
-    TAKEN,
+    ACQUIRED,
     /** It has ended otherwise. */
-    OVER
+    ENDED
   }
 
-  private final List<Wanted> wanted;
+  private final List<MemberRequest> requests;
   private final boolean ordered;
   private final Rollback rollback = new Rollback();
   private final Runnable resume = this::resume;
   // Completed on an engine thread, so no application code may depend on it directly.
-  private final CompletableFuture<End> ended = new CompletableFuture<>();
+  private final CompletableFuture<Result> ended = new CompletableFuture<>();
 
   // Completed once the attempt is over and its grants are released locally.
   private final CompletableFuture<Boolean> rolledBack = new CompletableFuture<>();
@@ -71,56 +73,59 @@ final class MultiAcquisition {
   private final ReentrantLock mutex = new ReentrantLock();
   // All guarded by mutex.
   private Status status = Status.ACQUIRING;
-  private boolean givenUp;
+  private boolean cancelled;
   // The grants so far, starting with the member at index first.
-  private final List<PendingAcquisition> taken = new ArrayList<>();
-  private int first;
+  private final List<PendingAcquisition> acquired = new ArrayList<>();
+  private int startIndex;
   private int rounds;
   // How many of those taken need no further call for their minimum hold time.
-  private int stored;
+  private int minimumsStored;
   // Whether the next member is requested on its own, because a batch stopped at it.
-  private boolean alone;
+  private boolean requestNextAlone;
   // Cancels the request in progress; null between requests.
   private @Nullable Runnable withdrawal;
-  private @Nullable Timer pause;
+  private @Nullable Timer pauseTimer;
 
-  MultiAcquisition(List<Wanted> wanted) {
-    this.wanted = List.copyOf(wanted);
-    this.ordered = wanted.stream().map(one -> one.member().client()).distinct().count() == 1;
+  MultiAcquisition(List<MemberRequest> requests) {
+    this.requests = List.copyOf(requests);
+    this.ordered =
+        requests.stream().map(request -> request.member().client()).distinct().count() == 1;
   }
 
   /** Begins. Completes with the end, or with a {@link CancellationException} if given up. */
-  CompletableFuture<End> start() {
+  CompletableFuture<Result> start() {
     step();
     return ended;
   }
 
   /** Cancels the attempt and releases anything it has acquired. */
-  void giveUp() {
+  void requestCancel() {
     Runnable attempt;
-    Status found;
+    Status previousStatus;
     mutex.lock();
     try {
-      givenUp = true;
+      cancelled = true;
       attempt = withdrawal;
-      found = status;
-      status = found == Status.ACQUIRING ? found : Status.OVER;
+      previousStatus = status;
+      status = previousStatus == Status.ACQUIRING ? previousStatus : Status.ENDED;
     } finally {
       mutex.unlock();
     }
-    switch (found) {
+    switch (previousStatus) {
       case ACQUIRING -> {
         // Between requests, the running step notices the cancellation.
         if (attempt != null) {
           attempt.run();
         }
       }
-      case PAUSING, TAKEN -> cancel();
-      case OVER -> {}
+      case PAUSING, ACQUIRED -> finishCancelled();
+      case ENDED -> {}
     }
   }
 
-  /** Completes after {@link #giveUp} once nothing is held. It does not wait for the store. */
+  /**
+   * Completes after {@link #requestCancel} once nothing is held. It does not wait for the store.
+   */
   CompletableFuture<?> rolledBack() {
     return rolledBack;
   }
@@ -131,27 +136,27 @@ final class MultiAcquisition {
     Runnable next;
     mutex.lock();
     try {
-      if (givenUp) {
-        next = this::cancel;
-      } else if (taken.size() < wanted.size()) {
-        next = prepare();
+      if (cancelled) {
+        next = this::finishCancelled;
+      } else if (acquired.size() < requests.size()) {
+        next = prepareNextRequest();
       } else {
-        while (stored < taken.size()
-            && taken.get(stored).lease().spec().options().atLeast().isZero()) {
-          stored++;
+        while (minimumsStored < acquired.size()
+            && acquired.get(minimumsStored).lease().spec().options().atLeast().isZero()) {
+          minimumsStored++;
         }
-        Wanted lost = lost();
-        List<PendingAcquisition> all = List.copyOf(taken);
+        MemberRequest lost = findLostMember();
+        List<PendingAcquisition> all = List.copyOf(acquired);
         if (lost != null) {
-          next = () -> beginAgain(lost);
-        } else if (stored < all.size()) {
-          int index = stored++;
-          Wanted member = wanted.get((first + index) % wanted.size());
+          next = () -> restart(lost);
+        } else if (minimumsStored < all.size()) {
+          int index = minimumsStored++;
+          MemberRequest member = requests.get((startIndex + index) % requests.size());
           CompletableFuture<Optional<HoldfastException>> result = new CompletableFuture<>();
           withdrawal = () -> result.complete(Optional.empty());
           next = () -> storeMinimum(member, all.get(index).lease(), result);
         } else {
-          status = Status.TAKEN;
+          status = Status.ACQUIRED;
           next = () -> succeed(all);
         }
       }
@@ -162,127 +167,133 @@ final class MultiAcquisition {
   }
 
   /** Called under the mutex; what it returns is run without it. */
-  private Runnable prepare() {
-    List<Wanted> others = new ArrayList<>();
-    for (int i = taken.size(); i < wanted.size(); i++) {
-      others.add(wanted.get((first + i) % wanted.size()));
+  private Runnable prepareNextRequest() {
+    List<MemberRequest> remaining = new ArrayList<>();
+    for (int i = acquired.size(); i < requests.size(); i++) {
+      remaining.add(requests.get((startIndex + i) % requests.size()));
     }
-    Wanted next = others.get(0);
-    List<Wanted> run = alone ? List.of(next) : BatchAcquisition.run(others);
-    alone = false;
-    if (run.size() > 1) {
-      BatchAcquisition attempt = new BatchAcquisition(run, next.spec().mayWait(), rollback);
+    MemberRequest next = remaining.get(0);
+    List<MemberRequest> batch =
+        requestNextAlone ? List.of(next) : BatchAcquisition.batchablePrefix(remaining);
+    requestNextAlone = false;
+    if (batch.size() > 1) {
+      BatchAcquisition attempt = new BatchAcquisition(batch, next.spec().mayWait(), rollback);
       withdrawal = attempt::withdraw;
       return () -> submit(next, attempt);
     }
     EngineLock member = next.member();
-    AcquireSpec spec = ordered || taken.isEmpty() ? next.spec() : DeadlockBackoff.slice(next);
+    AcquireSpec spec =
+        ordered || acquired.isEmpty() ? next.spec() : DeadlockBackoff.withShortWait(next);
     PendingAcquisition attempt = new PendingAcquisition(member.client(), member.resource(), spec);
     withdrawal = attempt::withdraw;
     return () -> submit(next, attempt);
   }
 
   private void storeMinimum(
-      Wanted one, EngineLease lease, CompletableFuture<Optional<HoldfastException>> result) {
-    Futures.pass(() -> one.member().client().minimumHolds().store(lease), result);
+      MemberRequest request,
+      EngineLease lease,
+      CompletableFuture<Optional<HoldfastException>> result) {
+    Futures.pass(() -> request.member().client().minimumHolds().store(lease), result);
     var unused =
-        result.thenAccept(failure -> failure.ifPresentOrElse(why -> end(one, why), this::step));
+        result.thenAccept(
+            failure ->
+                failure.ifPresentOrElse(cause -> finishUnsuccessful(request, cause), this::step));
   }
 
-  private void beginAgain(Wanted lost) {
+  private void restart(MemberRequest lost) {
     rollBack();
-    proceed(lost, this::step);
+    continueIfTimeLeft(lost, this::step);
   }
 
   /** A member that was taken and lost while others were waited for; null if there is none. */
-  private @Nullable Wanted lost() {
-    for (int i = 0; i < taken.size(); i++) {
-      Wanted one = wanted.get((first + i) % wanted.size());
-      long nowNanos = one.member().client().nanos();
-      if (taken.get(i).lease().remainingNanos(nowNanos) == 0) {
-        return one;
+  private @Nullable MemberRequest findLostMember() {
+    for (int i = 0; i < acquired.size(); i++) {
+      MemberRequest request = requests.get((startIndex + i) % requests.size());
+      long nowNanos = request.member().client().nanos();
+      if (acquired.get(i).lease().remainingNanos(nowNanos) == 0) {
+        return request;
       }
     }
     return null;
   }
 
   /** Continues after a failed round, unless the wait has timed out. */
-  private void proceed(Wanted stoppedAt, Runnable next) {
-    if (DeadlockBackoff.inTime(stoppedAt)) {
+  private void continueIfTimeLeft(MemberRequest stoppedAt, Runnable next) {
+    if (DeadlockBackoff.hasTimeLeft(stoppedAt)) {
       next.run();
     } else {
-      end(stoppedAt, null);
+      finishUnsuccessful(stoppedAt, null);
     }
   }
 
-  private void submit(Wanted next, PendingAcquisition attempt) {
+  private void submit(MemberRequest next, PendingAcquisition attempt) {
     try {
-      var unused = attempt.start().thenAccept(waiter -> answered(next, attempt, waiter));
+      var unused = attempt.start().thenAccept(waiter -> onAttemptEnded(next, attempt, waiter));
     } catch (HoldfastException closed) {
-      end(next, closed);
+      finishUnsuccessful(next, closed);
       return;
     }
-    if (isGivenUp()) {
+    if (isCancelled()) {
       // Cancelled before the request could be withdrawn.
       attempt.withdraw();
     }
   }
 
-  private void submit(Wanted next, BatchAcquisition attempt) {
+  private void submit(MemberRequest next, BatchAcquisition attempt) {
     try {
-      var unused = attempt.start().thenAccept(this::answered);
+      var unused = attempt.start().thenAccept(this::onAttemptEnded);
     } catch (HoldfastException closed) {
-      end(next, closed);
+      finishUnsuccessful(next, closed);
       return;
     }
-    if (isGivenUp()) {
+    if (isCancelled()) {
       attempt.withdraw();
     }
   }
 
-  private void answered(Wanted member, PendingAcquisition attempt, Waiter waiter) {
-    take(waiter.state() == Waiter.State.GIVEN ? List.of(attempt) : List.of(), false);
-    if (waiter.state() == Waiter.State.GIVEN) {
+  private void onAttemptEnded(MemberRequest member, PendingAcquisition attempt, Waiter waiter) {
+    addGrants(waiter.state() == Waiter.State.GRANTED ? List.of(attempt) : List.of(), false);
+    if (waiter.state() == Waiter.State.GRANTED) {
       step();
       return;
     }
     attempt.report();
     if (waiter.state() == Waiter.State.WITHDRAWN) {
-      cancel();
+      finishCancelled();
     } else if (ordered || waiter.state() == Waiter.State.FAILED) {
-      end(member, waiter.failure());
+      finishUnsuccessful(member, waiter.failure());
     } else {
       rollBack();
-      proceed(member, () -> pause(member));
+      continueIfTimeLeft(member, () -> pause(member));
     }
   }
 
-  private void answered(BatchAcquisition.End round) {
-    Wanted stoppedAt = round.stoppedAt();
-    take(round.granted(), stoppedAt != null);
-    if (stoppedAt == null || stoppedAt.spec().mayWait() || isGivenUp()) {
+  private void onAttemptEnded(BatchAcquisition.Result batchResult) {
+    MemberRequest stoppedAt = batchResult.stoppedAt();
+    addGrants(batchResult.granted(), stoppedAt != null);
+    if (stoppedAt == null || stoppedAt.spec().mayWait() || isCancelled()) {
       step();
     } else {
-      end(stoppedAt, round.failure());
+      finishUnsuccessful(stoppedAt, batchResult.failure());
     }
   }
 
-  private void take(List<PendingAcquisition> granted, boolean stopped) {
-    granted.forEach(one -> one.lease().setPartial(true));
+  private void addGrants(List<PendingAcquisition> granted, boolean stopped) {
+    granted.forEach(request -> request.lease().setPartial(true));
     mutex.lock();
     try {
       withdrawal = null;
-      alone = stopped;
-      taken.addAll(granted);
+      requestNextAlone = stopped;
+      acquired.addAll(granted);
     } finally {
       mutex.unlock();
     }
   }
 
-  private boolean isGivenUp() {
+  private boolean isCancelled() {
     mutex.lock();
     try {
-      return givenUp;
+      return cancelled;
     } finally {
       mutex.unlock();
     }
@@ -290,24 +301,24 @@ final class MultiAcquisition {
 
   // ---- pauses ------------------------------------------------------------------------------
 
-  private void pause(Wanted busy) {
+  private void pause(MemberRequest busy) {
     LeaseServices client = busy.member().client();
     client.closingTasks().add(resume);
     boolean unwanted;
     mutex.lock();
     try {
-      unwanted = givenUp;
-      first = wanted.indexOf(busy);
+      unwanted = cancelled;
+      startIndex = requests.indexOf(busy);
       if (!unwanted) {
         status = Status.PAUSING;
         long nanos = DeadlockBackoff.pauseNanos(busy, rounds++);
-        pause = client.context().waitTimer().schedule(resume, nanos);
+        pauseTimer = client.context().waitTimer().schedule(resume, nanos);
       }
     } finally {
       mutex.unlock();
     }
     if (unwanted) {
-      cancel();
+      finishCancelled();
     } else if (client.closed()) {
       // The timer has stopped, and the closing task may have run too early.
       resume();
@@ -336,9 +347,9 @@ final class MultiAcquisition {
     LeaseServices client;
     mutex.lock();
     try {
-      running = pause;
-      pause = null;
-      client = wanted.get(first).member().client();
+      running = pauseTimer;
+      pauseTimer = null;
+      client = requests.get(startIndex).member().client();
     } finally {
       mutex.unlock();
     }
@@ -352,33 +363,33 @@ final class MultiAcquisition {
 
   private void succeed(List<PendingAcquisition> all) {
     List<EngineLease> leases = new ArrayList<>();
-    for (int i = 0; i < wanted.size(); i++) {
-      Optional<Duration> leaseTime = wanted.get(i).leaseTime();
-      EngineLease lease = all.get(Math.floorMod(i - first, wanted.size())).lease();
-      leaseTime.ifPresent(bound -> lease.queue().bound(lease, bound));
+    for (int i = 0; i < requests.size(); i++) {
+      Optional<Duration> leaseTime = requests.get(i).leaseTime();
+      EngineLease lease = all.get(Math.floorMod(i - startIndex, requests.size())).lease();
+      leaseTime.ifPresent(time -> lease.queue().startLeaseTime(lease, time));
       lease.setPartial(false);
       leases.add(lease);
     }
     all.forEach(PendingAcquisition::report);
-    ended.complete(new End(leases, null, null));
+    ended.complete(new Result(leases, null, null));
   }
 
-  private void end(Wanted stoppedAt, @Nullable HoldfastException failure) {
-    over();
+  private void finishUnsuccessful(MemberRequest stoppedAt, @Nullable HoldfastException failure) {
+    markEnded();
     rollBack();
     rolledBack.complete(true);
     var unused =
         rollback
-            .confirmed(failure == null ? LeaseRelease.LIMIT_NANOS : Rollback.WITHDRAWAL_NANOS)
+            .whenConfirmed(failure == null ? LeaseRelease.LIMIT_NANOS : Rollback.WITHDRAWAL_NANOS)
             .thenApply(
                 unconfirmed ->
-                    new End(
+                    new Result(
                         List.of(), stoppedAt, failure == null ? unconfirmed.orElse(null) : failure))
             .thenAccept(ended::complete);
   }
 
-  private void cancel() {
-    over();
+  private void finishCancelled() {
+    markEnded();
     endPause();
     rollBack();
     rolledBack.complete(true);
@@ -386,10 +397,10 @@ final class MultiAcquisition {
         new CancellationException("The multi-lock acquisition was cancelled"));
   }
 
-  private void over() {
+  private void markEnded() {
     mutex.lock();
     try {
-      status = Status.OVER;
+      status = Status.ENDED;
     } finally {
       mutex.unlock();
     }
@@ -400,9 +411,9 @@ final class MultiAcquisition {
     List<PendingAcquisition> unwanted;
     mutex.lock();
     try {
-      unwanted = new ArrayList<>(taken);
-      taken.clear();
-      stored = 0;
+      unwanted = new ArrayList<>(acquired);
+      acquired.clear();
+      minimumsStored = 0;
     } finally {
       mutex.unlock();
     }

@@ -67,26 +67,26 @@ final class MultiLease implements Lease {
 
   @Override
   public Duration remaining() {
-    return weakest().remaining();
+    return firstToExpire().remaining();
   }
 
   @Override
   public void requireRemaining(Duration atLeast) {
     // The failure then names the lock that is over, or over first.
-    weakest().requireRemaining(atLeast);
+    firstToExpire().requireRemaining(atLeast);
   }
 
-  private Lease weakest() {
+  private Lease firstToExpire() {
     return Collections.min(leases, Comparator.comparing(Lease::remaining));
   }
 
   @Override
   public void onLost(Runnable listener) {
     Objects.requireNonNull(listener, "listener");
-    AtomicBoolean told = new AtomicBoolean();
+    AtomicBoolean notified = new AtomicBoolean();
     Runnable once =
         () -> {
-          if (told.compareAndSet(false, true)) {
+          if (notified.compareAndSet(false, true)) {
             listener.run();
           }
         };

@@ -14,8 +14,8 @@ import dev.holdfast.engine.lease.Rollback;
 import dev.holdfast.engine.lock.AbstractLock;
 import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.LeaseView;
-import dev.holdfast.engine.multilock.MultiAcquisition.End;
-import dev.holdfast.engine.multilock.MultiAcquisition.Wanted;
+import dev.holdfast.engine.multilock.MultiAcquisition.MemberRequest;
+import dev.holdfast.engine.multilock.MultiAcquisition.Result;
 import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.CallbackFutures;
@@ -44,8 +44,8 @@ public final class MultiLock extends AbstractLock {
     this.ownership = new MultiOwnership(members);
   }
 
-  public static MultiLock of(LeaseServices client, Collection<? extends DistributedLock> given) {
-    return new MultiLock(client, MemberOrder.of(given));
+  public static MultiLock of(LeaseServices client, Collection<? extends DistributedLock> locks) {
+    return new MultiLock(client, MemberOrder.of(locks));
   }
 
   List<EngineLock> members() {
@@ -84,42 +84,43 @@ public final class MultiLock extends AbstractLock {
   // ---- owned by the thread -----------------------------------------------------------------
 
   @Override
-  protected boolean own(long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
+  protected boolean lockForThread(
+      long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException {
     if (interruptible && Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring " + name());
     }
     ownership.beforeLock();
-    List<EngineLock> again = new ArrayList<>();
+    List<EngineLock> reentered = new ArrayList<>();
     boolean owned = false;
     try {
-      List<Wanted> wanted = new ArrayList<>();
+      List<MemberRequest> requests = new ArrayList<>();
       for (EngineLock member : members) {
-        Wanted next = wanted(member, waitNanos, leaseTime, true);
-        switch (member.ownership().enter(next.spec())) {
-          case REENTERED -> again.add(member);
-          case NEW -> wanted.add(next);
+        MemberRequest next = memberRequest(member, waitNanos, leaseTime, true);
+        switch (member.ownership().tryReenter(next.spec())) {
+          case REENTERED -> reentered.add(member);
+          case NEW -> requests.add(next);
           case REFUSED -> {
             return false;
           }
         }
       }
-      owned = wanted.isEmpty() || taken(await(wanted, interruptible));
+      owned = requests.isEmpty() || isAcquired(await(requests, interruptible));
       return owned;
     } finally {
       if (owned) {
-        ownership.locked();
+        ownership.onLocked();
       } else {
-        again.forEach(member -> member.ownership().undoReentry());
+        reentered.forEach(member -> member.ownership().undoReentry());
         // Another thread may have rolled back a member that was lost.
         members.forEach(member -> member.client().context().callbacks().interrupts().flush());
       }
     }
   }
 
-  private boolean taken(End end) {
-    throwFailure(end);
-    return end.stoppedAt() == null;
+  private boolean isAcquired(Result result) {
+    throwFailure(result);
+    return result.stoppedAt() == null;
   }
 
   /** Releases every member, whatever becomes of the others; nothing if one was never locked. */
@@ -151,49 +152,50 @@ public final class MultiLock extends AbstractLock {
 
   @Override
   public Lease acquire(Duration wait) throws InterruptedException {
-    End end = handle(Waits.checkedNanos(wait));
-    Wanted busy = end.stoppedAt();
+    Result result = acquireHandle(Waits.checkedNanos(wait));
+    MemberRequest busy = result.stoppedAt();
     if (busy != null) {
       EngineLock member = busy.member();
       throw notAcquired(busy, FailureDetails.head(member.client(), member.resource()));
     }
-    return lease(end);
+    return toLease(result);
   }
 
   @Override
   public Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
-    End end = handle(Waits.checkedNanos(wait));
-    return end.stoppedAt() == null ? Optional.of(lease(end)) : Optional.empty();
+    Result result = acquireHandle(Waits.checkedNanos(wait));
+    return result.stoppedAt() == null ? Optional.of(toLease(result)) : Optional.empty();
   }
 
-  private End handle(long waitNanos) throws InterruptedException {
+  private Result acquireHandle(long waitNanos) throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring " + name());
     }
-    End end = await(wantedHandles(waitNanos), true);
-    throwFailure(end);
-    return end;
+    Result result = await(handleRequests(waitNanos), true);
+    throwFailure(result);
+    return result;
   }
 
   @Override
   public CompletableFuture<Lease> acquireAsync(Duration wait) {
-    List<Wanted> wanted;
+    List<MemberRequest> requests;
     try {
-      wanted = wantedHandles(Waits.checkedNanos(wait));
+      requests = handleRequests(Waits.checkedNanos(wait));
     } catch (ReentrantWaitException refusal) {
       return CompletableFuture.failedFuture(refusal);
     }
-    MultiAcquisition taking = new MultiAcquisition(wanted);
-    return CallbackFutures.of(taking.start().thenCompose(this::later), client, taking::giveUp);
+    MultiAcquisition acquisition = new MultiAcquisition(requests);
+    return CallbackFutures.of(
+        acquisition.start().thenCompose(this::toAsyncResult), client, acquisition::requestCancel);
   }
 
-  private CompletableFuture<Lease> later(End end) {
-    Wanted stoppedAt = end.stoppedAt();
+  private CompletableFuture<Lease> toAsyncResult(Result result) {
+    MemberRequest stoppedAt = result.stoppedAt();
     if (stoppedAt == null) {
-      return CompletableFuture.completedFuture(lease(end));
+      return CompletableFuture.completedFuture(toLease(result));
     }
     EngineLock member = stoppedAt.member();
-    HoldfastException failure = end.failure();
+    HoldfastException failure = result.failure();
     if (failure != null) {
       return CompletableFuture.failedFuture(Failures.forCaller(failure, member.resource()));
     }
@@ -204,32 +206,33 @@ public final class MultiLock extends AbstractLock {
             });
   }
 
-  private List<Wanted> wantedHandles(long waitNanos) {
-    List<Wanted> wanted = new ArrayList<>();
+  private List<MemberRequest> handleRequests(long waitNanos) {
+    List<MemberRequest> requests = new ArrayList<>();
     for (EngineLock member : members) {
       if (waitNanos > NO_WAIT) {
-        member.ownership().refuseWaitForSelf();
+        member.ownership().checkSelfDeadlock();
       }
-      wanted.add(wanted(member, waitNanos, Optional.empty(), false));
+      requests.add(memberRequest(member, waitNanos, Optional.empty(), false));
     }
-    return wanted;
+    return requests;
   }
 
-  private Lease lease(End end) {
+  private Lease toLease(Result result) {
     List<LeaseHandle> handles = new ArrayList<>();
     for (int i = 0; i < members.size(); i++) {
-      handles.add(new LeaseHandle(members.get(i).client(), end.leases().get(i)));
+      handles.add(new LeaseHandle(members.get(i).client(), result.leases().get(i)));
     }
     return new MultiLease(name(), handles);
   }
 
-  private LockNotAcquiredException notAcquired(Wanted busy, Optional<QueueHead> head) {
+  private LockNotAcquiredException notAcquired(MemberRequest busy, Optional<QueueHead> head) {
     EngineLock member = busy.member();
-    String addition =
+    String extraDetail =
         members.size() == 1
             ? ""
             : "; it is one of " + members.size() + " locks requested together; none was acquired";
-    return AcquireFailures.failure(member.client(), member.resource(), busy.spec(), head, addition);
+    return AcquireFailures.failure(
+        member.client(), member.resource(), busy.spec(), head, extraDetail);
   }
 
   // ---- questions ---------------------------------------------------------------------------
@@ -243,7 +246,7 @@ public final class MultiLock extends AbstractLock {
   public Duration remaining() {
     return members.stream()
         .map(EngineLock::remaining)
-        .reduce(Duration.ZERO, (one, other) -> one.compareTo(other) > 0 ? one : other);
+        .reduce(Duration.ZERO, (current, other) -> current.compareTo(other) > 0 ? current : other);
   }
 
   @Override
@@ -254,18 +257,18 @@ public final class MultiLock extends AbstractLock {
 
   // ---- attempts ----------------------------------------------------------------------------
 
-  private Wanted wanted(
+  private MemberRequest memberRequest(
       EngineLock member, long waitNanos, Optional<Duration> leaseTime, boolean owned) {
-    Optional<Duration> bound = leaseTime.or(() -> member.options().leaseTime());
-    Waits.checkedMinimum(member.options().atLeast(), bound);
+    Optional<Duration> effectiveLeaseTime = leaseTime.or(() -> member.options().leaseTime());
+    Waits.checkedMinimum(member.options().atLeast(), effectiveLeaseTime);
     // The lease time is sent up front unless the member may have to wait for others.
-    Optional<Duration> atOnce =
-        waitNanos > NO_WAIT && members.size() > 1 ? Optional.empty() : bound;
-    LockOptions options = member.options().withLeaseTime(atOnce);
+    Optional<Duration> initialLeaseTime =
+        waitNanos > NO_WAIT && members.size() > 1 ? Optional.empty() : effectiveLeaseTime;
+    LockOptions options = member.options().withLeaseTime(initialLeaseTime);
     if (options.note().isEmpty()) {
       options = options.withNote(noteFor(member));
     }
-    return new Wanted(member, member.spec(waitNanos, options, owned), bound);
+    return new MemberRequest(member, member.spec(waitNanos, options, owned), effectiveLeaseTime);
   }
 
   /** Shows operators why a member is held while another is awaited. */
@@ -284,28 +287,30 @@ public final class MultiLock extends AbstractLock {
         : "together with " + (members.size() - 1) + " others";
   }
 
-  private static End await(List<Wanted> wanted, boolean interruptible) throws InterruptedException {
-    wanted.forEach(one -> one.member().ownership().warnBefore(one.spec()));
-    End end = take(wanted, interruptible);
-    Wanted busy = end.stoppedAt();
-    if (busy != null && end.failure() == null) {
-      busy.member().ownership().warnAfter(busy.spec());
+  private static Result await(List<MemberRequest> requests, boolean interruptible)
+      throws InterruptedException {
+    requests.forEach(current -> current.member().ownership().warnBeforeWait(current.spec()));
+    Result result = acquireAll(requests, interruptible);
+    MemberRequest busy = result.stoppedAt();
+    if (busy != null && result.failure() == null) {
+      busy.member().ownership().warnAfterTimeout(busy.spec());
     }
-    return end;
+    return result;
   }
 
-  private static End take(List<Wanted> wanted, boolean interruptible) throws InterruptedException {
-    MultiAcquisition taking = new MultiAcquisition(wanted);
-    CompletableFuture<End> ended = taking.start();
+  private static Result acquireAll(List<MemberRequest> requests, boolean interruptible)
+      throws InterruptedException {
+    MultiAcquisition acquisition = new MultiAcquisition(requests);
+    CompletableFuture<Result> completion = acquisition.start();
     boolean interrupted = false;
     try {
       while (true) {
         try {
-          return ended.get();
+          return completion.get();
         } catch (InterruptedException interrupt) {
           if (interruptible) {
-            taking.giveUp();
-            Rollback.awaitLocal(taking.rolledBack());
+            acquisition.requestCancel();
+            Rollback.awaitLocal(acquisition.rolledBack());
             throw interrupt;
           }
           interrupted = true;
@@ -320,9 +325,9 @@ public final class MultiLock extends AbstractLock {
     }
   }
 
-  private static void throwFailure(End end) {
-    HoldfastException failure = end.failure();
-    Wanted stoppedAt = end.stoppedAt();
+  private static void throwFailure(Result result) {
+    HoldfastException failure = result.failure();
+    MemberRequest stoppedAt = result.stoppedAt();
     if (failure != null && stoppedAt != null) {
       throw Failures.forCaller(failure, stoppedAt.member().resource());
     }

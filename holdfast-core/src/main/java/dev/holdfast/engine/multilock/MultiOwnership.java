@@ -33,7 +33,7 @@ final class MultiOwnership {
     }
   }
 
-  private record Held(EngineLock member, ThreadHold hold, boolean lost) {}
+  private record MemberHold(EngineLock member, ThreadHold hold, boolean lost) {}
 
   private final List<EngineLock> members;
   private final Key key;
@@ -47,12 +47,12 @@ final class MultiOwnership {
     this.key = new Key(ids.hashCode(), ids);
   }
 
-  private List<Held> holds() {
-    List<Held> holds = new ArrayList<>();
+  private List<MemberHold> holds() {
+    List<MemberHold> holds = new ArrayList<>();
     for (EngineLock member : members) {
       ThreadHold hold = member.ownership().holdToUnlock();
       if (hold != null && !member.ownership().awaitsRelease()) {
-        holds.add(new Held(member, hold, member.ownership().ended(hold)));
+        holds.add(new MemberHold(member, hold, member.ownership().hasEnded(hold)));
       }
     }
     return holds;
@@ -60,33 +60,33 @@ final class MultiOwnership {
 
   /** Throws once, however many members were lost without the thread knowing. */
   void beforeLock() {
-    List<Held> holds = holds();
-    Held unnoticed = observeLosses(holds);
+    List<MemberHold> holds = holds();
+    MemberHold unnoticed = observeLosses(holds);
     if (unnoticed != null) {
-      throw unnoticed.member().ownership().lost(unnoticed.hold());
+      throw unnoticed.member().ownership().lossFailure(unnoticed.hold());
     }
-    releaseSurvivors(holds);
+    releaseRemainingMembers(holds);
   }
 
   /** Every member was locked once. */
-  void locked() {
-    holds().forEach(held -> held.hold().shares().increment(key));
+  void onLocked() {
+    holds().forEach(held -> held.hold().multiLockCounts().increment(key));
   }
 
   boolean observeHeld() {
     if (members.stream().allMatch(EngineLock::isHeldByCurrentThread)) {
       return true;
     }
-    List<Held> holds = holds();
+    List<MemberHold> holds = holds();
     observeLosses(holds);
-    releaseSurvivors(holds);
+    releaseRemainingMembers(holds);
     return false;
   }
 
   /** Returns the first loss that the thread could not know of; null if there is none. */
-  private static @Nullable Held observeLosses(List<Held> holds) {
-    Held unnoticed = null;
-    for (Held held : holds) {
+  private static @Nullable MemberHold observeLosses(List<MemberHold> holds) {
+    MemberHold unnoticed = null;
+    for (MemberHold held : holds) {
       if (held.lost() && !held.member().ownership().observeLoss(held.hold()) && unnoticed == null) {
         unnoticed = held;
       }
@@ -94,34 +94,34 @@ final class MultiOwnership {
     return unnoticed;
   }
 
-  private void releaseSurvivors(List<Held> holds) {
-    boolean dissolved = false;
-    for (Held held : holds) {
-      dissolved |= held.lost() && held.hold().shares().dissolve(key);
+  private void releaseRemainingMembers(List<MemberHold> holds) {
+    boolean firstReport = false;
+    for (MemberHold held : holds) {
+      firstReport |= held.lost() && held.hold().multiLockCounts().reportLoss(key);
     }
-    if (!dissolved) {
+    if (!firstReport) {
       return;
     }
-    for (Held held : holds) {
-      while (!held.lost() && lockedHere(held) && held.member().getHoldCount() > 0) {
-        held.hold().shares().decrement(key);
+    for (MemberHold held : holds) {
+      while (!held.lost() && isLockedByThis(held) && held.member().getHoldCount() > 0) {
+        held.hold().multiLockCounts().decrement(key);
         held.member().ownership().undoReentry();
       }
     }
   }
 
-  private boolean lockedHere(Held held) {
-    return held.hold().shares().count(key) > 0;
+  private boolean isLockedByThis(MemberHold held) {
+    return held.hold().multiLockCounts().count(key) > 0;
   }
 
   void unlock() {
-    List<Held> own = holds().stream().filter(this::lockedHere).toList();
+    List<MemberHold> ownHolds = holds().stream().filter(this::isLockedByThis).toList();
     // After a loss the survivors may be released already, or held only by an enclosing block.
     boolean lost =
-        own.stream().anyMatch(Held::lost)
+        ownHolds.stream().anyMatch(MemberHold::lost)
             && members.stream().noneMatch(member -> member.ownership().awaitsRelease());
-    List<EngineLock> held = lost ? own.stream().map(Held::member).toList() : toUnlock();
-    own.forEach(one -> one.hold().shares().decrement(key));
+    List<EngineLock> held = lost ? ownHolds.stream().map(MemberHold::member).toList() : toUnlock();
+    ownHolds.forEach(memberHold -> memberHold.hold().multiLockCounts().decrement(key));
     List<Runnable> outcomes = new ArrayList<>();
     for (int i = held.size() - 1; i >= 0; i--) {
       outcomes.add(held.get(i).ownership().beginUnlock());
@@ -130,16 +130,16 @@ final class MultiOwnership {
   }
 
   private List<EngineLock> toUnlock() {
-    List<EngineLock> without =
+    List<EngineLock> notHeld =
         members.stream().filter(member -> member.getHoldCount() == 0).toList();
-    if (without.isEmpty()) {
+    if (notHeld.isEmpty()) {
       return members;
     }
     // After a release of unknown outcome only that is left, and this call joins it.
     List<EngineLock> releasing =
-        without.stream().filter(member -> member.ownership().awaitsRelease()).toList();
-    if (without.size() < members.size() || releasing.isEmpty()) {
-      throw without.get(0).ownership().notHeld();
+        notHeld.stream().filter(member -> member.ownership().awaitsRelease()).toList();
+    if (notHeld.size() < members.size() || releasing.isEmpty()) {
+      throw notHeld.get(0).ownership().notHeld();
     }
     return releasing;
   }

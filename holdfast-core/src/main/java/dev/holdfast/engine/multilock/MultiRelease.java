@@ -29,18 +29,24 @@ final class MultiRelease {
 
   /** Like {@link #report}, without blocking. */
   static CompletableFuture<Void> all(List<CompletableFuture<Void>> releases) {
-    List<CompletableFuture<Optional<RuntimeException>>> ends =
-        releases.stream().map(release -> release.handle((value, failure) -> of(failure))).toList();
-    return CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new))
-        .thenRun(() -> throwWorst(ends.stream().flatMap(end -> end.join().stream()).toList()));
+    List<CompletableFuture<Optional<RuntimeException>>> failures =
+        releases.stream()
+            .map(release -> release.handle((value, failure) -> asRuntimeException(failure)))
+            .toList();
+    return CompletableFuture.allOf(failures.toArray(CompletableFuture<?>[]::new))
+        .thenRun(
+            () ->
+                throwWorst(failures.stream().flatMap(failure -> failure.join().stream()).toList()));
   }
 
-  private static Optional<RuntimeException> of(@Nullable Throwable failure) {
+  private static Optional<RuntimeException> asRuntimeException(@Nullable Throwable failure) {
     return Optional.ofNullable(failure)
         .map(Futures::cause)
         .map(
             cause ->
-                cause instanceof RuntimeException known ? known : new CompletionException(cause));
+                cause instanceof RuntimeException runtimeFailure
+                    ? runtimeFailure
+                    : new CompletionException(cause));
   }
 
   private static void throwWorst(List<RuntimeException> failures) {

@@ -38,13 +38,13 @@ public record AcquireSpec(
   }
 
   /** A copy that waits no longer than {@code limitNanos} from now. */
-  public AcquireSpec limit(long limitNanos, long nowNanos) {
+  public AcquireSpec withWaitLimit(long limitNanos, long nowNanos) {
     long untilNanos = nowNanos + Math.min(limitNanos, deadlineNanos - nowNanos);
     return new AcquireSpec(units, limitNanos, untilNanos, options, owner, caller, thread, null);
   }
 
   /** A copy that is sent in a batch and does not wait. */
-  public AcquireSpec batch(BatchRequest.Part slot) {
+  public AcquireSpec inBatch(BatchRequest.Part slot) {
     return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, thread, slot);
   }
 

@@ -42,7 +42,7 @@ public final class BatchRequest {
     CompletionStage<RequestAnswer> submit(ClientSession session, Request request) {
       return decide(session, request)
           ? response
-          : queue(session, () -> session.store().request(request));
+          : enqueue(session, () -> session.store().request(request));
     }
 
     /** Stops the batch from waiting for this request, unless it has been submitted. */
@@ -103,12 +103,12 @@ public final class BatchRequest {
       deliver(List.of(), null);
       return;
     }
-    queue(session, () -> session.store().requestTogether(requests, allOrNone))
+    enqueue(session, () -> session.store().requestTogether(requests, allOrNone))
         .whenComplete(this::deliver);
   }
 
   /** The parts have waited their turn among the acquisitions, so their call goes ahead of those. */
-  private static <T> CompletionStage<T> queue(
+  private static <T> CompletionStage<T> enqueue(
       ClientSession session, Supplier<CompletionStage<T>> call) {
     return session.calls().submit(Priority.BACKGROUND, call);
   }

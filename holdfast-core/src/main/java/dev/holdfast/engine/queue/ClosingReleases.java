@@ -19,20 +19,20 @@ import java.util.concurrent.CompletableFuture;
 public final class ClosingReleases {
 
   /** Up to this many locks are released one by one, which leaves nothing to sweep. */
-  private static final int ONE_BY_ONE_MAX = 1000;
+  private static final int INDIVIDUAL_RELEASES_MAX = 1000;
 
-  private final boolean many;
+  private final boolean bulk;
   private final List<CompletableFuture<?>> calls = new ArrayList<>();
-  private final List<LocalQueue> withMinimums = new ArrayList<>();
+  private final List<LocalQueue> queuesWithMinimumHolds = new ArrayList<>();
   private final Map<ClientSession, List<StoreRequest>> deferred = new HashMap<>();
-  private final Map<ClientSession, CompletableFuture<Boolean>> closed = new HashMap<>();
+  private final Map<ClientSession, CompletableFuture<Boolean>> sessionCloses = new HashMap<>();
 
   /** Fails all waiters and ends or claims all leases, in one pass over the queues. */
   public ClosingReleases(Collection<LocalQueue> queues, long nowNanos) {
-    many = queues.size() > ONE_BY_ONE_MAX;
+    bulk = queues.size() > INDIVIDUAL_RELEASES_MAX;
     for (LocalQueue queue : queues) {
       // A transition touches a dozen objects, which would take a second for a million locks.
-      StoreRequest claimed = many ? queue.claim(nowNanos) : null;
+      StoreRequest claimed = bulk ? queue.claim(nowNanos) : null;
       if (claimed == null) {
         queue.close(this);
       } else {
@@ -49,25 +49,25 @@ public final class ClosingReleases {
     calls.add(call);
   }
 
-  void addMinimumsOf(LocalQueue queue) {
-    withMinimums.add(queue);
+  void addMinimumHoldsOf(LocalQueue queue) {
+    queuesWithMinimumHolds.add(queue);
   }
 
   /** Called under the mutex of the lease's queue. */
   void release(EngineLease lease, Effects effects) {
     StoreRequest request = lease.request();
-    if (many && lease.remainingNanos(lease.queue().client().nanos()) > 0 && request.deferrable()) {
+    if (bulk && lease.remainingNanos(lease.queue().client().nanos()) > 0 && request.deferrable()) {
       lease.releaseWithSession();
       defer(request);
     } else {
-      add(request.core().release(lease, effects));
+      add(request.modeState().release(lease, effects));
     }
   }
 
   /** The releases that must complete while the sessions are open. */
-  public List<CompletableFuture<?>> settleMinimums() {
+  public List<CompletableFuture<?>> flushMinimumHolds() {
     List<CompletableFuture<?>> minimums = new ArrayList<>();
-    withMinimums.forEach(queue -> minimums.addAll(queue.settleMinimums()));
+    queuesWithMinimumHolds.forEach(queue -> minimums.addAll(queue.flushMinimumHolds()));
     return minimums;
   }
 
@@ -75,14 +75,14 @@ public final class ClosingReleases {
   public List<CompletableFuture<?>> closeSessions() {
     deferred.forEach(
         (session, requests) ->
-            closed.put(
+            sessionCloses.put(
                 session,
                 session.closeHolding(
                     () ->
                         requests.stream()
                             .map(held -> new Known(held.id(), held.resource(), true))
                             .iterator())));
-    return List.copyOf(closed.values());
+    return List.copyOf(sessionCloses.values());
   }
 
   /**
@@ -91,12 +91,12 @@ public final class ClosingReleases {
    * @return the other releases
    */
   public List<CompletableFuture<?>> finish() {
-    closed.forEach(
+    sessionCloses.forEach(
         (session, confirmed) -> {
           ReleaseOutcome outcome =
               confirmed.getNow(false) ? ReleaseOutcome.RELEASED : ReleaseOutcome.UNKNOWN;
           for (StoreRequest request : deferred.getOrDefault(session, List.of())) {
-            request.step(effects -> request.sessionClosed(outcome, effects));
+            request.transition(effects -> request.onSessionClosed(outcome, effects));
           }
           add(confirmed.thenRun(session::endRequests));
         });

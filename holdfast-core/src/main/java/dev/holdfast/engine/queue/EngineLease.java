@@ -4,7 +4,7 @@ import dev.holdfast.ClientStatus;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockKind;
 import dev.holdfast.LossReason;
-import dev.holdfast.engine.flight.Flight;
+import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.EngineContext;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EngineLease {
 
-  private static final int CLOCK_MARGIN_PART = 100;
+  private static final int CLOCK_MARGIN_DIVISOR = 100;
 
   private enum State {
     HELD,
@@ -54,7 +54,7 @@ public final class EngineLease {
   private volatile @Nullable LossReason lossReason;
 
   // Guarded by the queue.
-  private boolean keepsRequest;
+  private boolean handoffDisabled;
   private boolean leftRequest;
   // Written by the acquisition; read by a shutdown.
   private volatile boolean partial;
@@ -72,31 +72,31 @@ public final class EngineLease {
     this.handoffs = (short) handoffs;
     this.units = request.units();
     this.acquiredNanos = acquiredNanos;
-    request.countLeases(1);
+    request.adjustLeaseCount(1);
   }
 
   /**
    * Begins a lease of a granted request. Its bound, if it has one, counts from when the store was
    * told of it at the earliest; a request that was queued is told now.
    */
-  static EngineLease begin(
+  static EngineLease create(
       StoreRequest request, AcquireSpec spec, int handoffs, long nowNanos, Effects effects) {
     EngineLease lease = new EngineLease(request, spec, handoffs, nowNanos);
     Duration leaseTime = spec.options().leaseTime().orElse(null);
-    if (leaseTime != null && request.boundedFromFirstSending()) {
+    if (leaseTime != null && request.leaseTimeStartsAtFirstSend()) {
       lease.expireAfter(request.firstSentNanos(), leaseTime);
     } else if (leaseTime != null) {
-      request.settle(leaseTime, effects);
+      request.startLeaseTime(leaseTime, effects);
       lease.expireAfter(nowNanos, leaseTime);
     }
     return lease;
   }
 
   /** Whether a lease of a request that is granted now would be over before anybody had it. */
-  static boolean overOnArrival(StoreRequest request, long nowNanos) {
+  static boolean isExpiredOnArrival(StoreRequest request, long nowNanos) {
     Optional<Duration> leaseTime = request.leaseTime();
     return request.remainingNanos(nowNanos) <= 0
-        || (request.boundedFromFirstSending()
+        || (request.leaseTimeStartsAtFirstSend()
             && leaseTime.isPresent()
             && deadlineNanos(request.firstSentNanos(), leaseTime.get()) - nowNanos <= 0);
   }
@@ -104,7 +104,7 @@ public final class EngineLease {
   /** The store counts the full time by its own clock, which may run up to 1 % faster than ours. */
   private static long deadlineNanos(long fromNanos, Duration leaseTime) {
     long leaseNanos = leaseTime.toNanos();
-    return fromNanos + leaseNanos - leaseNanos / CLOCK_MARGIN_PART;
+    return fromNanos + leaseNanos - leaseNanos / CLOCK_MARGIN_DIVISOR;
   }
 
   /** The queue of its lock. */
@@ -159,7 +159,7 @@ public final class EngineLease {
 
   /** Whether it is known to be valid now. */
   public boolean held(long nowNanos) {
-    return remainingNanos(nowNanos) > 0 && !request.session().doubtful();
+    return remainingNanos(nowNanos) > 0 && !request.session().mayHaveBeenSuspended();
   }
 
   /** Nanoseconds of validity left; zero when it is over. */
@@ -190,17 +190,17 @@ public final class EngineLease {
 
   /** Why the last call to release it had no answer; null if every one had, or none was made. */
   public @Nullable HoldfastException releaseFailure() {
-    return queue().read(request::releasing).failure();
+    return queue().read(request::pendingRelease).failure();
   }
 
   /** Runs an action when the lease is lost; at once if it is. */
   public void onLost(Runnable listener, Callbacks callbacks) {
     queue()
-        .step(
+        .transition(
             effects -> {
               if (state == State.LOST) {
                 effects.add(() -> callbacks.runEvent(listener));
-              } else if (open()) {
+              } else if (isOpen()) {
                 if (listeners.isEmpty()) {
                   listeners = new ArrayList<>(1);
                 }
@@ -218,56 +218,60 @@ public final class EngineLease {
   }
 
   /** Whether it has a lease time, and is not renewed with its session. */
-  public boolean bounded() {
-    LeaseTimers own = timers;
-    return own != null && own.bounded();
+  public boolean hasLeaseTime() {
+    LeaseTimers current = timers;
+    return current != null && current.hasDeadline();
   }
 
   /**
    * Whether it is ever handed on: kept by the session, not asked for in strict order, and its
    * request is not known outside. Called under the queue's mutex.
    */
-  boolean mayBeHandedOn() {
-    return !bounded() && !spec.options().fair() && !keepsRequest;
+  boolean allowsHandoff() {
+    return !hasLeaseTime() && !spec.options().fair() && !handoffDisabled;
   }
 
   /** Its request becomes known outside. Called under the queue's mutex. */
-  void keepRequest() {
-    keepsRequest = true;
+  void disableHandoff() {
+    handoffDisabled = true;
   }
 
   /** Nanoseconds until its lease time ends; unlimited if it has none. */
   private long untilDeadlineNanos(long nowNanos) {
-    LeaseTimers own = timers;
-    return own != null && own.bounded() ? own.deadlineNanos() - nowNanos : Long.MAX_VALUE;
+    LeaseTimers current = timers;
+    return current != null && current.hasDeadline()
+        ? current.deadlineNanos() - nowNanos
+        : Long.MAX_VALUE;
   }
 
   /** Whether it has neither been released nor lost, whatever the clock says. */
-  boolean open() {
+  boolean isOpen() {
     return state == State.HELD;
   }
 
   /** Bounds a lease that had no bound so far. Called under the queue's mutex. */
-  void bound(Duration leaseTime, Effects effects) {
-    request.settle(leaseTime, effects);
+  void startLeaseTime(Duration leaseTime, Effects effects) {
+    request.startLeaseTime(leaseTime, effects);
     expireAfter(queue().context().time().nanos(), leaseTime);
   }
 
   private void expireAfter(long fromNanos, Duration leaseTime) {
-    timers().bound(deadlineNanos(fromNanos, leaseTime));
+    timers().setDeadline(deadlineNanos(fromNanos, leaseTime));
     scheduleExpiry();
   }
 
   private void scheduleExpiry() {
     EngineContext context = queue().context();
     long delayNanos = Math.max(0, untilDeadlineNanos(context.time().nanos()));
-    timers().setExpiry(context.scheduler().schedule(() -> queue().step(this::onTimer), delayNanos));
+    timers()
+        .setExpiry(
+            context.scheduler().schedule(() -> queue().transition(this::onTimer), delayNanos));
   }
 
   private void onTimer(Effects effects) {
     if (untilDeadlineNanos(queue().context().time().nanos()) <= 0) {
-      request.core().deadline(this, effects);
-    } else if (open()) {
+      request.modeState().onLeaseDeadline(this, effects);
+    } else if (isOpen()) {
       scheduleExpiry();
     }
   }
@@ -275,9 +279,9 @@ public final class EngineLease {
   /** Cancels the handle's scheduled close when the lease ends, or now if it has. */
   public void cancelAtEnd(Timer scheduledClose) {
     queue()
-        .step(
+        .transition(
             effects -> {
-              if (open()) {
+              if (isOpen()) {
                 timers().setScheduledClose(scheduledClose);
               } else {
                 scheduledClose.cancel();
@@ -286,20 +290,20 @@ public final class EngineLease {
   }
 
   private LeaseTimers timers() {
-    LeaseTimers own = timers;
-    if (own == null) {
-      own = new LeaseTimers();
-      timers = own;
+    LeaseTimers current = timers;
+    if (current == null) {
+      current = new LeaseTimers();
+      timers = current;
     }
-    return own;
+    return current;
   }
 
-  private void end(State ended) {
-    state = ended;
+  private void end(State finalState) {
+    state = finalState;
     listeners = List.of();
-    LeaseTimers own = timers;
-    if (own != null) {
-      own.cancel();
+    LeaseTimers current = timers;
+    if (current != null) {
+      current.cancel();
     }
   }
 
@@ -313,33 +317,33 @@ public final class EngineLease {
   void releaseWithSession() {
     request.deferRelease();
     release();
-    request.core().drop(this);
+    request.modeState().remove(this);
   }
 
   /** Stops using the grant; true if no other lease does. Idempotent; needs the queue's mutex. */
   boolean leaveRequest() {
     if (!leftRequest) {
       leftRequest = true;
-      request.countLeases(-1);
+      request.adjustLeaseCount(-1);
     }
-    return request.leases() == 0;
+    return request.leaseCount() == 0;
   }
 
   /** Keeps fewer units. Called under the queue's mutex. */
-  CompletableFuture<ReleaseOutcome> shrink(int left, Effects effects) {
-    units = left;
-    return request.shrink(left, effects);
+  CompletableFuture<ReleaseOutcome> shrink(int remainingUnits, Effects effects) {
+    units = remainingUnits;
+    return request.shrink(remainingUnits, effects);
   }
 
   /** Called under the queue's mutex. */
   void lose(LossReason reason, Effects effects) {
     lossReason = reason;
-    List<Runnable> waiting = listeners;
+    List<Runnable> registered = listeners;
     end(State.LOST);
     Callbacks callbacks = queue().context().callbacks();
     effects.add(
         () -> {
-          runListeners(waiting, callbacks);
+          runListeners(registered, callbacks);
           notifyLost(callbacks, reason);
         });
   }
@@ -348,7 +352,7 @@ public final class EngineLease {
    * Somebody had no patience with the actions on the loss, and the lock has passed on. Called under
    * the queue's mutex.
    */
-  void forced() {
+  void markForced() {
     lossReason = LossReason.REVOKED_BY_FORCE;
   }
 
@@ -357,8 +361,8 @@ public final class EngineLease {
     LockKind kind = queue().resource().kind().shown();
     String name = queue().resource().name();
     Duration held = Duration.ofNanos(queue().context().time().nanos() - acquiredNanos);
-    Flight.lost(kind, name, token(), held, reason);
-    callbacks.tell(listener -> listener.onLost(kind, name, token(), held, reason));
+    FlightEvents.recordLoss(kind, name, token(), held, reason);
+    callbacks.notifyListeners(listener -> listener.onLost(kind, name, token(), held, reason));
   }
 
   /** Completes when the actions have run that were told of the loss; null if there was none. */
@@ -366,26 +370,26 @@ public final class EngineLease {
     return lossCallbacks;
   }
 
-  private void runListeners(List<Runnable> waiting, Callbacks callbacks) {
-    if (!waiting.isEmpty()) {
+  private void runListeners(List<Runnable> registered, Callbacks callbacks) {
+    if (!registered.isEmpty()) {
       lossCallbacks =
           CompletableFuture.allOf(
-              waiting.stream()
-                  .map(listener -> told(listener, callbacks))
+              registered.stream()
+                  .map(listener -> runLossCallback(listener, callbacks))
                   .toArray(CompletableFuture<?>[]::new));
     }
   }
 
-  private static CompletableFuture<Void> told(Runnable listener, Callbacks callbacks) {
-    CompletableFuture<Void> told = new CompletableFuture<>();
+  private static CompletableFuture<Void> runLossCallback(Runnable listener, Callbacks callbacks) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
     callbacks.runEvent(
         () -> {
           try {
             listener.run();
           } finally {
-            told.complete(null);
+            done.complete(null);
           }
         });
-    return told;
+    return done;
   }
 }

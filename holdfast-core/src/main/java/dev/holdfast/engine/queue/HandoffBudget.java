@@ -25,13 +25,13 @@ final class HandoffBudget {
   private short contendedHandoffs;
 
   /** The store has granted; what it says of others replaces what was assumed while waiting. */
-  void begin(Grant given, long nowNanos) {
-    sequence = given.sequence();
+  void begin(Grant grant, long nowNanos) {
+    sequence = grant.sequence();
     sinceNanos = nowNanos;
     othersWait = false;
     // A notification can overtake the grant, and is not repeated before the waiter polls.
-    if (given.othersWait() || waiterReported) {
-      othersWait(nowNanos);
+    if (grant.othersWait() || waiterReported) {
+      onOthersWait(nowNanos);
     }
   }
 
@@ -49,13 +49,13 @@ final class HandoffBudget {
     return waiterReported;
   }
 
-  void othersWait(long nowNanos) {
+  void onOthersWait(long nowNanos) {
     waiterReported = true;
-    othersMayWait(nowNanos);
+    onOthersMayWait(nowNanos);
   }
 
   /** Others wait, or nobody knows any more whether they do. */
-  void othersMayWait(long nowNanos) {
+  void onOthersMayWait(long nowNanos) {
     if (!othersWait) {
       othersWait = true;
       sinceNanos = nowNanos;
@@ -73,7 +73,7 @@ final class HandoffBudget {
         : elapsedNanos < ttlNanos / 3;
   }
 
-  void count() {
+  void recordHandoff() {
     if (othersWait) {
       contendedHandoffs++;
     }

@@ -26,7 +26,7 @@ public final class LeakDetector {
     timer.schedule(this::scan, periodNanos);
   }
 
-  public void end() {
+  public void stop() {
     timer.close();
   }
 

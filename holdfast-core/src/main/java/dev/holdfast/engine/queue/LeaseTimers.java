@@ -12,22 +12,22 @@ final class LeaseTimers {
 
   // Written once, the deadline first.
   private long deadlineNanos;
-  private volatile boolean bounded;
+  private volatile boolean hasDeadline;
 
   private Timer expiry = NONE;
   private Timer scheduledClose = NONE;
 
-  boolean bounded() {
-    return bounded;
+  boolean hasDeadline() {
+    return hasDeadline;
   }
 
   long deadlineNanos() {
     return deadlineNanos;
   }
 
-  void bound(long atNanos) {
+  void setDeadline(long atNanos) {
     deadlineNanos = atNanos;
-    bounded = true;
+    hasDeadline = true;
   }
 
   void setExpiry(Timer timer) {

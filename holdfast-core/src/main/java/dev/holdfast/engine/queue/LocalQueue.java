@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * lease passes to the next of them without the store while {@link HandoffBudget} allows it;
  * otherwise it goes back to the store and the next pending request joins the tail of the store's
  * queue. Callers who ask for strict order or don't wait have requests of their own. Readers and
- * permit holders go through {@link SharedCore}.
+ * permit holders go through {@link SharedState}.
  *
- * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in {@link QueueCore}, held for
+ * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in {@link ModeState}, held for
  * a few instructions and never while calling out: a transition collects {@link Effects}, which run
  * after it is left. Callers, threads of the store and the timer all take it. Inside it only the
  * mutexes of the session's helpers are taken, which never take this one. Other queues share it.
@@ -48,19 +48,19 @@ public final class LocalQueue {
   private final ReentrantLock mutex;
   // Guarded by mutex. A held lock often has no state but its lease, and then drops its cores to
   // save memory. References to them must therefore not outlive the mutex.
-  private @Nullable Cores cores;
+  private @Nullable LockState lockState;
   private @Nullable EngineLease soleLease;
   // Guarded by mutex: requests that the store may know of.
   private int openRequests;
   // Guarded by mutex: those of open requests.
-  private Set<MinimumHold> minimums = Set.of();
+  private Set<MinimumHold> minimumHolds = Set.of();
   // Guarded by mutex.
   private boolean retired;
 
   // Written atomically: a transition sets it, and the next one or claim() takes it.
   private volatile @Nullable StoreRequest claimable;
   // Guarded by mutex: whether the last transition set claimable.
-  private boolean offered;
+  private boolean claimOffered;
 
   // A hint that needs no lock: the previous holder is still waking the current one.
   volatile boolean handingOff;
@@ -85,41 +85,42 @@ public final class LocalQueue {
     return resource;
   }
 
-  void addMinimum(MinimumHold minimum) {
-    if (minimums.isEmpty()) {
-      minimums = new LinkedHashSet<>(2);
+  void addMinimumHold(MinimumHold minimum) {
+    if (minimumHolds.isEmpty()) {
+      minimumHolds = new LinkedHashSet<>(2);
     }
-    minimums.add(minimum);
+    minimumHolds.add(minimum);
   }
 
-  void removeMinimum(MinimumHold minimum) {
-    minimums.remove(minimum);
+  void removeMinimumHold(MinimumHold minimum) {
+    minimumHolds.remove(minimum);
   }
 
   /** Called under the mutex. */
-  Cores cores() {
-    if (cores == null) {
-      cores = new Cores(this, soleLease);
+  LockState lockState() {
+    if (lockState == null) {
+      lockState = new LockState(this, soleLease);
       soleLease = null;
     }
-    return cores;
+    return lockState;
   }
 
   private void compactAndUnlock() {
-    EngineLease lease = cores == null || mutex.getHoldCount() > 1 ? null : cores.soleLease();
+    EngineLease lease =
+        lockState == null || mutex.getHoldCount() > 1 ? null : lockState.soleLease();
     if (lease != null) {
       soleLease = lease;
-      cores = null;
+      lockState = null;
     }
     mutex.unlock();
   }
 
   OutageTracker outage() {
-    return cores().outage();
+    return lockState().outage();
   }
 
   /** A request begins. Called under the mutex. */
-  void requestBegins() {
+  void onRequestStarted() {
     if (openRequests == 0) {
       // Nothing was asked of the store, so what it did not say before means nothing.
       outage().reset();
@@ -128,33 +129,33 @@ public final class LocalQueue {
   }
 
   /** The store has nothing of a request any more. Called under the mutex. */
-  void requestEnds() {
+  void onRequestFinished() {
     openRequests--;
   }
 
   /** Makes a transition under the mutex, and then what it wants done. */
-  void step(Consumer<Effects> transition) {
+  void transition(Consumer<Effects> transition) {
     Boolean unused =
-        call(
+        transitionAndGet(
             effects -> {
               transition.accept(effects);
               return true;
             });
   }
 
-  /** As {@link #step}, with a result. */
-  <T extends @Nullable Object> T call(Function<Effects, T> transition) {
+  /** As {@link #transition}, with a result. */
+  <T extends @Nullable Object> T transitionAndGet(Function<Effects, T> transition) {
     Effects effects = new Effects();
     T result;
     mutex.lock();
     try {
-      if (offered && CLAIMABLE.getAndSet(this, null) == null) {
-        Objects.requireNonNull(cores().exclusive().current()).releaseWithSession();
+      if (claimOffered && CLAIMABLE.getAndSet(this, null) == null) {
+        Objects.requireNonNull(lockState().exclusive().current()).releaseWithSession();
       }
-      offered = false;
+      claimOffered = false;
       result = transition.apply(effects);
       offerClaim();
-      if (!retired && openRequests == 0 && cores().idle()) {
+      if (!retired && openRequests == 0 && lockState().idle()) {
         retired = true;
         effects.add(() -> client.retire(this));
       }
@@ -166,13 +167,13 @@ public final class LocalQueue {
   }
 
   private void offerClaim() {
-    EngineLease lease = cores().exclusive().current();
+    EngineLease lease = lockState().exclusive().current();
     if (lease != null
-        && !lease.bounded()
+        && !lease.hasLeaseTime()
         && lease.request().deferrable()
         && openRequests == 1
-        && cores().waiting() == 0) {
-      offered = true;
+        && lockState().waiterCount() == 0) {
+      claimOffered = true;
       CLAIMABLE.lazySet(this, lease.request());
     }
   }
@@ -187,10 +188,10 @@ public final class LocalQueue {
     return valid && CLAIMABLE.compareAndSet(this, request, null) ? request : null;
   }
 
-  <T extends @Nullable Object> T read(Supplier<T> reading) {
+  <T extends @Nullable Object> T read(Supplier<T> reader) {
     mutex.lock();
     try {
-      return reading.get();
+      return reader.get();
     } finally {
       compactAndUnlock();
     }
@@ -199,14 +200,14 @@ public final class LocalQueue {
   // ---- callers -----------------------------------------------------------------------------
 
   /** Lets a caller in; false if this queue is retired and another object must be asked. */
-  public boolean enter(Waiter waiter) {
-    return call(
+  public boolean addWaiter(Waiter waiter) {
+    return transitionAndGet(
         effects -> {
           boolean open = !retired;
           if (open && waiter.joinBacklog(client.backlog())) {
-            cores().of(waiter.spec()).admit(waiter, effects);
+            lockState().stateFor(waiter.spec()).admit(waiter, effects);
           } else if (open) {
-            waiter.fail(client.backlog().full(resource.name()), effects);
+            waiter.fail(client.backlog().fullFailure(resource.name()), effects);
           }
           return open;
         });
@@ -218,18 +219,19 @@ public final class LocalQueue {
    * @return whether the waiter has ended; otherwise only the answer to its first call is awaited,
    *     which ends it
    */
-  public boolean waitOver(Waiter waiter) {
-    return call(effects -> cores().of(waiter.spec()).waitOver(waiter, effects));
+  public boolean timeOut(Waiter waiter) {
+    return transitionAndGet(
+        effects -> lockState().stateFor(waiter.spec()).timeOut(waiter, effects));
   }
 
   /** The store did not answer within any bound; the caller must go on nevertheless. */
   public void fail(Waiter waiter) {
-    step(effects -> cores().of(waiter.spec()).fail(waiter, effects));
+    transition(effects -> lockState().stateFor(waiter.spec()).fail(waiter, effects));
   }
 
   /** Fails a late waiter whose request is still waiting to be sent. */
   public void failIfBacklogged(Waiter waiter) {
-    step(effects -> cores().of(waiter.spec()).failIfBacklogged(waiter, effects));
+    transition(effects -> lockState().stateFor(waiter.spec()).failIfBacklogged(waiter, effects));
   }
 
   /**
@@ -238,37 +240,39 @@ public final class LocalQueue {
    * @return whether it was still waiting; otherwise it has its lease, or has ended otherwise
    */
   public boolean withdraw(Waiter waiter) {
-    return call(effects -> cores().of(waiter.spec()).withdraw(waiter, effects));
+    return transitionAndGet(
+        effects -> lockState().stateFor(waiter.spec()).withdraw(waiter, effects));
   }
 
   // ---- holds and leases --------------------------------------------------------------------
 
   /** The hold of a thread, held or lost; null if there is none or it is only being released. */
   public @Nullable ThreadHold hold(Thread thread, LockMode mode) {
-    return read(() -> cores == null ? null : cores.hold(thread, mode));
+    return read(() -> lockState == null ? null : lockState.hold(thread, mode));
   }
 
   /** As {@link #hold}, or else the hold of the thread in the other mode. */
   public @Nullable ThreadHold anyHold(Thread thread, LockMode mode) {
-    return read(() -> cores == null ? null : cores.anyHold(thread, mode));
+    return read(() -> lockState == null ? null : lockState.anyHold(thread, mode));
   }
 
   /** As {@link #hold}, or else the superseded hold that the thread has not unlocked. */
   public @Nullable ThreadHold holdToUnlock(Thread thread, LockMode mode) {
-    return read(() -> Optional.ofNullable(cores().holds(mode)).map(holds -> holds.toUnlock(thread)))
+    return read(() ->
+            Optional.ofNullable(lockState().holds(mode)).map(holds -> holds.toUnlock(thread)))
         .orElse(null);
   }
 
   /** Sets the holds of a lease that has ended aside, so that their thread can lock again. */
   public void supersede(EngineLease lease) {
     expire(lease);
-    step(effects -> cores().supersede(lease, effects));
+    transition(effects -> lockState().supersede(lease, effects));
     context().callbacks().interrupts().flush();
   }
 
   /** How often the thread has locked. */
   public int holdCount(Thread thread, LockMode mode) {
-    return read(() -> Optional.ofNullable(cores().hold(thread, mode)).map(ThreadHold::count))
+    return read(() -> Optional.ofNullable(lockState().hold(thread, mode)).map(ThreadHold::count))
         .orElse(0);
   }
 
@@ -279,15 +283,15 @@ public final class LocalQueue {
    * @throws Error if it has done so too often
    */
   public boolean reenter(ThreadHold hold, LockMode mode) {
-    return call(
+    return transitionAndGet(
         effects -> {
-          if (!hold.lease().open()) {
+          if (!hold.lease().isOpen()) {
             return false;
           }
           if (hold.mode() == mode) {
-            hold.countUp(resource.name());
+            hold.increment(resource.name());
           } else {
-            cores().shared().readInside(hold, effects);
+            lockState().shared().addReadHoldForWriter(hold, effects);
           }
           return true;
         });
@@ -297,20 +301,20 @@ public final class LocalQueue {
    * Whether the lock is held through this client, or wanted alone by those it may be handed on to.
    */
   public boolean busy() {
-    return read(() -> cores().exclusive().busy() || cores().sharedNow());
+    return read(() -> lockState().exclusive().busy() || lockState().isSharedHeld());
   }
 
   /** Shows what is held and waited for here. */
-  public void show(
+  public void collectStatus(
       long nowNanos, List<ClientStatus.Held> held, List<ClientStatus.Waiting> waiting) {
-    step(
+    transition(
         effects -> {
-          for (EngineLease lease : cores().leases()) {
+          for (EngineLease lease : lockState().leases()) {
             if (lease.remainingNanos(nowNanos) > 0) {
               held.add(lease.status(nowNanos));
             }
           }
-          int waiters = cores().waiting();
+          int waiters = lockState().waiterCount();
           if (waiters > 0) {
             waiting.add(
                 new ClientStatus.Waiting(resource.kind().shown(), resource.name(), waiters));
@@ -320,45 +324,45 @@ public final class LocalQueue {
 
   /** The exclusive lease that is held through this client now, if any. */
   public @Nullable EngineLease current() {
-    return read(() -> cores().exclusive().current());
+    return read(() -> lockState().exclusive().current());
   }
 
   /** The lease that its thread has acquired as a handle and now waits for to end; null if none. */
-  public @Nullable EngineLease handleInTheWay(AcquireSpec spec) {
-    return read(() -> cores().handleInTheWay(spec));
+  public @Nullable EngineLease blockingHandle(AcquireSpec spec) {
+    return read(() -> lockState().blockingHandle(spec));
   }
 
   /** Forgets a hold that is over and that nobody unlocks. */
   public void forget(ThreadHold hold) {
-    step(
+    transition(
         effects -> {
-          ThreadHolds holds = cores().holds(hold.mode());
+          ThreadHolds holds = lockState().holds(hold.mode());
           // A writer that reads on is over, although its lease goes on.
-          boolean over = !hold.lease().open() || hold.unknownRelease() != null;
-          if (holds != null && over && holds.remove(hold)) {
-            effects.add(() -> client.unkept(hold));
+          boolean ended = !hold.lease().isOpen() || hold.unconfirmedRelease() != null;
+          if (holds != null && ended && holds.remove(hold)) {
+            effects.add(() -> client.untrackLostHold(hold));
           }
         });
   }
 
   /** Whether a hold is held, lost, or waits for the outcome of its release. */
-  public boolean keeps(ThreadHold hold) {
+  public boolean containsHold(ThreadHold hold) {
     return read(
         () -> {
-          ThreadHolds holds = cores().holds(hold.mode());
-          return holds != null && holds.keeps(hold);
+          ThreadHolds holds = lockState().holds(hold.mode());
+          return holds != null && holds.contains(hold);
         });
   }
 
   /** The threads that have ended without unlocking; each is returned once. */
   public List<ThreadHold> leaked() {
-    return read(() -> cores == null ? List.of() : cores.leaked());
+    return read(() -> lockState == null ? List.of() : lockState.leaked());
   }
 
   /** A thread gives up one hold; the last one gives the lease back. */
-  public Unlock unlock(Thread thread, LockMode mode) {
+  public UnlockResult unlock(Thread thread, LockMode mode) {
     yieldToPreviousHolder();
-    Unlock unlock = call(effects -> cores().unlock(thread, mode, effects));
+    UnlockResult unlock = transitionAndGet(effects -> lockState().unlock(thread, mode, effects));
     if (thread == Thread.currentThread()) {
       context().callbacks().interrupts().flush();
     }
@@ -371,44 +375,44 @@ public final class LocalQueue {
    */
   @SuppressWarnings("ThreadPriorityCheck") // Only throughput depends on it.
   public void yieldToPreviousHolder() {
-    if (handingOff && read(() -> cores().exclusive().takeYield())) {
+    if (handingOff && read(() -> lockState().exclusive().consumeYieldHint())) {
       Thread.yield();
     }
   }
 
   /** The store has not answered in time: the thread's next unlock joins the release. */
-  public void releaseUnknown(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
-    step(
+  public void onReleaseUnconfirmed(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
+    transition(
         effects -> {
-          ThreadHolds holds = cores().holds(hold.mode());
+          ThreadHolds holds = lockState().holds(hold.mode());
           if (!retired && holds != null && !release.isDone()) {
-            holds.keepUntilReported(hold, release);
-            effects.add(() -> client.remember(hold));
+            holds.keepUnconfirmed(hold, release);
+            effects.add(() -> client.trackLostHold(hold));
           }
         });
   }
 
   /** Bounds a lease from now on; does nothing if it is over or has a bound. */
-  public void bound(EngineLease lease, Duration leaseTime) {
-    step(
+  public void startLeaseTime(EngineLease lease, Duration leaseTime) {
+    transition(
         effects -> {
-          if (lease.open() && !lease.bounded()) {
-            lease.bound(leaseTime, effects);
+          if (lease.isOpen() && !lease.hasLeaseTime()) {
+            lease.startLeaseTime(leaseTime, effects);
           }
         });
   }
 
   /** The request behind a lease, which is not handed on from now on; empty if it is over. */
   public Optional<OwnRequest> ownRequest(EngineLease lease) {
-    return call(
+    return transitionAndGet(
         effects -> {
-          if (!lease.open()) {
+          if (!lease.isOpen()) {
             return Optional.empty();
           }
-          lease.keepRequest();
+          lease.disableHandoff();
           // Whoever counted on a handoff has to ask the store.
-          lease.request().core().proceed(effects);
-          return Optional.of(lease.request().own());
+          lease.request().modeState().serveWaiters(effects);
+          return Optional.of(lease.request().toOwnRequest());
         });
   }
 
@@ -416,14 +420,14 @@ public final class LocalQueue {
   public boolean awaitsRelease(Thread thread, LockMode mode) {
     return read(
         () -> {
-          ThreadHolds holds = cores().holds(mode);
+          ThreadHolds holds = lockState().holds(mode);
           return holds != null && holds.awaitsRelease(thread);
         });
   }
 
   /** Gives a lease back. Only the first call has an effect. */
   public CompletableFuture<ReleaseOutcome> release(EngineLease lease) {
-    return call(effects -> lease.request().core().release(lease, effects));
+    return transitionAndGet(effects -> lease.request().modeState().release(lease, effects));
   }
 
   /**
@@ -433,38 +437,39 @@ public final class LocalQueue {
    * @return the release; null if the lease has fewer units, and then nothing is changed
    */
   public @Nullable CompletableFuture<ReleaseOutcome> release(EngineLease lease, int units) {
-    return call(effects -> cores().shared().release(lease, units, effects));
+    return transitionAndGet(effects -> lockState().shared().release(lease, units, effects));
   }
 
   /** Loses a lease now, without waiting for a timer, and releases it. */
   public void expire(EngineLease lease) {
-    step(effects -> lease.request().core().deadline(lease, effects));
+    transition(effects -> lease.request().modeState().onLeaseDeadline(lease, effects));
   }
 
   /** A snapshot of the leases that are neither released nor lost. */
   public List<EngineLease> leases() {
-    return read(() -> cores().leases());
+    return read(() -> lockState().leases());
   }
 
   /** Whether the store may have more than {@link #leases}: a waiter, or a release in flight. */
-  public boolean unsettled() {
+  public boolean hasPendingRequests() {
     return read(
         () ->
-            openRequests > cores().leases().stream().map(EngineLease::request).distinct().count());
+            openRequests
+                > lockState().leases().stream().map(EngineLease::request).distinct().count());
   }
 
   /** Fails the waiters that a shutdown does not admit. The predicate runs under the mutex. */
   public void reject(Predicate<AcquireSpec> admitted) {
-    step(effects -> cores().reject(admitted, effects));
+    transition(effects -> lockState().reject(admitted, effects));
   }
 
   /** The client closes: waiters fail, and leases are released. */
   void close(ClosingReleases releases) {
-    step(
+    transition(
         effects -> {
-          cores().close(releases, effects);
-          if (!minimums.isEmpty()) {
-            releases.addMinimumsOf(this);
+          lockState().close(releases, effects);
+          if (!minimumHolds.isEmpty()) {
+            releases.addMinimumHoldsOf(this);
           }
         });
   }
@@ -474,12 +479,12 @@ public final class LocalQueue {
    *
    * @return those, and the releases that first remove a minimum, which needs an open session
    */
-  public List<CompletableFuture<ReleaseOutcome>> settleMinimums() {
-    return call(
+  public List<CompletableFuture<ReleaseOutcome>> flushMinimumHolds() {
+    return transitionAndGet(
         effects -> {
           List<CompletableFuture<ReleaseOutcome>> releases = new ArrayList<>();
-          for (MinimumHold minimum : List.copyOf(minimums)) {
-            if (minimum.endDelay(effects) || !minimum.kept()) {
+          for (MinimumHold minimum : List.copyOf(minimumHolds)) {
+            if (minimum.endDelay(effects) || !minimum.isCommitted()) {
               releases.add(minimum.released());
             }
           }

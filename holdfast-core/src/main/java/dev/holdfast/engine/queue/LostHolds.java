@@ -30,49 +30,49 @@ public final class LostHolds {
   private int size;
   // Guarded by mutex: the size beyond which threads that have ended are looked for. Doubles what
   // was left the last time, so that looking costs little for each hold.
-  private int lookAt = KEPT_MAX;
+  private int sweepAtSize = KEPT_MAX;
 
   /** Keeps a hold until it is removed or forgotten. */
   public void add(ThreadHold hold) {
-    List<ThreadHold> forgotten = new ArrayList<>();
+    List<ThreadHold> evicted = new ArrayList<>();
     mutex.lock();
     try {
-      ArrayDeque<ThreadHold> own =
+      ArrayDeque<ThreadHold> threadHolds =
           holds.computeIfAbsent(hold.owner(), thread -> new ArrayDeque<>(4));
-      if (own.contains(hold)) {
+      if (threadHolds.contains(hold)) {
         return;
       }
-      own.addLast(hold);
+      threadHolds.addLast(hold);
       size++;
-      if (size > lookAt) {
-        takeEnded(forgotten);
-        lookAt = Math.max(KEPT_MAX, 2 * size);
+      if (size > sweepAtSize) {
+        evictTerminatedThreads(evicted);
+        sweepAtSize = Math.max(KEPT_MAX, 2 * size);
       }
-      if (size > KEPT_MAX && own.size() > KEPT_PER_THREAD) {
-        forgotten.add(own.removeFirst());
+      if (size > KEPT_MAX && threadHolds.size() > KEPT_PER_THREAD) {
+        evicted.add(threadHolds.removeFirst());
         size--;
       }
     } finally {
       mutex.unlock();
     }
-    for (ThreadHold old : forgotten) {
+    for (ThreadHold old : evicted) {
       old.lease().queue().forget(old);
     }
-    if (!hold.lease().queue().keeps(hold)) {
+    if (!hold.lease().queue().containsHold(hold)) {
       // Its thread has unlocked it between the loss and this call.
       remove(hold);
     }
   }
 
-  private void takeEnded(List<ThreadHold> taken) {
+  private void evictTerminatedThreads(List<ThreadHold> evicted) {
     Iterator<ArrayDeque<ThreadHold>> threads = holds.values().iterator();
     while (threads.hasNext()) {
-      ArrayDeque<ThreadHold> own = threads.next();
-      if (!own.getFirst().owner().isAlive()) {
+      ArrayDeque<ThreadHold> threadHolds = threads.next();
+      if (!threadHolds.getFirst().owner().isAlive()) {
         threads.remove();
-        taken.addAll(own);
-        size -= own.size();
-        own.clear();
+        evicted.addAll(threadHolds);
+        size -= threadHolds.size();
+        threadHolds.clear();
       }
     }
   }
@@ -81,10 +81,10 @@ public final class LostHolds {
   public void remove(ThreadHold hold) {
     mutex.lock();
     try {
-      @Nullable ArrayDeque<ThreadHold> own = holds.get(hold.owner());
-      if (own != null && own.removeLastOccurrence(hold)) {
+      @Nullable ArrayDeque<ThreadHold> threadHolds = holds.get(hold.owner());
+      if (threadHolds != null && threadHolds.removeLastOccurrence(hold)) {
         size--;
-        if (own.isEmpty()) {
+        if (threadHolds.isEmpty()) {
           holds.remove(hold.owner());
         }
       }

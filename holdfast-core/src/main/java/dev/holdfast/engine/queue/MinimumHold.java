@@ -45,15 +45,15 @@ public final class MinimumHold {
   public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimum) {
     return lease
         .queue()
-        .call(
+        .transitionAndGet(
             effects -> {
-              if (!lease.open()) {
+              if (!lease.isOpen()) {
                 return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
               }
-              lease.keepRequest();
+              lease.disableHandoff();
               // Threads that counted on a local handoff must queue in the store.
-              lease.request().core().proceed(effects);
-              return lease.request().releasing().minimum().replace(lease, minimum, effects);
+              lease.request().modeState().serveWaiters(effects);
+              return lease.request().pendingRelease().minimum().replace(lease, minimum, effects);
             });
   }
 
@@ -61,29 +61,29 @@ public final class MinimumHold {
   public static boolean commit(EngineLease lease) {
     return lease
         .queue()
-        .call(
+        .transitionAndGet(
             effects -> {
-              if (lease.open()) {
-                lease.request().releasing().minimum().committed = true;
+              if (lease.isOpen()) {
+                lease.request().pendingRelease().minimum().committed = true;
               }
-              return lease.open();
+              return lease.isOpen();
             });
   }
 
   /** Makes the lease's release remove the minimum. Takes the mutex. */
   public static void discard(EngineLease lease) {
-    lease.queue().step(effects -> lease.request().releasing().discardMinimumOf(lease));
+    lease.queue().transition(effects -> lease.request().pendingRelease().discardMinimumOf(lease));
   }
 
   void discard() {
     discarded = true;
   }
 
-  boolean setBy(EngineLease lease) {
+  boolean isSetBy(EngineLease lease) {
     return endNanos.containsKey(lease);
   }
 
-  boolean kept() {
+  boolean isCommitted() {
     return committed && !discarded;
   }
 
@@ -100,12 +100,12 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<HoldAnswer> send(Duration minimum, Effects effects) {
-    CompletableFuture<Boolean> unguarded = new CompletableFuture<>();
-    effects.add(() -> unguarded.complete(true));
+    CompletableFuture<Boolean> mutexReleased = new CompletableFuture<>();
+    effects.add(() -> mutexReleased.complete(true));
     CompletableFuture<HoldAnswer> call =
-        CompletableFuture.allOf(lastCall, unguarded)
+        CompletableFuture.allOf(lastCall, mutexReleased)
             .thenCompose(ready -> request.submit(Priority.LEASE, () -> hold(minimum)))
-            .thenApply(answer -> answered(answer, minimum));
+            .thenApply(answer -> onAnswer(answer, minimum));
     lastCall = call.handle((answer, failure) -> true);
     return call;
   }
@@ -114,15 +114,15 @@ public final class MinimumHold {
     return request.session().store().holdAtLeast(request.resource(), request.id(), minimum);
   }
 
-  private HoldAnswer answered(HoldAnswer answer, Duration minimum) {
+  private HoldAnswer onAnswer(HoldAnswer answer, Duration minimum) {
     long delayNanos = answer == HoldAnswer.UNSUPPORTED ? minimum.toNanos() : 0;
-    queue.step(effects -> releaseNanos = queue.context().time().nanos() + delayNanos);
+    queue.transition(effects -> releaseNanos = queue.context().time().nanos() + delayNanos);
     return answer;
   }
 
   /** Completes when the release may be sent; fails if it has to be retried. */
   CompletableFuture<?> beforeRelease(Effects effects) {
-    if (kept()) {
+    if (isCommitted()) {
       return lastCall;
     }
     // A refusal would repeat, and must not keep the lock held for ever.
@@ -137,11 +137,11 @@ public final class MinimumHold {
   /** Schedules the release if the client has to enforce the minimum; false otherwise. */
   boolean delayRelease() {
     long leftNanos = releaseNanos - queue.context().time().nanos();
-    if (!kept() || leftNanos <= 0 || queue.client().closed()) {
+    if (!isCommitted() || leftNanos <= 0 || queue.client().closed()) {
       return false;
     }
     delayedRelease =
-        queue.context().scheduler().schedule(() -> queue.step(request::withdraw), leftNanos);
+        queue.context().scheduler().schedule(() -> queue.transition(request::withdraw), leftNanos);
     return true;
   }
 

@@ -21,14 +21,14 @@ final class PendingRelease {
 
   private static final Logger LOGGER = System.getLogger(PendingRelease.class.getName());
 
-  private record Partial(int left, CompletableFuture<ReleaseOutcome> done) {}
+  private record PartialRelease(int remainingUnits, CompletableFuture<ReleaseOutcome> done) {}
 
   private final LocalQueue queue;
   private final StoreRequest request;
   private final CompletableFuture<ReleaseOutcome> done = new CompletableFuture<>();
 
   // Null until the first partial release.
-  private @Nullable ArrayDeque<Partial> partials;
+  private @Nullable ArrayDeque<PartialRelease> partials;
   private @Nullable MinimumHold minimum;
   private @Nullable RevocationHandler revocations;
   private volatile @Nullable HoldfastException failure;
@@ -53,7 +53,7 @@ final class PendingRelease {
   MinimumHold minimum() {
     if (minimum == null) {
       minimum = new MinimumHold(queue, request);
-      queue.addMinimum(minimum);
+      queue.addMinimumHold(minimum);
     }
     return minimum;
   }
@@ -72,7 +72,7 @@ final class PendingRelease {
   }
 
   void discardMinimumOf(EngineLease lease) {
-    if (minimum != null && minimum.setBy(lease)) {
+    if (minimum != null && minimum.isSetBy(lease)) {
       minimum.discard();
     }
   }
@@ -108,16 +108,16 @@ final class PendingRelease {
   }
 
   /** The server that responds may not be the one that granted. */
-  void processChanged() {
+  void onProcessChanged() {
     processChanged = true;
   }
 
   ReleaseOutcome outcome(ReleaseAnswer answer, boolean shared) {
-    return ReleaseVerdict.of(answer, shared, calls > 1, processChanged);
+    return ReleaseClassifier.classify(answer, shared, calls > 1, processChanged);
   }
 
   /** Logs a refusal once, because retrying alone will not resolve it. */
-  void failed(HoldfastException cause, Effects effects) {
+  void onFailure(HoldfastException cause, Effects effects) {
     if (cause instanceof StoreRefusedException && !(failure instanceof StoreRefusedException)) {
       String message = "The store refused to release '" + request.resource().name() + "'";
       effects.add(() -> LOGGER.log(Level.WARNING, message, cause));
@@ -129,22 +129,24 @@ final class PendingRelease {
     return partials != null;
   }
 
-  CompletableFuture<ReleaseOutcome> beginPartial(int left) {
+  CompletableFuture<ReleaseOutcome> beginPartial(int remainingUnits) {
     if (partials == null) {
       partials = new ArrayDeque<>(1);
     }
-    partials.addLast(new Partial(left, new CompletableFuture<>()));
+    partials.addLast(new PartialRelease(remainingUnits, new CompletableFuture<>()));
     return partials.getLast().done();
   }
 
-  void confirmPartial(int left, Effects effects) {
+  void confirmPartial(int remainingUnits, Effects effects) {
     failure = null;
-    endPartials(left, ReleaseOutcome.SHRUNK, effects);
+    endPartials(remainingUnits, ReleaseOutcome.SHRUNK, effects);
   }
 
-  private void endPartials(int left, ReleaseOutcome outcome, Effects effects) {
-    while (partials != null && !partials.isEmpty() && partials.getFirst().left() >= left) {
-      Partial partial = partials.removeFirst();
+  private void endPartials(int remainingUnits, ReleaseOutcome outcome, Effects effects) {
+    while (partials != null
+        && !partials.isEmpty()
+        && partials.getFirst().remainingUnits() >= remainingUnits) {
+      PartialRelease partial = partials.removeFirst();
       effects.add(() -> partial.done().complete(outcome));
     }
   }
@@ -154,7 +156,7 @@ final class PendingRelease {
     endPartials(0, outcome == ReleaseOutcome.RELEASED ? ReleaseOutcome.SHRUNK : outcome, effects);
     if (minimum != null) {
       minimum.endDelay(effects);
-      queue.removeMinimum(minimum);
+      queue.removeMinimumHold(minimum);
     }
   }
 }

@@ -20,8 +20,8 @@ public interface QueueServices extends SessionServices {
   void retire(LocalQueue queue);
 
   /** A thread's hold was lost, or its release has no answer, and waits for its unlock. */
-  void remember(ThreadHold hold);
+  void trackLostHold(ThreadHold hold);
 
   /** A hold that was to be remembered was unlocked, or has made room for another. */
-  void unkept(ThreadHold hold);
+  void untrackLostHold(ThreadHold hold);
 }

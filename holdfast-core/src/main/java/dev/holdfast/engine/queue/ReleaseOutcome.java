@@ -7,7 +7,7 @@ public enum ReleaseOutcome {
   /** The store has confirmed that a part of it was given back; the rest is held on. */
   SHRUNK,
   /** It passed to another thread of this JVM, or other readers still use its grant. */
-  HANDED_ON,
+  HANDED_OFF,
   /** It had ended before, and nobody holds the lock. */
   EXPIRED,
   /** It had ended before, and somebody else holds the lock. */

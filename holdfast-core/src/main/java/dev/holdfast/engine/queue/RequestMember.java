@@ -33,29 +33,30 @@ record RequestMember(StoreRequest request) implements SessionMember {
 
   @Override
   public void onGrant(Grant grant) {
-    queue().step(effects -> request.pushed(grant, effects));
+    queue().transition(effects -> request.onGrantPushed(grant, effects));
   }
 
   @Override
   public void onOthersWait() {
-    queue().step(effects -> request.budget().othersWait(queue().context().time().nanos()));
+    queue().transition(effects -> request.budget().onOthersWait(queue().context().time().nanos()));
   }
 
   @Override
   public void onRevoked(Revocation revocation, Runnable acknowledge) {
     queue()
-        .step(
-            effects -> request.releasing().revocations().revoke(revocation, acknowledge, effects));
+        .transition(
+            effects ->
+                request.pendingRelease().revocations().revoke(revocation, acknowledge, effects));
   }
 
   @Override
   public void onDetached() {
     if (request.state() != RequestState.DONE) {
       queue()
-          .step(
+          .transition(
               effects -> {
                 // A notification about other waiters may be lost from now on.
-                request.budget().othersMayWait(queue().client().nanos());
+                request.budget().onOthersMayWait(queue().client().nanos());
                 queue().outage().begin(queue().client().nanos());
               });
     }
@@ -67,22 +68,22 @@ record RequestMember(StoreRequest request) implements SessionMember {
     boolean resend = state.waits() || state == RequestState.SHRINKING;
     if (phase == Phase.RELEASES ? state == RequestState.RELEASING : resend) {
       queue()
-          .step(
+          .transition(
               effects -> {
-                if (processChanged && !request.firstAnswerPending()) {
-                  request.releasing().processChanged();
+                if (processChanged && !request.firstResponsePending()) {
+                  request.pendingRelease().onProcessChanged();
                 }
                 request.advance(effects);
               });
     } else if (phase == Phase.RELEASES && state.holds()) {
-      queue().step(effects -> queue().outage().reset());
+      queue().transition(effects -> queue().outage().reset());
     }
   }
 
   @Override
   public void onStillDetached() {
     if (request.state().waits()) {
-      queue().step(effects -> request.core().onStillDetached(request, effects));
+      queue().transition(effects -> request.modeState().onStillDetached(request, effects));
     }
   }
 
@@ -94,32 +95,33 @@ record RequestMember(StoreRequest request) implements SessionMember {
         (state == RequestState.GRANTED || state == RequestState.QUEUED)
             && ageNanos > queue().client().recordTtlNanos() / 4;
     if (state == RequestState.HELD_BACK || recordDue) {
-      queue().step(effects -> request.confirmed(recordDue, effects));
+      queue().transition(effects -> request.onSessionConfirmed(recordDue, effects));
     }
   }
 
   @Override
   public void onMissing(DetectedBy source) {
     switch (source) {
-      case RECONNECT -> queue().step(effects -> request.lost(LossReason.STORE_SAID, effects));
-      case CHECK -> queue().step(request::loseAndRelease);
+      case RECONNECT ->
+          queue().transition(effects -> request.onLost(LossReason.STORE_SAID, effects));
+      case CHECK -> queue().transition(request::loseAndRelease);
     }
   }
 
   @Override
-  public boolean holdsAll() {
+  public boolean holdsExclusively() {
     // In this order: the units are written before the state.
     return request.state() == RequestState.GRANTED && request.units() == Request.ALL;
   }
 
   @Override
   public void onSessionLost(LossReason reason) {
-    queue().step(effects -> request.lost(reason, effects));
+    queue().transition(effects -> request.onLost(reason, effects));
   }
 
   @Override
   public void poll() {
-    queue().step(request::advance);
+    queue().transition(request::advance);
   }
 
   @Override

@@ -21,7 +21,7 @@ final class RevocationHandler {
 
   private static final Logger LOGGER = System.getLogger(RevocationHandler.class.getName());
 
-  private static final int SESSION_PART = 2;
+  private static final int TTL_DIVISOR = 2;
 
   private final LocalQueue queue;
   private final StoreRequest request;
@@ -35,9 +35,12 @@ final class RevocationHandler {
 
   /** Called under the mutex, possibly several times for one revocation. */
   void revoke(Revocation revocation, Runnable acknowledge, Effects effects) {
-    List<EngineLease> leases = request.core().leasesOf(request);
+    List<EngineLease> leases = request.modeState().leasesOf(request);
     EngineLease lease =
-        leases.stream().filter(open -> revocation.means(open.token())).findFirst().orElse(null);
+        leases.stream()
+            .filter(candidate -> revocation.means(candidate.token()))
+            .findFirst()
+            .orElse(null);
     if (lease == null && !leases.isEmpty()) {
       // That lease has already ended with a local handoff.
       effects.add(acknowledge);
@@ -47,22 +50,22 @@ final class RevocationHandler {
       revoked = leases;
       lose(lease, revocation, effects);
     } else if (revoked.isEmpty() || revocation.force()) {
-      revoked.forEach(EngineLease::forced);
+      revoked.forEach(EngineLease::markForced);
       request.withdraw(effects);
-      request.core().onLost(request, LossReason.REVOKED, effects);
+      request.modeState().onLost(request, LossReason.REVOKED, effects);
     }
     CompletionStage<?> released = request.released();
     effects.add(() -> released.thenRun(acknowledge));
   }
 
   private void lose(EngineLease lease, Revocation revocation, Effects effects) {
-    request.releasing().discardMinimum();
+    request.pendingRelease().discardMinimum();
     effects.add(() -> log(lease, revocation));
     if (revocation.force()) {
       request.withdraw(effects);
-      request.core().onLost(request, LossReason.REVOKED_BY_FORCE, effects);
+      request.modeState().onLost(request, LossReason.REVOKED_BY_FORCE, effects);
     } else {
-      request.core().onLost(request, LossReason.REVOKED, effects);
+      request.modeState().onLost(request, LossReason.REVOKED, effects);
       List<EngineLease> leases = revoked;
       effects.add(() -> releaseAfterCallbacks(leases));
     }
@@ -72,27 +75,27 @@ final class RevocationHandler {
     LOGGER.log(
         Level.WARNING,
         "{0}'': {1} revoked the lease with token {2}{3}",
-        Failures.title(queue.resource()),
+        Failures.messagePrefix(queue.resource()),
         revocation.by(),
         Long.toString(lease.token()),
         revocation.force() ? " by force" : "");
   }
 
   private void releaseAfterCallbacks(List<EngineLease> leases) {
-    Runnable withdrawal = () -> queue.step(request::withdraw);
-    CompletableFuture<?> told =
+    Runnable withdrawal = () -> queue.transition(request::withdraw);
+    CompletableFuture<?> callbacksDone =
         CompletableFuture.allOf(
             leases.stream()
                 .map(EngineLease::lossCallbacks)
                 .filter(Objects::nonNull)
                 .toArray(CompletableFuture<?>[]::new));
-    if (told.isDone()) {
+    if (callbacksDone.isDone()) {
       withdrawal.run();
       return;
     }
-    long limitNanos = request.session().ttl().toNanos() / SESSION_PART;
+    long limitNanos = request.session().ttl().toNanos() / TTL_DIVISOR;
     Timer limit = queue.context().scheduler().schedule(withdrawal, limitNanos);
     var unusedLimit = queue.read(request::released).thenRun(limit::cancel);
-    var unusedCallbacks = told.thenRun(withdrawal);
+    var unusedCallbacks = callbacksDone.thenRun(withdrawal);
   }
 }

@@ -37,7 +37,7 @@ final class StoreRequest extends RequestDriver {
 
   private final LocalQueue queue;
   private final AcquireSpec spec;
-  private final boolean boundLater;
+  private final boolean leaseTimeDeferred;
   private final HandoffBudget budget = new HandoffBudget();
 
   private volatile RequestState state = RequestState.REQUESTING;
@@ -47,21 +47,21 @@ final class StoreRequest extends RequestDriver {
   private volatile long lastSentNanos;
   private volatile boolean sent;
   // Created on first use, which for most requests is their release.
-  private @Nullable PendingRelease releasing;
+  private @Nullable PendingRelease pendingRelease;
 
   // Whether the grant comes through the store's queue, which decides when its lease time starts.
-  private boolean throughQueue;
+  private boolean grantedFromQueue;
   private boolean everGranted;
   private boolean shared;
   private int units;
-  private int leases;
+  private int leaseCount;
 
-  StoreRequest(LocalQueue queue, boolean shared, AcquireSpec spec, boolean boundLater) {
+  StoreRequest(LocalQueue queue, boolean shared, AcquireSpec spec, boolean leaseTimeDeferred) {
     super(queue.client(), queue.client().nextRequestId());
     this.queue = queue;
     this.shared = shared;
     this.spec = spec;
-    this.boundLater = boundLater;
+    this.leaseTimeDeferred = leaseTimeDeferred;
     this.units = spec.units();
   }
 
@@ -71,7 +71,7 @@ final class StoreRequest extends RequestDriver {
 
   /** The lease time that the first call carries. */
   Optional<Duration> leaseTime() {
-    return boundLater ? Optional.empty() : spec.options().leaseTime();
+    return leaseTimeDeferred ? Optional.empty() : spec.options().leaseTime();
   }
 
   RequestState state() {
@@ -87,8 +87,8 @@ final class StoreRequest extends RequestDriver {
     return budget;
   }
 
-  QueueCore core() {
-    return shared ? queue.cores().shared() : queue.cores().exclusive();
+  ModeState modeState() {
+    return shared ? queue.lockState().shared() : queue.lockState().exclusive();
   }
 
   /** Moves the request to the shared core. */
@@ -103,38 +103,38 @@ final class StoreRequest extends RequestDriver {
 
   /** The units left after partial releases; {@link Request#ALL} if there were none. */
   int unitsKept() {
-    return releasing != null && releasing.anyPartial() ? units : Request.ALL;
+    return pendingRelease != null && pendingRelease.anyPartial() ? units : Request.ALL;
   }
 
-  PendingRelease releasing() {
-    if (releasing == null) {
-      releasing = new PendingRelease(queue, this);
+  PendingRelease pendingRelease() {
+    if (pendingRelease == null) {
+      pendingRelease = new PendingRelease(queue, this);
     }
-    return releasing;
+    return pendingRelease;
   }
 
   CompletableFuture<ReleaseOutcome> released() {
-    return releasing().done();
+    return pendingRelease().done();
   }
 
   /** How many leases use the grant. A revoked lease counts until its holder releases it. */
-  int leases() {
-    return leases;
+  int leaseCount() {
+    return leaseCount;
   }
 
-  void countLeases(int change) {
-    leases += change;
+  void adjustLeaseCount(int change) {
+    leaseCount += change;
   }
 
-  boolean firstAnswerPending() {
+  boolean firstResponsePending() {
     return state == RequestState.REQUESTING;
   }
 
   /** The shorter of the session's and the record's validity. Needs no mutex. */
   long remainingNanos(long nowNanos) {
     long recordTtlNanos = queue.client().recordTtlNanos();
-    long record = recordNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
-    return Math.min(session().remainingNanos(nowNanos), record);
+    long recordRemainingNanos = recordNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
+    return Math.min(session().remainingNanos(nowNanos), recordRemainingNanos);
   }
 
   boolean handoffAllowed(int handoffs, long nowNanos) {
@@ -143,9 +143,12 @@ final class StoreRequest extends RequestDriver {
         && budget.allows(handoffs, nowNanos, session().ttl().toNanos());
   }
 
-  /** Whether the lease time may run from the first call. Otherwise {@link #settle} starts it. */
-  boolean boundedFromFirstSending() {
-    return leaseTime().isPresent() && !throughQueue;
+  /**
+   * Whether the lease time may run from the first call. Otherwise {@link #startLeaseTime} starts
+   * it.
+   */
+  boolean leaseTimeStartsAtFirstSend() {
+    return leaseTime().isPresent() && !grantedFromQueue;
   }
 
   /** Whether any call has been passed to the store. */
@@ -168,8 +171,8 @@ final class StoreRequest extends RequestDriver {
   }
 
   @Override
-  protected void step(Consumer<Effects> transition) {
-    queue.step(transition);
+  protected void transition(Consumer<Effects> transition) {
+    queue.transition(transition);
   }
 
   @Override
@@ -188,12 +191,12 @@ final class StoreRequest extends RequestDriver {
         }
       }
       case SHRINKING -> {
-        int left = units;
+        int remainingUnits = units;
         send(
             Call.SHRINK,
             true,
-            sentNanos -> session().store().shrink(resource(), id(), left),
-            (answer, next) -> onShrunk(answer, left, next),
+            sentNanos -> session().store().shrink(resource(), id(), remainingUnits),
+            (answer, next) -> onShrunk(answer, remainingUnits, next),
             effects);
       }
       case RELEASING -> {
@@ -211,10 +214,10 @@ final class StoreRequest extends RequestDriver {
   protected void onFailure(Call call, HoldfastException failure, Effects effects) {
     if (state == RequestState.RELEASING && (call == Call.SHRINK || !reachedStore())) {
       sendNext(effects);
-    } else if (call == Call.CANCEL && refusedThroughout()) {
+    } else if (call == Call.CANCEL && alwaysRefused()) {
       finish(ReleaseOutcome.RELEASED, effects);
     } else if (call == Call.SHRINK || call == Call.RELEASE || call == Call.CANCEL) {
-      releasing().failed(failure, effects);
+      pendingRelease().onFailure(failure, effects);
       retry();
     } else if (state == RequestState.SHRINKING || state == RequestState.RELEASING) {
       retry();
@@ -222,13 +225,13 @@ final class StoreRequest extends RequestDriver {
       // Only a refresh failed. The next successful renewal repeats it.
       resetBackoff();
     } else if (failure instanceof StoreRefusedException || client.closed()) {
-      core().onFailed(this, failure, effects);
+      modeState().onFailed(this, failure, effects);
       withdraw(effects);
     } else {
       if (state == RequestState.REQUESTING) {
         state = RequestState.IN_DOUBT;
       }
-      core().onUnreachable(this, failure, effects);
+      modeState().onUnreachable(this, failure, effects);
       if (state.active()) {
         retry();
       }
@@ -262,7 +265,7 @@ final class StoreRequest extends RequestDriver {
   private void onAnswer(Call call, RequestAnswer answer, Effects effects) {
     recordNanos = lastSentNanos;
     if (answer instanceof RequestAnswer.Gone) {
-      sessionGone(effects);
+      onSessionGone(effects);
       return;
     }
     if (state == RequestState.QUEUED && !(answer instanceof RequestAnswer.Queued)) {
@@ -274,17 +277,17 @@ final class StoreRequest extends RequestDriver {
       if (state.waits()) {
         units = granted.units();
       }
-      granted(granted.grant(), effects);
+      onGranted(granted.grant(), effects);
     } else if (call == Call.REFRESH && state.holds()) {
       loseAndRelease(effects);
     } else if (answer instanceof RequestAnswer.Queued queued) {
-      queued(queued, effects);
+      onQueued(queued, effects);
     } else if (answer instanceof RequestAnswer.Refused) {
       finish(ReleaseOutcome.RELEASED, effects);
-      core().onRefused(this, effects);
+      modeState().onRefused(this, effects);
     } else {
       finish(ReleaseOutcome.RELEASED, effects);
-      core()
+      modeState()
           .onFailed(
               this,
               QueueFailures.unsatisfiable(answer, resource().name(), spec.units(), client.store()),
@@ -296,28 +299,28 @@ final class StoreRequest extends RequestDriver {
     }
   }
 
-  private void queued(RequestAnswer.Queued answer, Effects effects) {
+  private void onQueued(RequestAnswer.Queued answer, Effects effects) {
     if (state.waits()) {
       state = RequestState.QUEUED;
-      throughQueue = true;
-      session().watch(new RequestMember(this), answer.checkAgainIn());
-      core().onQueued(this, effects);
+      grantedFromQueue = true;
+      session().startPolling(new RequestMember(this), answer.checkAgainIn());
+      modeState().onQueued(this, effects);
     }
   }
 
   /** The store pushed a grant, possibly ahead of the response to the call in flight. */
-  void pushed(Grant grant, Effects effects) {
+  void onGrantPushed(Grant grant, Effects effects) {
     if (state.active()) {
-      answered();
-      throughQueue = true;
+      onStoreResponded();
+      grantedFromQueue = true;
       if (state.waits()) {
         cancelUnsent();
       }
-      granted(grant, effects);
+      onGranted(grant, effects);
     }
   }
 
-  private void granted(Grant grant, Effects effects) {
+  private void onGranted(Grant grant, Effects effects) {
     long nowNanos = client.nanos();
     if (state.waits()) {
       budget.begin(grant, nowNanos);
@@ -326,22 +329,22 @@ final class StoreRequest extends RequestDriver {
       // Set first, so that a concurrent renewal sees it and delivers the grant.
       state = RequestState.HELD_BACK;
       if (!session().suspect(nowNanos)) {
-        confirmed(false, effects);
+        onSessionConfirmed(false, effects);
       }
     } else if (state.holds() && grant.sequence() != budget.sequence()) {
       // A second grant: the store lost the first, and others may have held the lock in between.
       loseAndRelease(effects);
     } else if (grant.othersWait()) {
-      budget.othersWait(nowNanos);
+      budget.onOthersWait(nowNanos);
     }
   }
 
   /** The session is known to be alive: delivers a held-back grant, and refreshes an old record. */
-  void confirmed(boolean recordDue, Effects effects) {
+  void onSessionConfirmed(boolean recordDue, Effects effects) {
     // The renewal may count from before a suspension.
-    if (state == RequestState.HELD_BACK && !session().doubtful()) {
+    if (state == RequestState.HELD_BACK && !session().mayHaveBeenSuspended()) {
       state = RequestState.GRANTED;
-      core().onGranted(this, effects);
+      modeState().onGranted(this, effects);
     }
     if (state == RequestState.GRANTED && recordDue && idle()) {
       sendRequest(Call.REFRESH, effects);
@@ -352,22 +355,22 @@ final class StoreRequest extends RequestDriver {
   }
 
   /** Starts the lease time in the store. Not retried: the lease's own timer enforces it too. */
-  void settle(Duration leaseTime, Effects effects) {
+  void startLeaseTime(Duration leaseTime, Effects effects) {
     StoreSession store = session().store();
     effects.add(
         () -> {
           var unused =
               submit(Priority.LEASE, () -> store.settle(resource(), id(), leaseTime))
-                  .thenAccept(this::onSettled);
+                  .thenAccept(this::onLeaseTimeSet);
         });
   }
 
-  private void onSettled(SettleAnswer answer) {
+  private void onLeaseTimeSet(SettleAnswer answer) {
     if (answer == SettleAnswer.NOT_HOLDING) {
-      step(
+      transition(
           effects -> {
             if (state.active()) {
-              lost(LossReason.STORE_SAID, effects);
+              onLost(LossReason.STORE_SAID, effects);
             }
           });
     }
@@ -387,8 +390,8 @@ final class StoreRequest extends RequestDriver {
 
   private void sendRelease(Effects effects) {
     Call call = everGranted ? Call.RELEASE : Call.CANCEL;
-    boolean direct = !releasing().hasMinimum();
-    var release = releasing().nextCall(effects);
+    boolean direct = !pendingRelease().hasMinimum();
+    var release = pendingRelease().nextCall(effects);
     send(call, direct, sentNanos -> release.get(), this::onReleased, effects);
   }
 
@@ -402,8 +405,8 @@ final class StoreRequest extends RequestDriver {
     // Stores do not report a semaphore's waiters. A minimum hold or downgrade has set releasing.
     return state == RequestState.GRANTED
         && idle()
-        && leases <= 1
-        && releasing == null
+        && leaseCount <= 1
+        && pendingRelease == null
         && !budget.waiterReported()
         && resource().kind() == ResourceKind.LOCK;
   }
@@ -413,7 +416,7 @@ final class StoreRequest extends RequestDriver {
   }
 
   /** Completes a deferred release. */
-  void sessionClosed(ReleaseOutcome outcome, Effects effects) {
+  void onSessionClosed(ReleaseOutcome outcome, Effects effects) {
     if (state == RequestState.CLOSING) {
       finish(outcome, effects);
     }
@@ -421,41 +424,44 @@ final class StoreRequest extends RequestDriver {
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {
     boolean partial = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
-    finish(releasing().outcome(answer, partial), effects);
+    finish(pendingRelease().outcome(answer, partial), effects);
     if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
-      sessionGone(effects);
+      onSessionGone(effects);
     }
   }
 
-  /** Keeps only {@code left} units. Completes when the store confirms, or the request ends. */
-  CompletableFuture<ReleaseOutcome> shrink(int left, Effects effects) {
+  /**
+   * Keeps only {@code remainingUnits} units. Completes when the store confirms, or the request
+   * ends.
+   */
+  CompletableFuture<ReleaseOutcome> shrink(int remainingUnits, Effects effects) {
     if (!state.holds()) {
       return released();
     }
-    units = left;
+    units = remainingUnits;
     state = RequestState.SHRINKING;
     cancelUnsent();
     advance(effects);
-    return releasing().beginPartial(left);
+    return pendingRelease().beginPartial(remainingUnits);
   }
 
-  private void onShrunk(ShrinkAnswer answer, int left, Effects effects) {
+  private void onShrunk(ShrinkAnswer answer, int remainingUnits, Effects effects) {
     if (answer == ShrinkAnswer.SHRUNK) {
-      releasing().confirmPartial(left, effects);
+      pendingRelease().confirmPartial(remainingUnits, effects);
     }
     if (state == RequestState.SHRINKING && answer == ShrinkAnswer.NOT_HOLDING) {
-      lost(LossReason.STORE_SAID, effects);
-    } else if (state == RequestState.SHRINKING && left <= units) {
+      onLost(LossReason.STORE_SAID, effects);
+    } else if (state == RequestState.SHRINKING && remainingUnits <= units) {
       state = RequestState.GRANTED;
     }
     advance(effects);
   }
 
   /** The store no longer has the request, and no call can recreate it. */
-  void lost(LossReason reason, Effects effects) {
+  void onLost(LossReason reason, Effects effects) {
     if (state != RequestState.DONE) {
       finish(ReleaseOutcome.UNKNOWN, effects);
-      core().onLost(this, reason, effects);
+      modeState().onLost(this, reason, effects);
     }
   }
 
@@ -463,18 +469,18 @@ final class StoreRequest extends RequestDriver {
   void loseAndRelease(Effects effects) {
     if (state.holds()) {
       withdraw(effects);
-      core().onLost(this, LossReason.STORE_SAID, effects);
+      modeState().onLost(this, LossReason.STORE_SAID, effects);
     }
   }
 
   private void finish(ReleaseOutcome outcome, Effects effects) {
     state = RequestState.DONE;
     leaveSession();
-    releasing().finish(outcome, effects);
-    queue.requestEnds();
+    pendingRelease().finish(outcome, effects);
+    queue.onRequestFinished();
   }
 
-  OwnRequest own() {
+  OwnRequest toOwnRequest() {
     return new OwnRequest(session().store(), resource(), id(), budget.sequence());
   }
 }

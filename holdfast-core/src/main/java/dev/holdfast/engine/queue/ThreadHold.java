@@ -14,10 +14,10 @@ public final class ThreadHold {
   private final EngineLease lease;
   private final LockMode mode;
   private int count;
-  private @Nullable CompletableFuture<ReleaseOutcome> unknownRelease;
-  private boolean leakTold;
+  private @Nullable CompletableFuture<ReleaseOutcome> unconfirmedRelease;
+  private boolean leakReported;
   // Confined to the owner. Null unless it was locked through a multi-lock.
-  private @Nullable MultiShares shares;
+  private @Nullable MultiLockCounts multiLockCounts;
 
   ThreadHold(Thread owner, EngineLease lease, LockMode mode, int count) {
     this.count = count;
@@ -50,7 +50,7 @@ public final class ThreadHold {
    *
    * @throws Error if the count is used up, as {@link java.util.concurrent.locks.ReentrantLock} does
    */
-  void countUp(String lockName) {
+  void increment(String lockName) {
     if (count == Integer.MAX_VALUE) {
       throw new Error(
           "Maximum lock count exceeded: thread "
@@ -65,37 +65,37 @@ public final class ThreadHold {
   }
 
   /** Which of its counts belong to multi-locks. Only for the owning thread. */
-  public MultiShares shares() {
-    if (shares == null) {
-      shares = new MultiShares();
+  public MultiLockCounts multiLockCounts() {
+    if (multiLockCounts == null) {
+      multiLockCounts = new MultiLockCounts();
     }
-    return shares;
+    return multiLockCounts;
   }
 
   /** Takes over the outstanding unlocks of an older lost hold. Called by the owning thread. */
-  void absorb(ThreadHold older) {
+  void merge(ThreadHold older) {
     count = (int) Math.min(Integer.MAX_VALUE, (long) count + older.count);
   }
 
-  void countDown() {
+  void decrement() {
     count--;
   }
 
   /** The release whose outcome is not known yet; null if there is none. */
-  @Nullable CompletableFuture<ReleaseOutcome> unknownRelease() {
-    return unknownRelease;
+  @Nullable CompletableFuture<ReleaseOutcome> unconfirmedRelease() {
+    return unconfirmedRelease;
   }
 
-  void releasedWithoutAnswer(CompletableFuture<ReleaseOutcome> release) {
-    unknownRelease = release;
+  void setUnconfirmedRelease(CompletableFuture<ReleaseOutcome> release) {
+    unconfirmedRelease = release;
   }
 
   /** Whether its thread has ended without unlocking; true once. */
-  boolean leaked(EngineContext context) {
-    if (leakTold || owner.isAlive() || !lease.held(context.time().nanos())) {
+  boolean detectLeak(EngineContext context) {
+    if (leakReported || owner.isAlive() || !lease.held(context.time().nanos())) {
       return false;
     }
-    leakTold = true;
+    leakReported = true;
     return true;
   }
 }

@@ -42,13 +42,13 @@ final class ThreadHolds {
    *
    * @return the hold whose place it takes: its release had no answer yet; null if there was none
    */
-  @Nullable ThreadHold begin(Thread owner, EngineLease lease) {
+  @Nullable ThreadHold add(Thread owner, EngineLease lease) {
     holds = writable(holds);
     return holds.put(owner, new ThreadHold(owner, lease, mode, 1));
   }
 
   /** Whether a hold is held, lost, or waits for the outcome of its release. */
-  boolean keeps(ThreadHold hold) {
+  boolean contains(ThreadHold hold) {
     return holds.get(hold.owner()) == hold || superseded.get(hold.owner()) == hold;
   }
 
@@ -58,14 +58,14 @@ final class ThreadHolds {
    * @return the older superseded hold that it has absorbed; null if there was none
    */
   @Nullable ThreadHold supersede(ThreadHold hold) {
-    if (hold.unknownRelease() != null) {
+    if (hold.unconfirmedRelease() != null) {
       return null;
     }
     holds.remove(hold.owner());
     superseded = writable(superseded);
     ThreadHold older = superseded.put(hold.owner(), hold);
     if (older != null) {
-      hold.absorb(older);
+      hold.merge(older);
     }
     return older;
   }
@@ -79,13 +79,13 @@ final class ThreadHolds {
   /** The hold of a thread, held or lost; null if there is none or it is only being released. */
   @Nullable ThreadHold get(Thread thread) {
     ThreadHold hold = holds.get(thread);
-    return hold == null || hold.unknownRelease() != null ? null : hold;
+    return hold == null || hold.unconfirmedRelease() != null ? null : hold;
   }
 
   /** Whether the thread's hold is only waiting for the outcome of its release. */
   boolean awaitsRelease(Thread thread) {
     ThreadHold hold = holds.get(thread);
-    return hold != null && hold.unknownRelease() != null;
+    return hold != null && hold.unconfirmedRelease() != null;
   }
 
   /** The hold that a lease belongs to; null if it is a handle's. */
@@ -96,26 +96,26 @@ final class ThreadHolds {
   }
 
   /** Counts one hold down. */
-  Unlock unlock(Thread thread) {
+  UnlockResult unlock(Thread thread) {
     ThreadHold hold = toUnlock(thread);
     if (hold == null) {
-      return Unlock.NOT_HELD;
+      return UnlockResult.NOT_HELD;
     }
-    CompletableFuture<ReleaseOutcome> earlier = hold.unknownRelease();
+    CompletableFuture<ReleaseOutcome> earlier = hold.unconfirmedRelease();
     if (earlier != null) {
-      return new Unlock(Unlock.Kind.RELEASING, hold, earlier);
+      return new UnlockResult(UnlockResult.Kind.RELEASING, hold, earlier);
     }
-    hold.countDown();
+    hold.decrement();
     if (hold.count() > 0) {
-      return new Unlock(Unlock.Kind.COUNTED, hold, null);
+      return new UnlockResult(UnlockResult.Kind.DECREMENTED, hold, null);
     }
     remove(hold);
-    return new Unlock(Unlock.Kind.LAST, hold, null);
+    return new UnlockResult(UnlockResult.Kind.LAST, hold, null);
   }
 
   /** Keeps a hold whose release has no answer yet, unless its thread owns the lock anew. */
-  void keepUntilReported(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
-    hold.releasedWithoutAnswer(release);
+  void keepUnconfirmed(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
+    hold.setUnconfirmedRelease(release);
     holds = writable(holds);
     holds.putIfAbsent(hold.owner(), hold);
   }
@@ -129,7 +129,7 @@ final class ThreadHolds {
   List<ThreadHold> leaked(EngineContext context) {
     List<ThreadHold> leaked = new ArrayList<>();
     for (ThreadHold hold : holds.values()) {
-      if (hold.leaked(context)) {
+      if (hold.detectLeak(context)) {
         leaked.add(hold);
       }
     }

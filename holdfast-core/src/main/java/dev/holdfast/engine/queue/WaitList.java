@@ -17,61 +17,61 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitList {
 
-  private final WaiterChain sharing = new WaiterChain();
+  private final WaiterChain coalesced = new WaiterChain();
 
   // Those of sharing whose wait is over. A lock that nobody waits for keeps no collections.
-  private Set<Waiter> late = Collections.emptySet();
+  private Set<Waiter> timedOut = Collections.emptySet();
 
-  private Map<StoreRequest, Waiter> owns = Collections.emptyMap();
+  private Map<StoreRequest, Waiter> dedicated = Collections.emptyMap();
   private @Nullable StoreRequest pending;
-  private int fair;
+  private int dedicatedWaitingCount;
 
   boolean isEmpty() {
-    return !anySharing() && owns.isEmpty();
+    return !anyCoalesced() && dedicated.isEmpty();
   }
 
   /** How many wait. */
   int size() {
-    return sharing.size() + owns.size();
+    return coalesced.size() + dedicated.size();
   }
 
   /** Whether callers share the pending request, or wait for the lease to be handed on. */
-  boolean anySharing() {
-    return sharing.size() > 0;
+  boolean anyCoalesced() {
+    return coalesced.size() > 0;
   }
 
-  boolean anyFair() {
-    return fair > 0;
+  boolean anyDedicatedWaiting() {
+    return dedicatedWaitingCount > 0;
   }
 
-  void share(Waiter waiter) {
-    sharing.add(waiter);
+  void addCoalesced(Waiter waiter) {
+    coalesced.add(waiter);
   }
 
   @Nullable Waiter head() {
-    return sharing.first();
+    return coalesced.first();
   }
 
   void remove(Waiter waiter) {
-    sharing.remove(waiter);
-    if (waiter.late() && late.remove(waiter) && late.isEmpty()) {
-      late = Collections.emptySet();
+    coalesced.remove(waiter);
+    if (waiter.timedOut() && timedOut.remove(waiter) && timedOut.isEmpty()) {
+      timedOut = Collections.emptySet();
     }
   }
 
   /** The waiter's time is up, but it stays until its request has a first response. */
-  void keepLate(Waiter waiter) {
-    if (waiter.own() == null) {
-      if (late.isEmpty()) {
-        late = new LinkedHashSet<>(4);
+  void keepTimedOut(Waiter waiter) {
+    if (waiter.dedicatedRequest() == null) {
+      if (timedOut.isEmpty()) {
+        timedOut = new LinkedHashSet<>(4);
       }
-      late.add(waiter);
+      timedOut.add(waiter);
     }
   }
 
   /** Takes out everyone who shares. */
   List<Waiter> drain() {
-    List<Waiter> all = sharing.snapshot();
+    List<Waiter> all = coalesced.snapshot();
     all.forEach(this::remove);
     return all;
   }
@@ -85,34 +85,34 @@ final class WaitList {
   }
 
   /** Makes the pending request the first waiter's own; false if there is none. */
-  boolean reservePendingForHead() {
+  boolean dedicatePendingToHead() {
     if (pending == null) {
       return false;
     }
     Waiter head = Objects.requireNonNull(head());
     remove(head);
-    own(pending, head);
+    addDedicated(pending, head);
     pending = null;
     return true;
   }
 
-  void own(StoreRequest request, Waiter waiter) {
-    waiter.setOwn(request);
-    if (owns.isEmpty()) {
-      owns = new HashMap<>(4);
+  void addDedicated(StoreRequest request, Waiter waiter) {
+    waiter.setDedicatedRequest(request);
+    if (dedicated.isEmpty()) {
+      dedicated = new HashMap<>(4);
     }
-    owns.put(request, waiter);
-    fair += waiter.spec().mayWait() ? 1 : 0;
+    dedicated.put(request, waiter);
+    dedicatedWaitingCount += waiter.spec().mayWait() ? 1 : 0;
   }
 
   /** Parts a request from the only waiter that it serves; null if it serves none or many. */
-  @Nullable Waiter disown(StoreRequest request) {
-    Waiter waiter = owns.remove(request);
+  @Nullable Waiter removeDedicated(StoreRequest request) {
+    Waiter waiter = dedicated.remove(request);
     if (waiter != null) {
-      fair -= waiter.spec().mayWait() ? 1 : 0;
-      waiter.setOwn(null);
-      if (owns.isEmpty()) {
-        owns = Collections.emptyMap();
+      dedicatedWaitingCount -= waiter.spec().mayWait() ? 1 : 0;
+      waiter.setDedicatedRequest(null);
+      if (dedicated.isEmpty()) {
+        dedicated = Collections.emptyMap();
       }
     }
     return waiter;
@@ -120,34 +120,35 @@ final class WaitList {
 
   /** A snapshot of all waiters. */
   List<Waiter> all() {
-    List<Waiter> all = sharing.snapshot();
-    all.addAll(owns.values());
+    List<Waiter> all = coalesced.snapshot();
+    all.addAll(dedicated.values());
     return all;
   }
 
   Stream<StoreRequest> requests() {
-    return Stream.concat(owns.keySet().stream(), Stream.ofNullable(pending));
+    return Stream.concat(dedicated.keySet().stream(), Stream.ofNullable(pending));
   }
 
   /** The request that serves a waiter; null if none is on its way. */
   @Nullable StoreRequest requestOf(Waiter waiter) {
-    StoreRequest own = waiter.own();
-    return own != null ? own : pending;
+    StoreRequest match = waiter.dedicatedRequest();
+    return match != null ? match : pending;
   }
 
   /**
-   * Like {@link #servedBy}, but of a shared request only the late waiters, in time linear in those.
+   * Like {@link #waitersOf}, but of a shared request only the late waiters, in time linear in
+   * those.
    */
-  List<Waiter> lateOrOwn(StoreRequest request) {
-    return request == pending ? List.copyOf(late) : servedBy(request);
+  List<Waiter> timedOutOrDedicated(StoreRequest request) {
+    return request == pending ? List.copyOf(timedOut) : waitersOf(request);
   }
 
   /** Whom a request serves. */
-  List<Waiter> servedBy(StoreRequest request) {
+  List<Waiter> waitersOf(StoreRequest request) {
     if (request == pending) {
-      return sharing.snapshot();
+      return coalesced.snapshot();
     }
-    Waiter own = owns.get(request);
-    return own == null ? List.of() : List.of(own);
+    Waiter match = dedicated.get(request);
+    return match == null ? List.of() : List.of(match);
   }
 }

@@ -25,7 +25,7 @@ public final class Waiter {
     /** It waits. */
     WAITING,
     /** It has its lease. */
-    GIVEN,
+    GRANTED,
     /** Somebody else held the lock all the time. */
     NOT_ACQUIRED,
     /** The store could not be reached or refused, or the client was closed. */
@@ -35,7 +35,7 @@ public final class Waiter {
   }
 
   private final AcquireSpec spec;
-  private final @Nullable Thread parked;
+  private final @Nullable Thread parkedThread;
   private final @Nullable Runnable onDone;
 
   // Written under the queue's mutex.
@@ -43,14 +43,14 @@ public final class Waiter {
   // Written once before state leaves WAITING; read after.
   private @Nullable EngineLease lease;
   private @Nullable HoldfastException failure;
-  private boolean local;
+  private boolean handedOff;
 
   // Guarded by the queue: a request of its own, for those who do not share the queue's.
-  private @Nullable StoreRequest own;
+  private @Nullable StoreRequest dedicatedRequest;
   // Guarded by the queue: whether the wait is over, and only an answer on its way is awaited.
-  private boolean late;
+  private boolean timedOut;
   // Guarded by the queue: whether the store hears of the lease time only after the grant.
-  private boolean boundLater;
+  private boolean leaseTimeDeferred;
 
   // Written under the queue's mutex while it waits; read after. Null if nothing was withdrawn.
   private @Nullable CompletableFuture<?> withdrawal;
@@ -62,14 +62,14 @@ public final class Waiter {
   @Nullable Waiter previous;
   @Nullable Waiter next;
 
-  private Waiter(AcquireSpec spec, @Nullable Thread parked, @Nullable Runnable onDone) {
+  private Waiter(AcquireSpec spec, @Nullable Thread parkedThread, @Nullable Runnable onDone) {
     this.spec = spec;
-    this.parked = parked;
+    this.parkedThread = parkedThread;
     this.onDone = onDone;
   }
 
   /** A waiter for the calling thread, which is going to park. */
-  public static Waiter parking(AcquireSpec spec) {
+  public static Waiter forCurrentThread(AcquireSpec spec) {
     return new Waiter(spec, Thread.currentThread(), null);
   }
 
@@ -79,7 +79,7 @@ public final class Waiter {
    * @param onDone called once when the state has left WAITING, unless by withdrawal; without a
    *     mutex, on any thread, so it only passes the word on
    */
-  public static Waiter calling(AcquireSpec spec, Runnable onDone) {
+  public static Waiter withCallback(AcquireSpec spec, Runnable onDone) {
     return new Waiter(spec, null, onDone);
   }
 
@@ -95,16 +95,16 @@ public final class Waiter {
 
   /** The lease; only once GIVEN. */
   public EngineLease lease() {
-    EngineLease given = lease;
-    if (given == null) {
+    EngineLease granted = lease;
+    if (granted == null) {
       throw new IllegalStateException("No lease in state " + state);
     }
-    return given;
+    return granted;
   }
 
   /** Whether the lease came from another thread of this JVM. */
-  public boolean local() {
-    return local;
+  public boolean handedOff() {
+    return handedOff;
   }
 
   /** Why it failed; null unless FAILED. */
@@ -136,14 +136,14 @@ public final class Waiter {
     withdrawal = withdrawal == null ? confirmed : CompletableFuture.allOf(withdrawal, confirmed);
   }
 
-  boolean waiting() {
+  boolean isWaiting() {
     return state == State.WAITING;
   }
 
-  void give(EngineLease given, boolean fromThisJvm, Effects effects) {
-    lease = given;
-    local = fromThisJvm;
-    end(State.GIVEN, effects);
+  void grant(EngineLease granted, boolean byLocalHandoff, Effects effects) {
+    lease = granted;
+    handedOff = byLocalHandoff;
+    end(State.GRANTED, effects);
   }
 
   void refuse(Effects effects) {
@@ -156,8 +156,8 @@ public final class Waiter {
   }
 
   /** False if the backlog is full. */
-  boolean joinBacklog(Backlog pending) {
-    backlog = pending.tryAdd() ? pending : null;
+  boolean joinBacklog(Backlog clientBacklog) {
+    backlog = clientBacklog.tryAdd() ? clientBacklog : null;
     return backlog != null;
   }
 
@@ -173,42 +173,42 @@ public final class Waiter {
     state = State.WITHDRAWN;
   }
 
-  private void end(State ended, Effects effects) {
+  private void end(State finalState, Effects effects) {
     leaveBacklog();
-    state = ended;
-    if (parked != null && parked != Thread.currentThread()) {
-      effects.add(() -> LockSupport.unpark(parked));
+    state = finalState;
+    if (parkedThread != null && parkedThread != Thread.currentThread()) {
+      effects.add(() -> LockSupport.unpark(parkedThread));
     } else if (onDone != null) {
       effects.add(onDone);
     }
   }
 
-  @Nullable StoreRequest own() {
-    return own;
+  @Nullable StoreRequest dedicatedRequest() {
+    return dedicatedRequest;
   }
 
-  void setOwn(@Nullable StoreRequest request) {
-    own = request;
+  void setDedicatedRequest(@Nullable StoreRequest request) {
+    dedicatedRequest = request;
   }
 
-  boolean late() {
-    return late;
+  boolean timedOut() {
+    return timedOut;
   }
 
-  void setLate() {
-    late = true;
+  void markTimedOut() {
+    timedOut = true;
   }
 
   /** Whether it goes on only while the answer to its one call is awaited. */
-  boolean impatient() {
-    return late || !spec.mayWait();
+  boolean cannotWaitLonger() {
+    return timedOut || !spec.mayWait();
   }
 
-  boolean boundLater() {
-    return boundLater;
+  boolean leaseTimeDeferred() {
+    return leaseTimeDeferred;
   }
 
-  void setBoundLater() {
-    boundLater = true;
+  void deferLeaseTime() {
+    leaseTimeDeferred = true;
   }
 }

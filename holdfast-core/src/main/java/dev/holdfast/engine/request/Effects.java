@@ -13,19 +13,19 @@ public final class Effects {
 
   private static final Logger LOGGER = System.getLogger(Effects.class.getName());
 
-  private final List<Runnable> list = new ArrayList<>(4);
+  private final List<Runnable> actions = new ArrayList<>(4);
 
   /** Adds something to be done. */
   public void add(Runnable effect) {
-    list.add(effect);
+    actions.add(effect);
   }
 
   /** Does all of it. */
   public void run() {
     // By index: an effect never adds to the list that is run, it makes a step of its own.
-    for (int i = 0; i < list.size(); i++) {
+    for (int i = 0; i < actions.size(); i++) {
       try {
-        list.get(i).run();
+        actions.get(i).run();
       } catch (RuntimeException | Error failure) {
         // The others wake waiters and end requests; none of them may be left out for it.
         LOGGER.log(Level.ERROR, "An effect of a transition failed", failure);

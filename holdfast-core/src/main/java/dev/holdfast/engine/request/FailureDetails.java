@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class FailureDetails {
 
-  private static final Duration SHORT = Duration.ofMillis(500);
+  private static final Duration HEAD_TIMEOUT = Duration.ofMillis(500);
 
   private FailureDetails() {}
 
@@ -28,12 +28,12 @@ public final class FailureDetails {
 
   /** Blocks briefly. The result may be one that another caller received a moment ago. */
   public static Optional<QueueHead> head(SessionServices client, ResourceId resource) {
-    return await(client, headAsync(client, resource), SHORT);
+    return await(client, headAsync(client, resource), HEAD_TIMEOUT);
   }
 
   /** Like {@link #head}, but never older than this call. */
   public static Optional<QueueHead> freshHead(SessionServices client, ResourceId resource) {
-    return await(client, freshHeadAsync(client, resource), SHORT);
+    return await(client, freshHeadAsync(client, resource), HEAD_TIMEOUT);
   }
 
   /** Like {@link #headAsync}, but never older than this call. */

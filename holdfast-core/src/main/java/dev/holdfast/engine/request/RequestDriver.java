@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * after a backoff, or on the next connection. A call counts as in flight while it waits in the
  * shard's {@link CallQueue}.
  *
- * <p>Mutable fields are guarded by the mutex that {@link #step} takes.
+ * <p>Mutable fields are guarded by the mutex that {@link #transition} takes.
  */
 public abstract class RequestDriver {
 
@@ -58,12 +58,12 @@ public abstract class RequestDriver {
   }
 
   /** What the store knows of the request in this session. */
-  private enum Reach {
+  private enum Delivery {
     NOT_SENT,
     /** Every call was refused. */
     REFUSED,
     IN_DOUBT,
-    ANSWERED
+    RESPONDED
   }
 
   /** Failures after which a request that was only ever refused is forgotten. */
@@ -76,7 +76,7 @@ public abstract class RequestDriver {
   private volatile @Nullable ClientSession session;
   private Call inFlight = Call.NONE;
   private @Nullable QueuedCall<?> queued;
-  private Reach reach = Reach.NOT_SENT;
+  private Delivery delivery = Delivery.NOT_SENT;
   // Incremented to discard the response to the call in flight.
   private int generation;
   private int failures;
@@ -92,7 +92,7 @@ public abstract class RequestDriver {
   public abstract OutageTracker outage();
 
   /** Runs a transition under the mutex, then its effects. */
-  protected abstract void step(Consumer<Effects> transition);
+  protected abstract void transition(Consumer<Effects> transition);
 
   /** The receiver of session events; null once the request no longer needs to join a session. */
   protected abstract @Nullable SessionMember memberToJoin();
@@ -121,12 +121,12 @@ public abstract class RequestDriver {
 
   /** Whether a call that has ended may have left a trace in the store. */
   protected final boolean reachedStore() {
-    return reach != Reach.NOT_SENT;
+    return delivery != Delivery.NOT_SENT;
   }
 
   /** Whether the store refuses even to release a request that it never accepted. */
-  protected final boolean refusedThroughout() {
-    return reach == Reach.REFUSED && failures >= REFUSALS_MAX;
+  protected final boolean alwaysRefused() {
+    return delivery == Delivery.REFUSED && failures >= REFUSALS_MAX;
   }
 
   /** Whether its call is still waiting behind others, although the store responds. */
@@ -151,7 +151,7 @@ public abstract class RequestDriver {
 
   protected final void openSession(Effects effects) {
     // Not queued: all requests share one opening.
-    var completion = this.<ClientSession>begin(Call.OPEN_SESSION, this::join);
+    var completion = this.<ClientSession>beginCall(Call.OPEN_SESSION, this::join);
     effects.add(
         () -> {
           var unused = client.session(resource()).whenComplete(completion);
@@ -186,15 +186,15 @@ public abstract class RequestDriver {
     ShardFlow flow = flow();
     StoreSession store = session().store();
     LongFunction<CompletionStage<T>> checked =
-        reachedStore() ? start : sentNanos -> startFirst(flow, store, start, sentNanos);
+        reachedStore() ? start : sentNanos -> startFirstCall(flow, store, start, sentNanos);
     QueuedCall<T> next =
-        new QueuedCall<>(call.priority, usesSlot, checked, begin(call, onResponse));
+        new QueuedCall<>(call.priority, usesSlot, checked, beginCall(call, onResponse));
     queued = next;
     effects.add(() -> flow.calls().submit(next));
   }
 
   /** During an outage, a request that is held back needs no release when its caller gives up. */
-  private <T> CompletionStage<T> startFirst(
+  private <T> CompletionStage<T> startFirstCall(
       ShardFlow flow, StoreSession store, LongFunction<CompletionStage<T>> start, long sentNanos) {
     Optional<HoldfastException> failure =
         store.unavailable(resource().name()).or(flow.inDoubt()::refusal);
@@ -203,12 +203,12 @@ public abstract class RequestDriver {
         : start.apply(sentNanos);
   }
 
-  private <T> BiConsumer<@Nullable T, @Nullable Throwable> begin(
+  private <T> BiConsumer<@Nullable T, @Nullable Throwable> beginCall(
       Call call, BiConsumer<T, Effects> onResponse) {
     inFlight = call;
-    int sentIn = generation;
+    int sentGeneration = generation;
     return (response, failure) ->
-        step(next -> complete(sentIn, response, failure, onResponse, next));
+        transition(next -> complete(sentGeneration, response, failure, onResponse, next));
   }
 
   /** Drops the call in flight if it has not been sent, because it is no longer needed. */
@@ -225,12 +225,12 @@ public abstract class RequestDriver {
   }
 
   private <T> void complete(
-      int sentIn,
+      int sentGeneration,
       @Nullable T response,
       @Nullable Throwable failure,
       BiConsumer<T, Effects> onResponse,
       Effects effects) {
-    if (sentIn != generation) {
+    if (sentGeneration != generation) {
       return;
     }
     Call call = inFlight;
@@ -238,24 +238,25 @@ public abstract class RequestDriver {
     queued = null;
     if (response == null) {
       failures++;
-      onFailure(call, failed(call, failure), effects);
+      onFailure(call, recordFailure(call, failure), effects);
       return;
     }
     if (call != Call.OPEN_SESSION) {
-      answered();
+      onStoreResponded();
     }
     onResponse.accept(response, effects);
   }
 
   /** Records what a failed call may have done. */
-  private HoldfastException failed(Call call, @Nullable Throwable thrown) {
+  private HoldfastException recordFailure(Call call, @Nullable Throwable thrown) {
     if (thrown instanceof NotSentException) {
       return Failures.of(thrown.getCause(), client.store());
     }
     HoldfastException failure = Failures.of(thrown, client.store());
-    if (call != Call.OPEN_SESSION && (reach == Reach.NOT_SENT || reach == Reach.REFUSED)) {
-      reach = failure instanceof StoreRefusedException ? Reach.REFUSED : Reach.IN_DOUBT;
-      if (reach == Reach.IN_DOUBT) {
+    if (call != Call.OPEN_SESSION
+        && (delivery == Delivery.NOT_SENT || delivery == Delivery.REFUSED)) {
+      delivery = failure instanceof StoreRefusedException ? Delivery.REFUSED : Delivery.IN_DOUBT;
+      if (delivery == Delivery.IN_DOUBT) {
         flow().inDoubt().add(failure);
       }
     }
@@ -263,17 +264,17 @@ public abstract class RequestDriver {
   }
 
   /** The store has responded, or pushed an event about the request. */
-  protected final void answered() {
-    setReach(Reach.ANSWERED);
+  protected final void onStoreResponded() {
+    setDelivery(Delivery.RESPONDED);
     resetBackoff();
     outage().reset();
   }
 
-  private void setReach(Reach next) {
-    if (reach == Reach.IN_DOUBT) {
+  private void setDelivery(Delivery next) {
+    if (delivery == Delivery.IN_DOUBT) {
       flow().inDoubt().remove();
     }
-    reach = next;
+    delivery = next;
   }
 
   protected final void resetBackoff() {
@@ -288,18 +289,18 @@ public abstract class RequestDriver {
           .add(
               failures,
               bound -> Jitter.below(bound, client.nanos(), id),
-              () -> step(this::advance));
+              () -> transition(this::advance));
     }
   }
 
   protected final void stopPolling() {
     if (joined()) {
-      session().unwatch(id);
+      session().stopPolling(id);
     }
   }
 
   /** The store responded that the session has ended. */
-  protected final void sessionGone(Effects effects) {
+  protected final void onSessionGone(Effects effects) {
     ClientSession gone = session();
     effects.add(() -> gone.lose(LossReason.STORE_SAID));
   }
@@ -308,7 +309,7 @@ public abstract class RequestDriver {
   protected final void leaveSession() {
     cancelUnsent();
     discardCall();
-    setReach(Reach.NOT_SENT);
+    setDelivery(Delivery.NOT_SENT);
     if (joined()) {
       session().leave(id);
     }

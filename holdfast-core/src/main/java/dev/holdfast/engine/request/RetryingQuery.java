@@ -24,11 +24,11 @@ public final class RetryingQuery<T> {
   private final SessionServices client;
   private final Supplier<CompletionStage<T>> call;
   private final long deadlineNanos;
-  private final CompletableFuture<T> answer = new CompletableFuture<>();
-  private final Runnable giveUp = this::giveUp;
+  private final CompletableFuture<T> result = new CompletableFuture<>();
+  private final Runnable timeoutTask = this::failWithLastError;
 
   // Why the last call failed; written before anything is arranged that gives up.
-  private volatile @Nullable Throwable reason;
+  private volatile @Nullable Throwable lastFailure;
 
   private RetryingQuery(SessionServices client, Supplier<CompletionStage<T>> call) {
     this.client = client;
@@ -41,16 +41,16 @@ public final class RetryingQuery<T> {
       SessionServices client, Supplier<CompletionStage<T>> call) {
     RetryingQuery<T> query = new RetryingQuery<>(client, call);
     query.send();
-    return query.answer;
+    return query.result;
   }
 
   /** As {@link #run}, for a read that waits its turn for at most one command timeout. */
   static <T> CompletableFuture<T> read(
       SessionServices client, ResourceId resource, Supplier<CompletionStage<T>> call) {
-    return run(client, () -> queue(client, resource, call));
+    return run(client, () -> enqueue(client, resource, call));
   }
 
-  private static <T> CompletableFuture<T> queue(
+  private static <T> CompletableFuture<T> enqueue(
       SessionServices client, ResourceId resource, Supplier<CompletionStage<T>> call) {
     AtomicBoolean sent = new AtomicBoolean();
     Supplier<CompletionStage<T>> start =
@@ -63,7 +63,7 @@ public final class RetryingQuery<T> {
       Runnable drop =
           () -> {
             if (!sent.get()) {
-              result.completeExceptionally(client.backlog().late(resource.name()));
+              result.completeExceptionally(client.backlog().timeoutFailure(resource.name()));
             }
           };
       long limitNanos = client.context().store().commandTimeout().toNanos();
@@ -74,44 +74,44 @@ public final class RetryingQuery<T> {
   }
 
   private void send() {
-    if (!answer.isDone()) {
-      call.get().whenComplete(this::onAnswer);
+    if (!result.isDone()) {
+      call.get().whenComplete(this::onResponse);
     }
   }
 
-  private void onAnswer(@Nullable T value, @Nullable Throwable failure) {
+  private void onResponse(@Nullable T value, @Nullable Throwable failure) {
     long remainingNanos = deadlineNanos - client.nanos();
     if (failure == null) {
-      answer.complete(value);
+      result.complete(value);
     } else if (remainingNanos <= 0
         || !(Futures.cause(failure) instanceof StoreUnavailableException)) {
-      answer.completeExceptionally(failure);
+      result.completeExceptionally(failure);
     } else {
-      boolean first = reason == null;
-      reason = failure;
+      boolean first = lastFailure == null;
+      lastFailure = failure;
       if (first) {
-        bound(remainingNanos);
+        scheduleTimeout(remainingNanos);
       }
       var unused = client.context().scheduler().schedule(this::send, PAUSE_NANOS);
     }
   }
 
   /** Guarantees completion, even if a later attempt hangs. */
-  private void bound(long remainingNanos) {
-    Scheduler.Timer limit = client.context().scheduler().schedule(giveUp, remainingNanos);
-    client.closingTasks().add(giveUp);
+  private void scheduleTimeout(long remainingNanos) {
+    Scheduler.Timer limit = client.context().scheduler().schedule(timeoutTask, remainingNanos);
+    client.closingTasks().add(timeoutTask);
     var unused =
-        answer.whenComplete(
+        result.whenComplete(
             (value, failure) -> {
               limit.cancel();
-              client.closingTasks().remove(giveUp);
+              client.closingTasks().remove(timeoutTask);
             });
   }
 
-  private void giveUp() {
-    Throwable why = reason;
-    if (why != null) {
-      answer.completeExceptionally(why);
+  private void failWithLastError() {
+    Throwable cause = lastFailure;
+    if (cause != null) {
+      result.completeExceptionally(cause);
     }
   }
 }

@@ -23,23 +23,23 @@ public final class StoreQueries {
   /** Blocks for at most two command timeouts. */
   public static LockView inspect(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
-    return answer(client, resource, inspectAsync(client, resource));
+    return awaitResponse(client, resource, inspectAsync(client, resource));
   }
 
   /** Blocks like {@link #inspect}; empty if the permits are not set. */
   public static Optional<Permits> permits(SessionServices client, ResourceId semaphore) {
     client.checkOpen(semaphore);
-    return answer(
+    return awaitResponse(
         client,
         semaphore,
         RetryingQuery.read(client, semaphore, () -> client.context().store().permits(semaphore)));
   }
 
-  private static <T> T answer(
-      SessionServices client, ResourceId resource, CompletableFuture<T> asked) {
+  private static <T> T awaitResponse(
+      SessionServices client, ResourceId resource, CompletableFuture<T> response) {
     Duration limit = client.context().store().commandTimeout().multipliedBy(2);
     try {
-      return await(client, asked, limit);
+      return await(client, response, limit);
     } catch (HoldfastException failure) {
       throw Failures.forCaller(failure, resource);
     }
@@ -67,7 +67,7 @@ public final class StoreQueries {
    */
   public static LockView anyHolder(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
-    return answer(client, resource, anyHolderAsync(client, resource));
+    return awaitResponse(client, resource, anyHolderAsync(client, resource));
   }
 
   /** Like {@link #anyHolder}; completes on a store or timer thread. */
@@ -81,7 +81,7 @@ public final class StoreQueries {
   /** A view with every holder, which may omit waiters. Blocks like {@link #inspect}. */
   public static LockView allHolders(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
-    return answer(client, resource, headOrAll(client, resource, QueueHead::listsAllHolders));
+    return awaitResponse(client, resource, headOrAll(client, resource, QueueHead::listsAllHolders));
   }
 
   private static CompletableFuture<LockView> headOrAll(

@@ -28,13 +28,13 @@ public final class EngineSemaphore implements DistributedSemaphore {
   private final LeaseServices client;
   private final ResourceId resource;
   private final LockOptions options;
-  private final PermitsUpdater settings;
+  private final PermitsUpdater updater;
 
   public EngineSemaphore(LeaseServices client, ResourceId resource, LockOptions options) {
     this.client = client;
     this.resource = resource;
     this.options = options;
-    this.settings = new PermitsUpdater(client, resource);
+    this.updater = new PermitsUpdater(client, resource);
   }
 
   @Override
@@ -44,8 +44,8 @@ public final class EngineSemaphore implements DistributedSemaphore {
 
   @Override
   public DistributedSemaphore leaseTime(Duration leaseTime) {
-    Optional<Duration> bound = Optional.of(Objects.requireNonNull(leaseTime, "leaseTime"));
-    return with(options.withLeaseTime(bound));
+    Optional<Duration> fixedLeaseTime = Optional.of(Objects.requireNonNull(leaseTime, "leaseTime"));
+    return with(options.withLeaseTime(fixedLeaseTime));
   }
 
   @Override
@@ -64,22 +64,22 @@ public final class EngineSemaphore implements DistributedSemaphore {
     if (permits < 0) {
       throw new IllegalArgumentException("A semaphore can't have " + permits + " permits");
     }
-    return settings.change(Action.SET, permits);
+    return updater.change(Action.SET, permits);
   }
 
   @Override
   public int addPermits(int permits) {
-    return settings.add(permits);
+    return updater.add(permits);
   }
 
   @Override
   public boolean delete() {
-    return settings.change(Action.DELETE, 0);
+    return updater.change(Action.DELETE, 0);
   }
 
   @Override
   public int availablePermits() {
-    return StoreQueries.permits(client, resource).orElseThrow(settings::notSet).available();
+    return StoreQueries.permits(client, resource).orElseThrow(updater::notSetFailure).available();
   }
 
   @Override
@@ -101,9 +101,9 @@ public final class EngineSemaphore implements DistributedSemaphore {
 
   @Override
   public Permits acquire(int permits, Duration wait) throws InterruptedException {
-    AcquireSpec spec = spec(checked(permits), Waits.checkedNanos(wait));
+    AcquireSpec spec = spec(checkPermits(permits), Waits.checkedNanos(wait));
     Optional<Permits> acquired =
-        permits(new BlockingAcquisition(client, resource, spec).await(true));
+        toPermits(new BlockingAcquisition(client, resource, spec).await(true));
     if (acquired.isEmpty()) {
       throw AcquireFailures.failure(client, resource, spec);
     }
@@ -117,17 +117,18 @@ public final class EngineSemaphore implements DistributedSemaphore {
 
   @Override
   public Optional<Permits> tryAcquire(int permits) {
-    return now(checked(permits));
+    return tryAcquireNow(checkPermits(permits));
   }
 
   @Override
   public Optional<Permits> drainPermits() {
-    return now(Request.WHAT_IS_FREE);
+    return tryAcquireNow(Request.WHAT_IS_FREE);
   }
 
-  private Optional<Permits> now(int units) {
+  private Optional<Permits> tryAcquireNow(int units) {
     try {
-      return permits(new BlockingAcquisition(client, resource, spec(units, NO_WAIT)).await(false));
+      return toPermits(
+          new BlockingAcquisition(client, resource, spec(units, NO_WAIT)).await(false));
     } catch (InterruptedException impossible) {
       throw new IllegalStateException("An uninterruptible attempt was interrupted", impossible);
     }
@@ -135,12 +136,12 @@ public final class EngineSemaphore implements DistributedSemaphore {
 
   @Override
   public Optional<Permits> tryAcquire(int permits, Duration wait) throws InterruptedException {
-    AcquireSpec spec = spec(checked(permits), Waits.checkedNanos(wait));
-    return permits(new BlockingAcquisition(client, resource, spec).await(true));
+    AcquireSpec spec = spec(checkPermits(permits), Waits.checkedNanos(wait));
+    return toPermits(new BlockingAcquisition(client, resource, spec).await(true));
   }
 
-  private Optional<Permits> permits(Waiter waiter) {
-    return waiter.state() == Waiter.State.GIVEN
+  private Optional<Permits> toPermits(Waiter waiter) {
+    return waiter.state() == Waiter.State.GRANTED
         ? Optional.of(new PermitsHandle(client, waiter.lease()))
         : Optional.empty();
   }
@@ -157,13 +158,13 @@ public final class EngineSemaphore implements DistributedSemaphore {
 
   @Override
   public CompletableFuture<Permits> acquireAsync(int permits, Duration wait) {
-    AcquireSpec spec = spec(checked(permits), Waits.checkedNanos(wait));
+    AcquireSpec spec = spec(checkPermits(permits), Waits.checkedNanos(wait));
     return new AsyncAcquisition<Permits>(
             client, resource, spec, lease -> new PermitsHandle(client, lease))
         .start();
   }
 
-  private static int checked(int permits) {
+  private static int checkPermits(int permits) {
     if (permits < 1) {
       throw new IllegalArgumentException("At least one permit must be requested, not " + permits);
     }

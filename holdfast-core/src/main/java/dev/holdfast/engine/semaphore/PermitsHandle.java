@@ -5,7 +5,7 @@ import dev.holdfast.NotHeldException;
 import dev.holdfast.Permits;
 import dev.holdfast.engine.lease.LeaseRelease;
 import dev.holdfast.engine.lease.LeaseServices;
-import dev.holdfast.engine.lease.LeaseTime;
+import dev.holdfast.engine.lease.RemainingValidity;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.session.CallbackFutures;
@@ -20,7 +20,7 @@ final class PermitsHandle implements Permits {
 
   private final LeaseServices client;
   private final EngineLease lease;
-  private final AtomicBoolean over = new AtomicBoolean();
+  private final AtomicBoolean closed = new AtomicBoolean();
 
   PermitsHandle(LeaseServices client, EngineLease lease) {
     this.client = client;
@@ -44,12 +44,12 @@ final class PermitsHandle implements Permits {
 
   @Override
   public Duration remaining() {
-    return LeaseTime.remaining(client, lease);
+    return RemainingValidity.remaining(client, lease);
   }
 
   @Override
   public void requireRemaining(Duration atLeast) {
-    LeaseTime.require(client, lease, "Permits of '", remaining(), atLeast);
+    RemainingValidity.require(client, lease, "Permits of '", remaining(), atLeast);
   }
 
   @Override
@@ -64,21 +64,21 @@ final class PermitsHandle implements Permits {
 
   @Override
   public void close() {
-    if (over.compareAndSet(false, true)) {
+    if (closed.compareAndSet(false, true)) {
       releaseAll();
     }
   }
 
   @Override
   public CompletableFuture<Void> closeAsync() {
-    return over.compareAndSet(false, true)
+    return closed.compareAndSet(false, true)
         ? CallbackFutures.ofRelease(LeaseRelease.start(client, lease), client.context().callbacks())
         : CompletableFuture.completedFuture(null);
   }
 
   @Override
   public void release() {
-    if (!over.compareAndSet(false, true)) {
+    if (!closed.compareAndSet(false, true)) {
       throw notHeld("all were already released");
     }
     releaseAll();
@@ -95,7 +95,7 @@ final class PermitsHandle implements Permits {
       throw new IllegalArgumentException(
           "The number of permits to release must be positive: " + permits);
     }
-    if (over.get()) {
+    if (closed.get()) {
       throw notHeld("all were already released");
     }
     long limit = LeaseRelease.limitNanos(lease, client.context().time());
@@ -104,14 +104,14 @@ final class PermitsHandle implements Permits {
       throw notHeld("cannot release " + permits + " while holding " + lease.units());
     }
     if (lease.units() == 0 || lease.lossReason() != null) {
-      over.set(true);
+      closed.set(true);
     }
     LeaseRelease.await(client, lease, release, limit);
   }
 
   private NotHeldException notHeld(String detail) {
     return new NotHeldException(
-        LeaseRelease.title(lease.queue().resource())
+        LeaseRelease.messagePrefix(lease.queue().resource())
             + ": "
             + detail
             + ". Nothing was changed. Release each permit once; close() may be called again.",

@@ -36,19 +36,20 @@ final class PermitsUpdater {
 
   /** False if the change did not apply. */
   boolean change(Action action, int permits) {
-    return changed(new PermitsChange(client.nextRequestId(), resource, action, permits)).outcome()
+    return sendWithRetries(new PermitsChange(client.nextRequestId(), resource, action, permits))
+            .outcome()
         == Outcome.CHANGED;
   }
 
   /** Adds permits; returns how many there are. */
   int add(int permits) {
     PermitsAnswer answer =
-        changed(new PermitsChange(client.nextRequestId(), resource, Action.ADD, permits));
+        sendWithRetries(new PermitsChange(client.nextRequestId(), resource, Action.ADD, permits));
     return switch (answer.outcome()) {
       case CHANGED -> answer.permits();
       case OUT_OF_RANGE ->
           throw new IllegalArgumentException(
-              Failures.title(resource)
+              Failures.messagePrefix(resource)
                   + "' has "
                   + answer.permits()
                   + " permits; "
@@ -56,19 +57,19 @@ final class PermitsUpdater {
                   + " more would make it negative or greater than "
                   + Integer.MAX_VALUE
                   + ". Nothing was changed.");
-      default -> throw notSet();
+      default -> throw notSetFailure();
     };
   }
 
-  PermitsNotSetException notSet() {
+  PermitsNotSetException notSetFailure() {
     return new PermitsNotSetException(
-        Failures.title(resource) + "': Its permits are not set. Call trySetPermits first.",
+        Failures.messagePrefix(resource) + "': Its permits are not set. Call trySetPermits first.",
         resource.name(),
         client.store(),
         null);
   }
 
-  private PermitsAnswer changed(PermitsChange first) {
+  private PermitsAnswer sendWithRetries(PermitsChange first) {
     client.checkOpen(resource);
     TimeSource time = client.context().time();
     long beginNanos = time.nanos();
@@ -79,14 +80,14 @@ final class PermitsUpdater {
         remaining > 0;
         remaining = limitNanos - time.nanos()) {
       try {
-        PermitsAnswer answer = answer(change, remaining);
+        PermitsAnswer answer = sendOnce(change, remaining);
         if (answer != null && answer.outcome() == Outcome.UNKNOWN) {
           break;
         } else if (answer != null && answer.outcome() != Outcome.GONE) {
           return answer;
         }
-      } catch (StoreUnavailableException noAnswer) {
-        failure = noAnswer;
+      } catch (StoreUnavailableException unavailable) {
+        failure = unavailable;
         pause();
         // The failed call may still take effect for one command timeout.
         change =
@@ -96,12 +97,12 @@ final class PermitsUpdater {
         throw Failures.forCaller(Failures.of(refused, client.store()), resource);
       }
     }
-    throw unknown(failure);
+    throw unknownOutcomeFailure(failure);
   }
 
   /** One call; null if it has no answer in time. */
-  private @Nullable PermitsAnswer answer(PermitsChange change, long waitNanos) {
-    CompletableFuture<PermitsAnswer> asked =
+  private @Nullable PermitsAnswer sendOnce(PermitsChange change, long waitNanos) {
+    CompletableFuture<PermitsAnswer> response =
         client
             .session(resource)
             .thenCompose(
@@ -109,26 +110,26 @@ final class PermitsUpdater {
                     session
                         .store()
                         .changePermits(change)
-                        .whenComplete((answer, failure) -> noticeEnd(session, answer)));
-    return Blocking.await(asked, waitNanos, client.context().time()) ? asked.join() : null;
+                        .whenComplete((answer, failure) -> loseSessionIfGone(session, answer)));
+    return Blocking.await(response, waitNanos, client.context().time()) ? response.join() : null;
   }
 
-  private static void noticeEnd(ClientSession session, @Nullable PermitsAnswer answer) {
+  private static void loseSessionIfGone(ClientSession session, @Nullable PermitsAnswer answer) {
     if (answer != null && answer.outcome() == Outcome.GONE) {
       session.lose(LossReason.STORE_SAID);
     }
   }
 
   private void pause() {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    var unused = client.context().scheduler().schedule(() -> over.complete(true), PAUSE_NANOS);
-    Blocking.await(over, PAUSE_NANOS, client.context().time());
+    CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
+    var unused = client.context().scheduler().schedule(() -> elapsed.complete(true), PAUSE_NANOS);
+    Blocking.await(elapsed, PAUSE_NANOS, client.context().time());
   }
 
-  private StoreUnavailableException unknown(@Nullable HoldfastException cause) {
+  private StoreUnavailableException unknownOutcomeFailure(@Nullable HoldfastException cause) {
     String detail = cause == null ? "the request timed out" : cause.getMessage();
     return new StoreUnavailableException(
-        Failures.title(resource)
+        Failures.messagePrefix(resource)
             + "': whether the store "
             + client.store()
             + " has changed its permits is unknown: "

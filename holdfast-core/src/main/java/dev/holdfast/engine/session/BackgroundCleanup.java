@@ -25,7 +25,7 @@ final class BackgroundCleanup {
   private final StoreSession store;
   private final CallQueue calls;
   // The finished requests that are being released: one call about a request at a time.
-  private final Set<RequestId> returning = ConcurrentHashMap.newKeySet();
+  private final Set<RequestId> releasing = ConcurrentHashMap.newKeySet();
 
   BackgroundCleanup(StoreSession store, CallQueue calls) {
     this.store = store;
@@ -42,8 +42,8 @@ final class BackgroundCleanup {
     release(id, resource, () -> acknowledge(id));
   }
 
-  private void release(RequestId id, ResourceId resource, Runnable afterwards) {
-    if (!returning.add(id)) {
+  private void release(RequestId id, ResourceId resource, Runnable onReleased) {
+    if (!releasing.add(id)) {
       return;
     }
     var unused =
@@ -51,9 +51,9 @@ final class BackgroundCleanup {
             .submit(Priority.BACKGROUND, () -> store.release(resource, id))
             .whenComplete(
                 (answer, failure) -> {
-                  returning.remove(id);
+                  releasing.remove(id);
                   if (failure == null) {
-                    afterwards.run();
+                    onReleased.run();
                   } else {
                     LOGGER.log(
                         Level.DEBUG, "Releasing the orphaned grant " + id + " failed", failure);
@@ -77,24 +77,24 @@ final class BackgroundCleanup {
 
   /** Ends a lost session at once. */
   void discard() {
-    var unused = confirmed(store.close());
+    var unused = toSuccessFlag(store.close());
   }
 
   /** Ends a closing client's session; completes with whether the store has confirmed. */
   CompletableFuture<Boolean> close() {
-    return afterReleases(store::close);
+    return closeAfterReleases(store::close);
   }
 
   CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
-    return afterReleases(() -> store.closeHolding(unreleased));
+    return closeAfterReleases(() -> store.closeHolding(unreleased));
   }
 
   /** The queued releases go first, so that their waiters are notified. */
-  private CompletableFuture<Boolean> afterReleases(Supplier<CompletionStage<Void>> close) {
-    return confirmed(calls.submit(Priority.BACKGROUND, close));
+  private CompletableFuture<Boolean> closeAfterReleases(Supplier<CompletionStage<Void>> close) {
+    return toSuccessFlag(calls.submit(Priority.BACKGROUND, close));
   }
 
-  private CompletableFuture<Boolean> confirmed(CompletionStage<Void> closing) {
+  private CompletableFuture<Boolean> toSuccessFlag(CompletionStage<Void> closing) {
     return closing
         .handle(
             (done, failure) -> {

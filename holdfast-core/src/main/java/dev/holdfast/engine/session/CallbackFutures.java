@@ -13,32 +13,32 @@ public final class CallbackFutures {
   /**
    * A future that completes on the callback executor.
    *
-   * @param giveUp called when the application cancels or fails the future, and again if a value
-   *     still arrives
+   * @param cancelAction called when the application cancels or fails the future, and again if a
+   *     value still arrives
    */
   public static <T> CompletableFuture<T> of(
-      CompletableFuture<T> inner, SessionServices client, Runnable giveUp) {
-    Executor executor = executorFor(inner, client);
-    CompletableFuture<T> told = new CompletableFuture<>();
+      CompletableFuture<T> source, SessionServices client, Runnable cancelAction) {
+    Executor executor = executorFor(source, client);
+    CompletableFuture<T> result = new CompletableFuture<>();
     var unusedEnd =
-        inner.whenComplete(
+        source.whenComplete(
             (value, failure) ->
                 executor.execute(
                     () -> {
                       if (failure != null) {
-                        told.completeExceptionally(Futures.cause(failure));
-                      } else if (!told.complete(value)) {
-                        giveUp.run();
+                        result.completeExceptionally(Futures.cause(failure));
+                      } else if (!result.complete(value)) {
+                        cancelAction.run();
                       }
                     }));
     var unusedResult =
-        told.whenComplete(
+        result.whenComplete(
             (value, failure) -> {
               if (failure != null) {
-                giveUp.run();
+                cancelAction.run();
               }
             });
-    return told;
+    return result;
   }
 
   /**
@@ -49,7 +49,7 @@ public final class CallbackFutures {
     boolean refused =
         started.isCompletedExceptionally()
             && started
-                .handle((value, why) -> Futures.cause(why) instanceof ClientOverloadedException)
+                .handle((value, cause) -> Futures.cause(cause) instanceof ClientOverloadedException)
                 .join();
     return refused ? Runnable::run : client::deliver;
   }

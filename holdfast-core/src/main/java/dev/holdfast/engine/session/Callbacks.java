@@ -26,13 +26,13 @@ public final class Callbacks {
   private static final Logger LOGGER = System.getLogger(Callbacks.class.getName());
 
   private final @Nullable Executor executor;
-  private final CallbackLanes own;
+  private final CallbackExecutors ownExecutors;
   private final Interrupts interrupts;
   private final TimeSource time;
-  private final List<ListenerLane> lanes = new CopyOnWriteArrayList<>();
+  private final List<ListenerQueue> listenerQueues = new CopyOnWriteArrayList<>();
   // Each is told once, because it may be so for every task.
-  private final AtomicBoolean inlineTold = new AtomicBoolean();
-  private final AtomicBoolean refusalTold = new AtomicBoolean();
+  private final AtomicBoolean inlineWarned = new AtomicBoolean();
+  private final AtomicBoolean rejectionWarned = new AtomicBoolean();
 
   /**
    * Runs application code on an executor.
@@ -42,19 +42,25 @@ public final class Callbacks {
    */
   public Callbacks(
       @Nullable Executor executor,
-      CallbackLanes own,
+      CallbackExecutors ownExecutors,
       TimeSource time,
       List<LockListener> listeners) {
     this.executor = executor;
-    this.own = own;
-    this.interrupts = new Interrupts(own.interrupts());
+    this.ownExecutors = ownExecutors;
+    this.interrupts = new Interrupts(ownExecutors.interrupts());
     this.time = time;
     listeners.forEach(this::add);
   }
 
-  /** Submits to the executor directly, and uses {@code own} for every other lane. */
-  public Callbacks(Executor executor, Executor own, TimeSource time, List<LockListener> listeners) {
-    this(executor, new CallbackLanes(own, own, own, own, Runnable::run), time, listeners);
+  /** Submits to the executor directly, and uses {@code ownExecutors} for every other lane. */
+  public Callbacks(
+      Executor executor, Executor ownExecutors, TimeSource time, List<LockListener> listeners) {
+    this(
+        executor,
+        new CallbackExecutors(
+            ownExecutors, ownExecutors, ownExecutors, ownExecutors, Runnable::run),
+        time,
+        listeners);
   }
 
   public Interrupts interrupts() {
@@ -63,23 +69,23 @@ public final class Callbacks {
 
   /** Tells one more listener of every event from now on. */
   public void add(LockListener listener) {
-    lanes.add(
-        new ListenerLane(listener, this::runEvent, time, text -> LOGGER.log(Level.WARNING, text)));
+    listenerQueues.add(
+        new ListenerQueue(listener, this::runEvent, time, text -> LOGGER.log(Level.WARNING, text)));
   }
 
   /** Tells every listener. Costs nothing when there is none. */
-  public void tell(Consumer<LockListener> event) {
-    for (ListenerLane lane : lanes) {
-      lane.add(event);
+  public void notifyListeners(Consumer<LockListener> event) {
+    for (ListenerQueue target : listenerQueues) {
+      target.add(event);
     }
   }
 
   /** One future per listener; completes when it has received all events so far. */
   public List<CompletableFuture<?>> flush() {
     List<CompletableFuture<?>> flushed = new ArrayList<>();
-    for (ListenerLane lane : lanes) {
+    for (ListenerQueue target : listenerQueues) {
       CompletableFuture<Boolean> reached = new CompletableFuture<>();
-      lane.add(listener -> reached.complete(true));
+      target.add(listener -> reached.complete(true));
       flushed.add(reached);
     }
     return flushed;
@@ -87,47 +93,47 @@ public final class Callbacks {
 
   /** Completes a future of the application. */
   public void run(Runnable task) {
-    run(task, own.results());
+    run(task, ownExecutors.results());
   }
 
   /** Completes the future of a release. */
   public void runRelease(Runnable task) {
-    run(task, own.releases());
+    run(task, ownExecutors.releases());
   }
 
   /** Waits for a release on one of the client's own threads. */
   public void awaitRelease(Runnable wait) {
-    own.releases().execute(wait);
+    ownExecutors.releases().execute(wait);
   }
 
   /** Runs a loss callback or a listener. */
   public void runEvent(Runnable task) {
-    run(task, own.events());
+    run(task, ownExecutors.events());
   }
 
-  private void run(Runnable task, Executor lane) {
+  private void run(Runnable task, Executor target) {
     if (executor == null) {
-      lane.execute(task);
+      target.execute(task);
     } else {
-      own.dispatch().execute(() -> submit(executor, new Handover(task, lane)));
+      ownExecutors.dispatch().execute(() -> submit(executor, new SubmittedTask(task, target)));
     }
   }
 
-  private void submit(Executor executor, Handover handover) {
+  private void submit(Executor executor, SubmittedTask submitted) {
     try {
-      executor.execute(handover);
-    } catch (RuntimeException | Error refused) {
+      executor.execute(submitted);
+    } catch (RuntimeException | Error rejection) {
       // An executor that was shut down, or finds no thread, must not swallow the completion of a
       // future, nor stop the transition that wanted it.
-      if (refusalTold.compareAndSet(false, true)) {
+      if (rejectionWarned.compareAndSet(false, true)) {
         LOGGER.log(
             Level.WARNING,
             "The callback executor failed to take a task; the client's own pool runs it",
-            refused);
+            rejection);
       }
-      handover.elsewhere();
+      submitted.runInOwnPool();
     } finally {
-      handover.returned = true;
+      submitted.executeReturned = true;
     }
   }
 
@@ -141,39 +147,39 @@ public final class Callbacks {
   }
 
   /** A task on its way to a thread that may run it. Runs once, whatever an executor does. */
-  private final class Handover implements Runnable {
+  private final class SubmittedTask implements Runnable {
 
     private final Runnable task;
-    private final Executor lane;
-    private final Thread from = Thread.currentThread();
-    private final AtomicBoolean taken = new AtomicBoolean();
+    private final Executor target;
+    private final Thread submitter = Thread.currentThread();
+    private final AtomicBoolean started = new AtomicBoolean();
 
-    /** Whether the executor's method has returned. Written and read by {@link #from} only. */
-    private boolean returned;
+    /** Whether the executor's method has returned. Written and read by {@link #submitter} only. */
+    private boolean executeReturned;
 
-    Handover(Runnable task, Executor lane) {
+    SubmittedTask(Runnable task, Executor target) {
       this.task = task;
-      this.lane = lane;
+      this.target = target;
     }
 
     @Override
     public void run() {
-      if (Thread.currentThread() == from && !returned) {
-        if (inlineTold.compareAndSet(false, true)) {
+      if (Thread.currentThread() == submitter && !executeReturned) {
+        if (inlineWarned.compareAndSet(false, true)) {
           LOGGER.log(
               Level.WARNING,
               "The callback executor runs tasks on the thread that hands them over, where one"
                   + " would delay all others; the client's own pool runs them");
         }
-        elsewhere();
-      } else if (taken.compareAndSet(false, true)) {
+        runInOwnPool();
+      } else if (started.compareAndSet(false, true)) {
         runLogged(task);
       }
     }
 
-    void elsewhere() {
-      if (taken.compareAndSet(false, true)) {
-        lane.execute(() -> runLogged(task));
+    void runInOwnPool() {
+      if (started.compareAndSet(false, true)) {
+        target.execute(() -> runLogged(task));
       }
     }
   }

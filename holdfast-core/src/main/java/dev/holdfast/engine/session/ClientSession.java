@@ -53,7 +53,7 @@ public final class ClientSession implements SessionListener {
   private static final long REMINDER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** How a session ended. */
-  private enum End {
+  private enum FinalState {
     LOST,
     CLOSED
   }
@@ -63,13 +63,13 @@ public final class ClientSession implements SessionListener {
   private final CallQueue calls;
   private final BackgroundCleanup cleanup;
   private final LeaseClock clock;
-  private final Renewal renewal;
+  private final SessionRenewer renewer;
   private final WaiterPoller poller;
   private final TimerSlot disconnectTimer;
   private final TimerSlot expiryTimer;
   private final Consumer<ClientSession> onEnd;
-  private final Members members = new Members();
-  private final AtomicReference<@Nullable End> end = new AtomicReference<>();
+  private final SessionMembers members = new SessionMembers();
+  private final AtomicReference<@Nullable FinalState> finalState = new AtomicReference<>();
   // Set while a suspect session is being verified, so that it is begun once.
   private final AtomicBoolean verifying = new AtomicBoolean();
   // Written by the store's event thread and by onAttached; read anywhere, only to choose when to
@@ -92,14 +92,14 @@ public final class ClientSession implements SessionListener {
     this.poller = new WaiterPoller(context, store.ttl());
     this.disconnectTimer = new TimerSlot(context.scheduler());
     this.expiryTimer = new TimerSlot(context.scheduler());
-    this.renewal =
-        new Renewal(
+    this.renewer =
+        new SessionRenewer(
             context,
             store,
-            new Renewal.Outcome() {
+            new SessionRenewer.Listener() {
               @Override
               public void onRenewed(long renewalSentNanos, long renewalSentWallMillis) {
-                confirmed(renewalSentNanos, renewalSentWallMillis);
+                confirm(renewalSentNanos, renewalSentWallMillis);
               }
 
               @Override
@@ -107,7 +107,7 @@ public final class ClientSession implements SessionListener {
                 lose(LossReason.STORE_SAID);
               }
             },
-            new HeldCheck(members.all())::next);
+            new HeldLockSampler(members.all())::nextSample);
   }
 
   /**
@@ -131,8 +131,8 @@ public final class ClientSession implements SessionListener {
             opened -> {
               ClientSession session =
                   new ClientSession(context, opened, calls, sentNanos, sentWallMillis, onEnd);
-              session.renewal.start();
-              session.watchExpiry();
+              session.renewer.start();
+              session.checkExpiry();
               events.deliverTo(session);
               return session;
             })
@@ -155,8 +155,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /** Whether the machine may have been suspended, so that only the store knows. Asks it. */
-  public boolean doubtful() {
-    if (!clock.doubtful()) {
+  public boolean mayHaveBeenSuspended() {
+    if (!clock.mayHaveBeenSuspended()) {
       return false;
     }
     verifySoon();
@@ -165,12 +165,12 @@ public final class ClientSession implements SessionListener {
 
   /** Nanoseconds of validity left; zero or negative when it has run out. */
   public long remainingNanos(long nowNanos) {
-    return end.get() == null ? clock.remainingNanos(nowNanos) : 0;
+    return finalState.get() == null ? clock.remainingNanos(nowNanos) : 0;
   }
 
   /** Whether nothing new may be given to the application until the store has confirmed. */
   public boolean suspect(long nowNanos) {
-    if (!clock.stale(nowNanos) && !clock.doubtful()) {
+    if (!clock.stale(nowNanos) && !clock.mayHaveBeenSuspended()) {
       return false;
     }
     verifySoon();
@@ -182,7 +182,7 @@ public final class ClientSession implements SessionListener {
     return new ClientStatus.Session(
         store.id(),
         attached,
-        clock.stale(nowNanos) || clock.doubtful(),
+        clock.stale(nowNanos) || clock.mayHaveBeenSuspended(),
         store.ttl(),
         Duration.ofNanos(Math.max(0, remainingNanos(nowNanos))));
   }
@@ -195,7 +195,7 @@ public final class ClientSession implements SessionListener {
   }
 
   private void verify() {
-    if (end.get() != null || !verifying.get()) {
+    if (finalState.get() != null || !verifying.get()) {
       return;
     }
     LOGGER.log(
@@ -206,7 +206,7 @@ public final class ClientSession implements SessionListener {
         context.store().address(),
         DurationText.of(
             Duration.ofMillis(Math.max(0, remainingNanos(context.time().nanos())) / 1_000_000)));
-    renewal.now();
+    renewer.renewNow();
   }
 
   /** Whether a connection is there as far as is known. */
@@ -217,7 +217,7 @@ public final class ClientSession implements SessionListener {
   /** Adds a request; false if the session has ended, and then nothing is remembered. */
   public boolean join(SessionMember member) {
     members.add(member);
-    if (end.get() != null) {
+    if (finalState.get() != null) {
       // Whoever removes it tells it: either the end's walk, or this caller by the answer.
       return members.remove(member.id()) == null;
     }
@@ -227,12 +227,12 @@ public final class ClientSession implements SessionListener {
   /** Forgets a request. */
   public void leave(RequestId id) {
     members.remove(id);
-    poller.forget(id);
+    poller.remove(id);
   }
 
   /** A member waits in the store. */
-  public void watch(SessionMember member, Duration checkAgainIn) {
-    poller.watch(member, checkAgainIn);
+  public void startPolling(SessionMember member, Duration checkAgainIn) {
+    poller.add(member, checkAgainIn);
   }
 
   /** Polls the longest waiter for a resource now, if there is one. */
@@ -245,13 +245,13 @@ public final class ClientSession implements SessionListener {
   }
 
   /** A member waits no more. */
-  public void unwatch(RequestId id) {
-    poller.forget(id);
+  public void stopPolling(RequestId id) {
+    poller.remove(id);
   }
 
   /** The session is over: everything that hangs on it is told. Only the first call counts. */
   public void lose(LossReason reason) {
-    if (!end.compareAndSet(null, End.LOST)) {
+    if (!finalState.compareAndSet(null, FinalState.LOST)) {
       return;
     }
     stop();
@@ -262,7 +262,7 @@ public final class ClientSession implements SessionListener {
         context.store().address(),
         reason,
         members.size());
-    context.callbacks().tell(listener -> listener.onSessionLost(reason));
+    context.callbacks().notifyListeners(listener -> listener.onSessionLost(reason));
     members.notifyLost(reason);
     // If it still lives in the store, nobody must wait for its TTL. A failure is logged there.
     cleanup.discard();
@@ -274,7 +274,7 @@ public final class ClientSession implements SessionListener {
    * @return completes when the store has confirmed, or has failed to
    */
   CompletableFuture<@Nullable Void> close() {
-    if (!end.compareAndSet(null, End.CLOSED)) {
+    if (!finalState.compareAndSet(null, FinalState.CLOSED)) {
       return CompletableFuture.completedFuture(null);
     }
     stop();
@@ -287,7 +287,7 @@ public final class ClientSession implements SessionListener {
    * @return completes with whether the store has confirmed
    */
   public CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
-    if (!end.compareAndSet(null, End.CLOSED)) {
+    if (!finalState.compareAndSet(null, FinalState.CLOSED)) {
       return CompletableFuture.completedFuture(false);
     }
     stop();
@@ -301,7 +301,7 @@ public final class ClientSession implements SessionListener {
 
   /** Reports every lease lost and stops renewing, but leaves the session to expire in the store. */
   CompletableFuture<@Nullable Void> abandon() {
-    if (end.compareAndSet(null, End.LOST)) {
+    if (finalState.compareAndSet(null, FinalState.LOST)) {
       stop();
       members.notifyLost(LossReason.EXPIRED);
     }
@@ -309,15 +309,15 @@ public final class ClientSession implements SessionListener {
   }
 
   private void stop() {
-    renewal.end();
-    poller.end();
+    renewer.stop();
+    poller.stop();
     disconnectTimer.close();
     expiryTimer.close();
     onEnd.accept(this);
   }
 
   /** Loses the session when its validity has run out; otherwise looks again then. */
-  private void watchExpiry() {
+  private void checkExpiry() {
     long nowNanos = context.time().nanos();
     long remainingNanos = clock.remainingNanos(nowNanos);
     if (remainingNanos <= 0) {
@@ -325,12 +325,12 @@ public final class ClientSession implements SessionListener {
       return;
     }
     long delay = suspect(nowNanos) ? remainingNanos : clock.staleInNanos(nowNanos);
-    expiryTimer.schedule(this::watchExpiry, delay);
+    expiryTimer.schedule(this::checkExpiry, delay);
   }
 
   /** Returns false if it is no news, or too late. */
-  private boolean confirmed(long sentNanos, long sentWallMillis) {
-    if (end.get() != null) {
+  private boolean confirm(long sentNanos, long sentWallMillis) {
+    if (finalState.get() != null) {
       return false;
     }
     if (clock.remainingNanos(context.time().nanos()) <= 0) {
@@ -355,7 +355,7 @@ public final class ClientSession implements SessionListener {
     SessionMember member = members.get(id);
     if (member != null) {
       member.onGrant(grant);
-    } else if (end.get() == null) {
+    } else if (finalState.get() == null) {
       cleanup.release(id, resource);
     }
   }
@@ -365,44 +365,44 @@ public final class ClientSession implements SessionListener {
     SessionMember member = members.get(revocation.id());
     if (member != null) {
       member.onRevoked(revocation, () -> cleanup.acknowledge(revocation.id()));
-    } else if (end.get() == null) {
+    } else if (finalState.get() == null) {
       cleanup.releaseRevoked(revocation.id(), revocation.resource());
     }
   }
 
   @Override
   public void onOthersWait(RequestId id) {
-    members.tell(id, SessionMember::onOthersWait);
+    members.notifyMember(id, SessionMember::onOthersWait);
   }
 
   @Override
   public void onRefused(RequestId id) {
-    members.tell(id, SessionMember::poll);
+    members.notifyMember(id, SessionMember::poll);
   }
 
   @Override
   public void onMissing(Set<RequestId> missing) {
-    missing.forEach(id -> members.tell(id, member -> member.onMissing(DetectedBy.CHECK)));
+    missing.forEach(id -> members.notifyMember(id, member -> member.onMissing(DetectedBy.CHECK)));
   }
 
   @Override
   public void onLatchEnded(RequestId id, long round, LatchEnd latchEnd) {
-    members.tell(id, member -> member.onLatchEnded(round, latchEnd));
+    members.notifyMember(id, member -> member.onLatchEnded(round, latchEnd));
   }
 
   @Override
   public void onDetached() {
     if (attached) {
       attached = false;
-      disconnectTimer.schedule(this::remindDetached, REMINDER_NANOS);
+      disconnectTimer.schedule(this::notifyStillDetached, REMINDER_NANOS);
     }
     members.all().forEach(SessionMember::onDetached);
   }
 
   /** Nothing is sent while disconnected, so no failed call would end the waits without a limit. */
-  private void remindDetached() {
+  private void notifyStillDetached() {
     if (!attached) {
-      disconnectTimer.schedule(this::remindDetached, REMINDER_NANOS);
+      disconnectTimer.schedule(this::notifyStillDetached, REMINDER_NANOS);
       members.all().forEach(SessionMember::onStillDetached);
     }
   }
@@ -415,21 +415,22 @@ public final class ClientSession implements SessionListener {
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     attached = true;
-    missing.forEach(id -> members.tell(id, member -> member.onMissing(DetectedBy.RECONNECT)));
+    missing.forEach(
+        id -> members.notifyMember(id, member -> member.onMissing(DetectedBy.RECONNECT)));
     // What the wall clock showed when it was sent, if it was not stepped since.
     long sinceMillis = (context.time().nanos() - sentNanos) / 1_000_000;
     long sentWallMillis = context.time().wallMillis() - sinceMillis;
     // The attach may have been sent before a suspension, so only a renewal resolves one.
-    boolean news = !clock.doubtful() && confirmed(sentNanos, sentWallMillis);
+    boolean extended = !clock.mayHaveBeenSuspended() && confirm(sentNanos, sentWallMillis);
     List<SessionMember> oldestFirst = members.oldestFirst();
     for (Phase phase : Phase.values()) {
       for (SessionMember member : oldestFirst) {
         member.onAttached(phase, processChanged);
       }
     }
-    if (!news) {
+    if (!extended) {
       // The store has the session, and nothing yet that confirms it.
-      renewal.now();
+      renewer.renewNow();
     }
   }
 

@@ -33,39 +33,39 @@ final class EarlyEvents implements SessionListener {
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
     // Nothing was asked before the session exists, so nothing can be granted.
-    ifOpen(session -> session.onGrant(id, resource, grant));
+    deliverIfOpen(session -> session.onGrant(id, resource, grant));
   }
 
   @Override
   public void onOthersWait(RequestId id) {
-    ifOpen(session -> session.onOthersWait(id));
+    deliverIfOpen(session -> session.onOthersWait(id));
   }
 
   @Override
   public void onRefused(RequestId id) {
-    ifOpen(session -> session.onRefused(id));
+    deliverIfOpen(session -> session.onRefused(id));
   }
 
   @Override
   public void onMissing(Set<RequestId> missing) {
     // Nothing is held before the session exists.
-    ifOpen(session -> session.onMissing(missing));
+    deliverIfOpen(session -> session.onMissing(missing));
   }
 
   @Override
   public void onLatchEnded(RequestId id, long round, LatchEnd end) {
-    ifOpen(session -> session.onLatchEnded(id, round, end));
+    deliverIfOpen(session -> session.onLatchEnded(id, round, end));
   }
 
   @Override
   public void onRevoked(Revocation revocation) {
     // Nor taken away. Whatever this may be comes again with the next renewal.
-    ifOpen(session -> session.onRevoked(revocation));
+    deliverIfOpen(session -> session.onRevoked(revocation));
   }
 
   @Override
   public void onDetached() {
-    later(SessionListener::onDetached);
+    deliverWhenOpen(SessionListener::onDetached);
   }
 
   @Override
@@ -76,26 +76,26 @@ final class EarlyEvents implements SessionListener {
 
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
-    later(session -> session.onAttached(sentNanos, processChanged, missing));
+    deliverWhenOpen(session -> session.onAttached(sentNanos, processChanged, missing));
   }
 
   @Override
   public void onGone() {
-    later(SessionListener::onGone);
+    deliverWhenOpen(SessionListener::onGone);
   }
 
-  private void ifOpen(Consumer<SessionListener> event) {
+  private void deliverIfOpen(Consumer<SessionListener> event) {
     SessionListener session = target.getNow(null);
     if (session != null) {
       event.accept(session);
     }
   }
 
-  private void later(Consumer<SessionListener> event) {
-    last = last.thenApply(session -> tell(session, event));
+  private void deliverWhenOpen(Consumer<SessionListener> event) {
+    last = last.thenApply(session -> deliver(session, event));
   }
 
-  private static SessionListener tell(SessionListener session, Consumer<SessionListener> event) {
+  private static SessionListener deliver(SessionListener session, Consumer<SessionListener> event) {
     try {
       event.accept(session);
     } catch (RuntimeException | Error failure) {

@@ -25,8 +25,8 @@ public final class Failures {
         failure == null
             ? new NullPointerException("The store returned null")
             : Futures.cause(failure);
-    if (cause instanceof HoldfastException known) {
-      return known;
+    if (cause instanceof HoldfastException holdfastFailure) {
+      return holdfastFailure;
     }
     var linkage = LinkageErrors.explain(cause, "", store);
     if (linkage.isPresent()) {
@@ -42,7 +42,7 @@ public final class Failures {
    */
   public static HoldfastException forCaller(HoldfastException failure, ResourceId resource) {
     String name = resource.name();
-    String message = title(resource) + "': " + failure.getMessage();
+    String message = messagePrefix(resource) + "': " + failure.getMessage();
     String store = failure.store();
     if (failure instanceof StoreRefusedException) {
       return new StoreRefusedException(message, name, store, failure);
@@ -69,7 +69,7 @@ public final class Failures {
   }
 
   /** What messages call a resource at the beginning of a sentence; the closing mark is missing. */
-  public static String title(ResourceId resource) {
+  public static String messagePrefix(ResourceId resource) {
     return switch (resource.kind()) {
           case LOCK -> "Lock '";
           case SEMAPHORE -> "Semaphore '";

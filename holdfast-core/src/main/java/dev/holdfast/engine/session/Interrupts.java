@@ -57,12 +57,12 @@ public final class Interrupts {
   }
 
   private void deliver(Thread owner, Pending interrupt) {
-    while (next(owner, interrupt)) {
+    while (beginDelivery(owner, interrupt)) {
       Callbacks.runLogged(owner::interrupt);
     }
   }
 
-  private boolean next(Thread owner, Pending interrupt) {
+  private boolean beginDelivery(Thread owner, Pending interrupt) {
     mutex.lock();
     try {
       interrupt.inProgress = interrupt.requested;

@@ -14,21 +14,21 @@ import java.util.concurrent.locks.ReentrantLock;
  * check after a pause of any kind is right.
  *
  * <p>The monotonic clock stands still while a machine is suspended. So a wall clock that has moved
- * on more than the monotonic one by {@link #suspensionNanos} since the last confirmation makes the
- * session <i>doubtful</i> until the next confirmation; a stepped wall clock does the same,
- * harmless.
+ * on more than the monotonic one by {@link #suspendThresholdNanos} since the last confirmation
+ * makes the session <i>doubtful</i> until the next confirmation; a stepped wall clock does the
+ * same, harmless.
  *
  * <p>Thread-safe: one immutable confirmation in a volatile field.
  */
 final class LeaseClock {
 
-  private static final long SUSPENSION_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long SUSPEND_THRESHOLD_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
   private record Confirmation(long sentNanos, long sentWallMillis) {}
 
   private final TimeSource time;
   private final long ttlNanos;
-  private final long suspensionNanos;
+  private final long suspendThresholdNanos;
   private final long validNanos;
   private final ReentrantLock mutex = new ReentrantLock();
   // Written under mutex, read without it: an immutable value.
@@ -38,8 +38,8 @@ final class LeaseClock {
   LeaseClock(TimeSource time, Duration ttl, long sentNanos, long sentWallMillis) {
     this.time = time;
     this.ttlNanos = ttl.toNanos();
-    this.suspensionNanos = Math.min(SUSPENSION_NANOS_MAX, ttlNanos / 20);
-    this.validNanos = ttlNanos - ttlNanos / 100 - suspensionNanos;
+    this.suspendThresholdNanos = Math.min(SUSPEND_THRESHOLD_NANOS_MAX, ttlNanos / 20);
+    this.validNanos = ttlNanos - ttlNanos / 100 - suspendThresholdNanos;
     this.last = new Confirmation(sentNanos, sentWallMillis);
   }
 
@@ -77,14 +77,14 @@ final class LeaseClock {
   }
 
   /** Whether the machine may have been suspended since the last confirmation. */
-  boolean doubtful() {
+  boolean mayHaveBeenSuspended() {
     Confirmation confirmation = last;
-    if (gapNanos(confirmation) <= suspensionNanos) {
+    if (gapNanos(confirmation) <= suspendThresholdNanos) {
       return false;
     }
     // A pause between the two readings looks like a suspension; a second pair tells them apart.
-    long again = gapNanos(confirmation);
-    return again > suspensionNanos;
+    long secondGap = gapNanos(confirmation);
+    return secondGap > suspendThresholdNanos;
   }
 
   private long gapNanos(Confirmation confirmation) {

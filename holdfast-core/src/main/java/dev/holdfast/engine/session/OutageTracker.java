@@ -19,37 +19,37 @@ public final class OutageTracker {
   private static final Logger LOGGER = System.getLogger(OutageTracker.class.getName());
 
   /** How long an outage may last before unlimited waits fail. */
-  private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+  private static final long OUTAGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
-  private enum Use {
+  private enum State {
     SERVING,
     /** The resource is migrating between servers. */
-    MOVING,
+    MIGRATING,
     /** Still migrating, and a warning has been logged. */
-    MOVING_LONG,
+    MIGRATING_WARNED,
     /** The store is unreachable. */
-    SILENT
+    UNREACHABLE
   }
 
-  private Use use = Use.SERVING;
+  private State state = State.SERVING;
   private long sinceNanos;
-  private @Nullable HoldfastException reason;
+  private @Nullable HoldfastException lastFailure;
 
   /** The store responded. */
   public void reset() {
-    use = Use.SERVING;
-    reason = null;
+    state = State.SERVING;
+    lastFailure = null;
   }
 
   /** Whether nothing has failed since the last {@link #reset}. */
   public boolean serving() {
-    return use == Use.SERVING;
+    return state == State.SERVING;
   }
 
   /** Starts an outage, unless one is in progress. */
   public void begin(long nowNanos) {
-    if (use != Use.SILENT) {
-      use = Use.SILENT;
+    if (state != State.UNREACHABLE) {
+      state = State.UNREACHABLE;
       sinceNanos = nowNanos;
     }
   }
@@ -59,39 +59,41 @@ public final class OutageTracker {
    *
    * @return what is to be done outside of the mutex; nothing, most of the time
    */
-  public Runnable failed(
-      LockStore store, ResourceId resource, long nowNanos, HoldfastException why) {
-    reason = why;
-    if (!store.isMoving(why)) {
+  public Runnable recordFailure(
+      LockStore store, ResourceId resource, long nowNanos, HoldfastException cause) {
+    lastFailure = cause;
+    if (!store.isMoving(cause)) {
       begin(nowNanos);
-    } else if (use == Use.SERVING || use == Use.SILENT) {
-      use = Use.MOVING;
+    } else if (state == State.SERVING || state == State.UNREACHABLE) {
+      state = State.MIGRATING;
       sinceNanos = nowNanos;
-    } else if (use == Use.MOVING && nowNanos - sinceNanos >= NANOS_MAX) {
-      use = Use.MOVING_LONG;
+    } else if (state == State.MIGRATING && nowNanos - sinceNanos >= OUTAGE_NANOS_MAX) {
+      state = State.MIGRATING_WARNED;
       return () ->
           LOGGER.log(
               Level.WARNING,
               "{0}'': still waiting after 30s: {1}",
-              Failures.title(resource),
-              why.getMessage());
+              Failures.messagePrefix(resource),
+              cause.getMessage());
     }
     return () -> {};
   }
 
   /** Whether unlimited waits should fail. */
-  public boolean tooLong(long nowNanos) {
-    return use == Use.SILENT && nowNanos - sinceNanos >= NANOS_MAX;
+  public boolean limitExceeded(long nowNanos) {
+    return state == State.UNREACHABLE && nowNanos - sinceNanos >= OUTAGE_NANOS_MAX;
   }
 
   /** The exception for a caller that stops waiting during this outage. */
   public HoldfastException failure(LockStore store, ResourceId resource, String suffix) {
     String problem =
-        reason == null
+        lastFailure == null
             ? store.description() + " can't be reached: no response"
-            : reason.getMessage();
-    return reason instanceof ClientOverloadedException
-        ? new ClientOverloadedException(problem + suffix, resource.name(), store.address(), reason)
-        : new StoreUnavailableException(problem + suffix, resource.name(), store.address(), reason);
+            : lastFailure.getMessage();
+    return lastFailure instanceof ClientOverloadedException
+        ? new ClientOverloadedException(
+            problem + suffix, resource.name(), store.address(), lastFailure)
+        : new StoreUnavailableException(
+            problem + suffix, resource.name(), store.address(), lastFailure);
   }
 }

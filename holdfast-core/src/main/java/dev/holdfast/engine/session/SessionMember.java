@@ -52,7 +52,7 @@ public interface SessionMember {
   default void onMissing(DetectedBy source) {}
 
   /** Whether it holds a lock exclusively. Takes no mutex, so the result may be stale. */
-  default boolean holdsAll() {
+  default boolean holdsExclusively() {
     return false;
   }
 

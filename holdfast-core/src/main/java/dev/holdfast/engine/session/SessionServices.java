@@ -59,7 +59,7 @@ public interface SessionServices {
 
   /** Completes one of the application's futures, on the callback executor. */
   default void deliver(Runnable completion) {
-    context().callbacks().run(backlog().untilRun(completion));
+    context().callbacks().run(backlog().countUntilStarted(completion));
   }
 
   default HoldfastException closedFailure(String name) {

@@ -1,6 +1,6 @@
 package dev.holdfast.engine.session;
 
-import dev.holdfast.engine.flow.Slices;
+import dev.holdfast.engine.flow.SlicedRunner;
 import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
@@ -81,10 +81,10 @@ final class WaiterPoller {
   }
 
   /** Schedules a poll, using the delay that the store suggests. */
-  void watch(SessionMember member, Duration checkAgainIn) {
-    long wanted =
+  void add(SessionMember member, Duration checkAgainIn) {
+    long suggestedNanos =
         checkAgainIn.compareTo(Duration.ofDays(1)) > 0 ? Long.MAX_VALUE : checkAgainIn.toNanos();
-    long interval = Math.max(INTERVAL_NANOS_MIN, Math.min(intervalNanosMax, wanted));
+    long interval = Math.max(INTERVAL_NANOS_MIN, Math.min(intervalNanosMax, suggestedNanos));
     long nowNanos = context.time().nanos();
     if (interval == intervalNanosMax) {
       // A holder's own end is worth waiting for exactly; only the idle interval is spread.
@@ -93,7 +93,7 @@ final class WaiterPoller {
     long dueNanos = nowNanos + interval;
     mutex.lock();
     try {
-      Queue queue = add(member);
+      Queue queue = register(member);
       if (queue.provisional || dueNanos - queue.dueNanos < 0) {
         reschedule(queue, dueNanos, false);
         arm(nowNanos);
@@ -103,7 +103,7 @@ final class WaiterPoller {
     }
   }
 
-  private Queue add(SessionMember member) {
+  private Queue register(SessionMember member) {
     Queue queue = queues.get(member.resource());
     if (queue != null && entries.containsKey(member.id())) {
       return queue;
@@ -123,7 +123,7 @@ final class WaiterPoller {
   }
 
   /** The member no longer waits. */
-  void forget(RequestId id) {
+  void remove(RequestId id) {
     mutex.lock();
     try {
       Entry entry = entries.remove(id);
@@ -159,7 +159,7 @@ final class WaiterPoller {
     }
   }
 
-  void end() {
+  void stop() {
     timer.close();
     mutex.lock();
     try {
@@ -207,6 +207,6 @@ final class WaiterPoller {
     } finally {
       mutex.unlock();
     }
-    Slices.run(polls, context.scheduler());
+    SlicedRunner.run(polls, context.scheduler());
   }
 }

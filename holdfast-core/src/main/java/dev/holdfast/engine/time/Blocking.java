@@ -42,15 +42,15 @@ public final class Blocking {
         try {
           stage.get(Math.max(0, remaining), TimeUnit.NANOSECONDS);
           return true;
-        } catch (TimeoutException late) {
+        } catch (TimeoutException timeout) {
           return false;
         } catch (InterruptedException interrupt) {
           interrupted = true;
           remaining = endNanos - time.nanos();
         } catch (ExecutionException failure) {
           Throwable cause = Futures.cause(failure);
-          if (cause instanceof RuntimeException known) {
-            throw known;
+          if (cause instanceof RuntimeException runtimeFailure) {
+            throw runtimeFailure;
           }
           throw new IllegalStateException("A stage failed", cause);
         }

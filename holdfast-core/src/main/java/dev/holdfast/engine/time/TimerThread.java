@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 public final class TimerThread implements Scheduler, AutoCloseable {
 
   private static final Logger LOGGER = System.getLogger(TimerThread.class.getName());
-  private static final Timer NOTHING = () -> {};
+  private static final Timer NO_OP = () -> {};
 
   private final ScheduledThreadPoolExecutor executor;
 
@@ -39,7 +39,7 @@ public final class TimerThread implements Scheduler, AutoCloseable {
       return () -> future.cancel(false);
     } catch (RejectedExecutionException closed) {
       // After the client's end nothing is left that a task could do.
-      return NOTHING;
+      return NO_OP;
     }
   }
 

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrantPolicy {
 
-  private final Messages messages;
+  private final SessionNotifier notifier;
   private long lastSequence;
 
-  GrantPolicy(Messages messages) {
-    this.messages = messages;
+  GrantPolicy(SessionNotifier notifier) {
+    this.notifier = notifier;
   }
 
   /**
@@ -27,8 +27,8 @@ final class GrantPolicy {
    *
    * @throws IllegalStateException if sequences are used up
    */
-  void requireSequence(Moment now, long seen) {
-    if (nextSequence(now, seen) > Token.SEQUENCE_MAX) {
+  void requireSequence(Moment now, long highestSeen) {
+    if (nextSequence(now, highestSeen) > Token.SEQUENCE_MAX) {
       throw new IllegalStateException("No sequence is left above " + lastSequence);
     }
   }
@@ -39,51 +39,52 @@ final class GrantPolicy {
    * @return whether a newcomer may be served, if enough is free: nobody waits that would be
    *     overtaken
    */
-  boolean serve(Moment now, long seen, LockRecord lock, @Nullable RequestRecord asking) {
+  boolean grantWaiters(
+      Moment now, long highestSeen, LockRecord lock, @Nullable RequestRecord requester) {
     dropEndedLeases(now, lock);
     long free = lock.free();
-    long sequences = Token.SEQUENCE_MAX - nextSequence(now, seen) + 1;
-    List<RequestRecord> next = new ArrayList<>();
-    boolean open = true;
+    long sequencesLeft = Token.SEQUENCE_MAX - nextSequence(now, highestSeen) + 1;
+    List<RequestRecord> toGrant = new ArrayList<>();
+    boolean noneBlocked = true;
     for (RequestRecord waiter : lock.waiters()) {
-      if (waiter != asking && !waiter.request.fair() && !waiter.session.listening) {
+      if (waiter != requester && !waiter.request.fair() && !waiter.session.listening) {
         continue;
       }
-      if (waiter.units() <= free && next.size() < sequences) {
-        next.add(waiter);
+      if (waiter.units() <= free && toGrant.size() < sequencesLeft) {
+        toGrant.add(waiter);
         free -= waiter.units();
       } else {
-        open = false;
+        noneBlocked = false;
         break;
       }
     }
-    next.forEach(waiter -> grant(now, seen, lock, waiter));
-    for (RequestRecord waiter : next) {
-      if (waiter != asking) {
-        messages.grant(
+    toGrant.forEach(waiter -> grant(now, highestSeen, lock, waiter));
+    for (RequestRecord waiter : toGrant) {
+      if (waiter != requester) {
+        notifier.grant(
             waiter.session.id, waiter.request.id(), lock.resource, grantOf(lock, waiter));
       }
     }
-    return open;
+    return noneBlocked;
   }
 
   /** Makes a request a holder, for whom enough is free. */
-  void grant(Moment now, long seen, LockRecord lock, RequestRecord request) {
-    lastSequence = nextSequence(now, seen);
+  void grant(Moment now, long highestSeen, LockRecord lock, RequestRecord request) {
+    lastSequence = nextSequence(now, highestSeen);
     request.grant(now, lastSequence);
-    lock.hold(request);
+    lock.addHolder(request);
   }
 
   /** A number of the same order for something that is no grant. */
-  long takeSequence(Moment now, long seen) {
-    requireSequence(now, seen);
-    lastSequence = nextSequence(now, seen);
+  long allocateSequence(Moment now, long highestSeen) {
+    requireSequence(now, highestSeen);
+    lastSequence = nextSequence(now, highestSeen);
     return lastSequence;
   }
 
   /** The clock is a floor, so that sequences rise even after everything was lost. */
-  private long nextSequence(Moment now, long seen) {
-    return Math.max(Math.max(lastSequence, seen) + 1, now.wallMicros());
+  private long nextSequence(Moment now, long highestSeen) {
+    return Math.max(Math.max(lastSequence, highestSeen) + 1, now.wallMicros());
   }
 
   static Grant grantOf(LockRecord lock, RequestRecord request) {

@@ -15,7 +15,7 @@ import java.util.Set;
 final class LatchRecord {
 
   /** How long an ended round is remembered for those who have missed its end. */
-  static final Duration ENDED_KEPT = Duration.ofDays(1);
+  static final Duration RETENTION = Duration.ofDays(1);
 
   final ResourceId resource;
   final long round;
@@ -29,7 +29,7 @@ final class LatchRecord {
   /** The count-downs of the round, by which one that comes again is known. */
   private final Set<RequestId> applied = new HashSet<>();
 
-  private final Map<RequestId, SessionRecord> awaiting = new LinkedHashMap<>();
+  private final Map<RequestId, SessionRecord> subscribers = new LinkedHashMap<>();
   private boolean ended;
   private long endNanos;
 
@@ -51,8 +51,8 @@ final class LatchRecord {
   }
 
   /** Whether it has ended so long ago that it is not remembered any more. */
-  boolean isForgotten(Moment now) {
-    return ended && now.until(endNanos + ENDED_KEPT.toNanos()) <= 0;
+  boolean isExpired(Moment now) {
+    return ended && now.until(endNanos + RETENTION.toNanos()) <= 0;
   }
 
   void countDown(Moment now, RequestId id) {
@@ -71,30 +71,30 @@ final class LatchRecord {
   }
 
   /** Remembers who awaits the end; the same request of another session takes its place. */
-  void await(RequestId id, SessionRecord session) {
-    SessionRecord before = awaiting.put(id, session);
-    if (before != null) {
-      before.awaits.remove(id);
+  void subscribe(RequestId id, SessionRecord session) {
+    SessionRecord previous = subscribers.put(id, session);
+    if (previous != null) {
+      previous.subscriptions.remove(id);
     }
-    session.awaits.put(id, this);
+    session.subscriptions.put(id, this);
   }
 
-  int awaiting() {
-    return awaiting.size();
+  int subscriberCount() {
+    return subscribers.size();
   }
 
-  boolean leave(RequestId id) {
-    SessionRecord session = awaiting.remove(id);
+  boolean unsubscribe(RequestId id) {
+    SessionRecord session = subscribers.remove(id);
     if (session != null) {
-      session.awaits.remove(id);
+      session.subscriptions.remove(id);
     }
     return session != null;
   }
 
   /** Those who await, by request; they do no more. */
-  Map<RequestId, SessionRecord> takeAwaiting() {
-    Map<RequestId, SessionRecord> all = new LinkedHashMap<>(awaiting);
-    List.copyOf(awaiting.keySet()).forEach(this::leave);
+  Map<RequestId, SessionRecord> drainSubscribers() {
+    Map<RequestId, SessionRecord> all = new LinkedHashMap<>(subscribers);
+    List.copyOf(subscribers.keySet()).forEach(this::unsubscribe);
     return all;
   }
 }

@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class LatchTable {
 
-  private final Messages messages;
+  private final SessionNotifier notifier;
   private final Map<ResourceId, LatchRecord> latches = new HashMap<>();
 
   /** The rounds that have ended, first the one that is forgotten first. */
   private final Set<LatchRecord> ended = new LinkedHashSet<>();
 
-  LatchTable(Messages messages) {
-    this.messages = messages;
+  LatchTable(SessionNotifier notifier) {
+    this.notifier = notifier;
   }
 
   /**
@@ -40,9 +40,9 @@ final class LatchTable {
    *
    * @param rounds gives the number of a new round, higher than all before it
    */
-  LatchAnswer carryOut(
+  LatchAnswer execute(
       Moment now, SessionRecord session, LongSupplier rounds, LatchRequest request) {
-    forgetEnded(now);
+    removeExpired(now);
     LatchRecord latch = latches.get(request.latch());
     LatchState state = latch == null ? LatchState.NONE : latch.state();
     if (request instanceof LatchRequest.SetCount set) {
@@ -55,7 +55,7 @@ final class LatchTable {
       boolean wasOpen = latch.isOpen();
       latch.countDown(now, countDown.id());
       if (wasOpen) {
-        noteEnd(latch);
+        notifyIfEnded(latch);
       }
       return new Applied(latch.state());
     }
@@ -65,11 +65,11 @@ final class LatchTable {
       }
       latches.remove(delete.latch());
       ended.remove(latch);
-      tell(latch, LatchEnd.DELETED);
+      notifySubscribers(latch, LatchEnd.DELETED);
       return new Applied(LatchState.NONE);
     }
     if (request instanceof LatchRequest.Await && latch != null && latch.isOpen()) {
-      latch.await(request.id(), session);
+      latch.subscribe(request.id(), session);
     }
     return new Applied(state);
   }
@@ -90,32 +90,33 @@ final class LatchTable {
     if (latch != null) {
       ended.remove(latch);
     }
-    noteEnd(fresh);
+    notifyIfEnded(fresh);
     return new Applied(fresh.state());
   }
 
-  private void noteEnd(LatchRecord latch) {
+  private void notifyIfEnded(LatchRecord latch) {
     if (!latch.isOpen()) {
       ended.add(latch);
-      tell(latch, LatchEnd.COUNTED_DOWN);
+      notifySubscribers(latch, LatchEnd.COUNTED_DOWN);
     }
   }
 
-  private void tell(LatchRecord latch, LatchEnd end) {
+  private void notifySubscribers(LatchRecord latch, LatchEnd end) {
     latch
-        .takeAwaiting()
-        .forEach((id, session) -> messages.latchEnded(session.id, id, latch.round, end));
+        .drainSubscribers()
+        .forEach((id, session) -> notifier.latchEnded(session.id, id, latch.round, end));
   }
 
   /** Takes an await back. */
-  boolean leave(ResourceId resource, RequestId id) {
+  boolean unsubscribe(ResourceId resource, RequestId id) {
     LatchRecord latch = latches.get(resource);
-    return latch != null && latch.leave(id);
+    return latch != null && latch.unsubscribe(id);
   }
 
   /** A session is over. */
-  void end(SessionRecord session) {
-    List.copyOf(session.awaits.entrySet()).forEach(entry -> entry.getValue().leave(entry.getKey()));
+  void onSessionEnded(SessionRecord session) {
+    List.copyOf(session.subscriptions.entrySet())
+        .forEach(entry -> entry.getValue().unsubscribe(entry.getKey()));
   }
 
   /** Forgets a latch without telling anyone. */
@@ -123,40 +124,40 @@ final class LatchTable {
     LatchRecord latch = latches.remove(resource);
     if (latch != null) {
       ended.remove(latch);
-      latch.takeAwaiting();
+      latch.drainSubscribers();
     }
   }
 
   /** The count of a latch; who awaits it is not told. */
   LockView view(Moment now, ResourceId resource) {
-    forgetEnded(now);
+    removeExpired(now);
     LatchRecord latch = latches.get(resource);
     long count = latch == null ? 0 : latch.state().count();
     return new LockView(resource.name(), LockKind.LATCH, count, List.of(), List.of());
   }
 
   /** How many requests await the end of a latch's round. */
-  int awaiting(ResourceId resource) {
+  int subscriberCount(ResourceId resource) {
     LatchRecord latch = latches.get(resource);
-    return latch == null ? 0 : latch.awaiting();
+    return latch == null ? 0 : latch.subscriberCount();
   }
 
   /** The latches whose round is open. */
-  List<ResourceId> open() {
+  List<ResourceId> openLatches() {
     return latches.entrySet().stream()
         .filter(entry -> entry.getValue().isOpen())
         .map(Map.Entry::getKey)
         .toList();
   }
 
-  private void forgetEnded(Moment now) {
-    Iterator<LatchRecord> first = ended.iterator();
-    while (first.hasNext()) {
-      LatchRecord latch = first.next();
-      if (!latch.isForgotten(now)) {
+  private void removeExpired(Moment now) {
+    Iterator<LatchRecord> oldestFirst = ended.iterator();
+    while (oldestFirst.hasNext()) {
+      LatchRecord latch = oldestFirst.next();
+      if (!latch.isExpired(now)) {
         return;
       }
-      first.remove();
+      oldestFirst.remove();
       latches.remove(latch.resource);
     }
   }

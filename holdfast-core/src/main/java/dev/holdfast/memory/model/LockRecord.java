@@ -121,7 +121,7 @@ final class LockRecord {
   }
 
   /** Makes a request a holder, whether it waited or is new. */
-  void hold(RequestRecord granted) {
+  void addHolder(RequestRecord granted) {
     queue.remove(granted.request.id());
     granted.session.requests.put(granted.request.id(), granted);
     holders.put(granted.request.id(), granted);
@@ -135,24 +135,24 @@ final class LockRecord {
   }
 
   /** Takes a request out, whether it waits or holds. */
-  void remove(RequestRecord gone) {
-    gone.session.requests.remove(gone.request.id());
-    if (holders.remove(gone.request.id(), gone)) {
-      unitsHeld -= gone.units();
+  void remove(RequestRecord removed) {
+    removed.session.requests.remove(removed.request.id());
+    if (holders.remove(removed.request.id(), removed)) {
+      unitsHeld -= removed.units();
     } else {
-      queue.remove(gone.request.id());
+      queue.remove(removed.request.id());
     }
   }
 
   /** Whether somebody of another session than the holder's waits. */
-  boolean othersWait(RequestRecord holding) {
-    return firstOther(holding) != null;
+  boolean othersWait(RequestRecord holder) {
+    return firstForeignWaiter(holder) != null;
   }
 
   /** The first waiter of another session than the holder's. */
-  @Nullable RequestRecord firstOther(RequestRecord holding) {
+  @Nullable RequestRecord firstForeignWaiter(RequestRecord holder) {
     for (RequestRecord waiter : queue.values()) {
-      if (waiter.session != holding.session) {
+      if (waiter.session != holder.session) {
         return waiter;
       }
     }
@@ -160,13 +160,13 @@ final class LockRecord {
   }
 
   /** The place of a waiter in the queue, 1 being the first. */
-  int place(RequestRecord waiter) {
-    int place = 1;
+  int position(RequestRecord waiter) {
+    int position = 1;
     for (RequestRecord other : queue.values()) {
       if (other == waiter) {
-        return place;
+        return position;
       }
-      place++;
+      position++;
     }
     throw new IllegalStateException("Not in the queue: " + waiter.request.id());
   }

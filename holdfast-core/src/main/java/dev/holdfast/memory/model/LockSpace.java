@@ -49,25 +49,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockSpace {
 
-  private static final int PAGE = 100;
+  private static final int PAGE_SIZE = 100;
 
-  private final Messages messages;
+  private final SessionNotifier notifier;
   private final GrantPolicy policy;
   private final SessionTable sessions = new SessionTable(this::removeRequests);
   private final LockTable locks;
   private final LatchTable latches;
 
   /** Makes an empty space. Messages are sent while a command is carried out. */
-  public LockSpace(Messages messages) {
-    this.messages = messages;
-    this.policy = new GrantPolicy(messages);
-    this.locks = new LockTable(messages, policy);
-    this.latches = new LatchTable(messages);
+  public LockSpace(SessionNotifier notifier) {
+    this.notifier = notifier;
+    this.policy = new GrantPolicy(notifier);
+    this.locks = new LockTable(notifier, policy);
+    this.latches = new LatchTable(notifier);
   }
 
   /** Opens a session. Never overwrites: an id is used once. */
-  public void open(Moment now, String id, Duration ttl, Description description) {
-    sessions.open(now, id, ttl, description);
+  public void open(Moment now, String id, Duration ttl, ClientInfo clientInfo) {
+    sessions.open(now, id, ttl, clientInfo);
   }
 
   /** Extends a session that lives; never creates one. */
@@ -77,7 +77,7 @@ public final class LockSpace {
       return RenewAnswer.GONE;
     }
     session.extend(now);
-    session.revocations.values().forEach(note -> messages.revoked(sessionId, note));
+    session.revocations.values().forEach(revocation -> notifier.revoked(sessionId, revocation));
     return RenewAnswer.RENEWED;
   }
 
@@ -97,36 +97,36 @@ public final class LockSpace {
   /**
    * Asks for units of a lock or semaphore, or asks again.
    *
-   * @param seen the highest sequence that the calling client has seen
+   * @param highestSeen the highest sequence that the calling client has seen
    * @throws IllegalStateException if sequences are used up; nothing was changed
    */
-  public RequestAnswer request(Moment now, String sessionId, long seen, Request request) {
+  public RequestAnswer request(Moment now, String sessionId, long highestSeen, Request request) {
     SessionRecord session = sessions.live(now, sessionId);
     if (session == null) {
       return new RequestAnswer.Gone();
     }
-    return locks.request(now, session, seen, request);
+    return locks.request(now, session, highestSeen, request);
   }
 
   /**
    * Asks for several in order, none of which waits: see {@code StoreSession.requestTogether}.
    *
-   * @param seen the highest sequence that the calling client has seen
+   * @param highestSeen the highest sequence that the calling client has seen
    */
   public List<RequestAnswer> requestTogether(
-      Moment now, String sessionId, long seen, List<Request> requests, boolean allOrNone) {
+      Moment now, String sessionId, long highestSeen, List<Request> requests, boolean allOrNone) {
     List<RequestAnswer> answers = new ArrayList<>();
     if (allOrNone) {
       for (Request request : requests) {
         answers.add(new RequestAnswer.Refused());
-        if (!wouldBeGranted(now, sessionId, seen, request)) {
+        if (!wouldBeGranted(now, sessionId, highestSeen, request)) {
           return answers;
         }
       }
       answers.clear();
     }
     for (Request request : requests) {
-      RequestAnswer answer = request(now, sessionId, seen, request);
+      RequestAnswer answer = request(now, sessionId, highestSeen, request);
       answers.add(answer);
       if (!(answer instanceof RequestAnswer.Granted)) {
         break;
@@ -135,24 +135,24 @@ public final class LockSpace {
     return answers;
   }
 
-  private boolean wouldBeGranted(Moment now, String sessionId, long seen, Request request) {
+  private boolean wouldBeGranted(Moment now, String sessionId, long highestSeen, Request request) {
     LockRecord lock = sessions.live(now, sessionId) == null ? null : locks.get(request.resource());
     if (lock == null) {
       return request.resource().kind() == ResourceKind.LOCK;
     }
-    return locks.wouldBeGranted(now, seen, lock, request);
+    return locks.wouldBeGranted(now, highestSeen, lock, request);
   }
 
   /** Takes a request back, whether it waits or holds, and hands on what it leaves. */
   public ReleaseAnswer release(
-      Moment now, String sessionId, long seen, ResourceId resource, RequestId id) {
-    boolean lives = sessions.live(now, sessionId) != null;
+      Moment now, String sessionId, long highestSeen, ResourceId resource, RequestId id) {
+    boolean alive = sessions.live(now, sessionId) != null;
     if (resource.kind() == ResourceKind.LATCH) {
-      boolean left = lives && latches.leave(resource, id);
+      boolean unsubscribed = alive && latches.unsubscribe(resource, id);
       return new ReleaseAnswer(
-          left ? Outcome.RELEASED : lives ? Outcome.NOT_HOLDING : Outcome.GONE, false);
+          unsubscribed ? Outcome.RELEASED : alive ? Outcome.NOT_HOLDING : Outcome.GONE, false);
     }
-    return locks.release(now, lives, seen, resource, id);
+    return locks.release(now, alive, highestSeen, resource, id);
   }
 
   /** Sets, replaces or removes the minimum hold time of a granted request. */
@@ -168,14 +168,14 @@ public final class LockSpace {
   /**
    * Asks something of a latch, or asks it again.
    *
-   * @param seen the highest sequence, or number of a round, that the calling client has seen
+   * @param highestSeen the highest sequence, or number of a round, that the calling client has seen
    * @throws IllegalStateException if sequences are used up; nothing was changed
    */
-  public LatchAnswer latch(Moment now, String sessionId, long seen, LatchRequest request) {
+  public LatchAnswer latch(Moment now, String sessionId, long highestSeen, LatchRequest request) {
     SessionRecord session = sessions.live(now, sessionId);
     return session == null
         ? new LatchAnswer.Gone()
-        : latches.carryOut(now, session, () -> policy.takeSequence(now, seen), request);
+        : latches.execute(now, session, () -> policy.allocateSequence(now, highestSeen), request);
   }
 
   /** Bounds a granted request from now on, unless it is bounded already. */
@@ -185,13 +185,18 @@ public final class LockSpace {
     if (holder == null) {
       return SettleAnswer.NOT_HOLDING;
     }
-    holder.bound(now, leaseTime);
+    holder.startLeaseTime(now, leaseTime);
     return SettleAnswer.SETTLED;
   }
 
   /** Lets a granted request keep fewer units, and hands on the others. */
   public ShrinkAnswer shrink(
-      Moment now, String sessionId, long seen, ResourceId resource, RequestId id, int units) {
+      Moment now,
+      String sessionId,
+      long highestSeen,
+      ResourceId resource,
+      RequestId id,
+      int units) {
     RequestRecord holder = holder(now, sessionId, resource, id);
     LockRecord lock = locks.get(resource);
     if (holder == null || lock == null) {
@@ -200,7 +205,7 @@ public final class LockSpace {
     if (units < holder.units()) {
       lock.shrink(holder, Math.max(1, units));
     }
-    policy.serve(now, seen, lock, null);
+    policy.grantWaiters(now, highestSeen, lock, null);
     return ShrinkAnswer.SHRUNK;
   }
 
@@ -213,11 +218,11 @@ public final class LockSpace {
 
   /** Changes the permits of a semaphore, and serves or refuses those who wait. */
   public PermitsAnswer changePermits(
-      Moment now, String sessionId, long seen, PermitsChange change) {
+      Moment now, String sessionId, long highestSeen, PermitsChange change) {
     if (sessions.live(now, sessionId) == null) {
       return new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0);
     }
-    return locks.changePermits(now, seen, change);
+    return locks.changePermits(now, highestSeen, change);
   }
 
   /** The permits of a semaphore. */
@@ -271,18 +276,20 @@ public final class LockSpace {
   public ListPage list(Moment now, NamePattern pattern, String after) {
     sessions.expire(now);
     List<LockView> found =
-        Stream.concat(locks.resources().stream(), latches.open().stream())
+        Stream.concat(locks.resources().stream(), latches.openLatches().stream())
             .filter(resource -> pattern.matches(resource.name()))
             .filter(
                 resource -> sortKey(resource.kind().shown(), resource.name()).compareTo(after) > 0)
             .map(resource -> inspect(now, resource))
             .filter(LockView::inUse)
             .sorted(Comparator.comparing(LockSpace::sortKey))
-            .limit(PAGE)
+            .limit(PAGE_SIZE)
             .toList();
     return new ListPage(
         found.stream().map(LockSummary::of).toList(),
-        found.size() < PAGE ? Optional.empty() : Optional.of(sortKey(found.get(PAGE - 1))));
+        found.size() < PAGE_SIZE
+            ? Optional.empty()
+            : Optional.of(sortKey(found.get(PAGE_SIZE - 1))));
   }
 
   private static String sortKey(LockView view) {
@@ -310,7 +317,12 @@ public final class LockSpace {
     if (lock != null) {
       sessions
           .all()
-          .forEach(s -> s.requests.values().removeIf(r -> lock.find(r.request.id()) == r));
+          .forEach(
+              session ->
+                  session
+                      .requests
+                      .values()
+                      .removeIf(request -> lock.find(request.request.id()) == request));
     }
   }
 
@@ -328,17 +340,17 @@ public final class LockSpace {
 
   /** The latches whose count is not zero. */
   public List<ResourceId> openLatches() {
-    return latches.open();
+    return latches.openLatches();
   }
 
   /** How many requests await the end of a latch's round. */
   public int awaiting(Moment now, ResourceId latch) {
     sessions.expire(now);
-    return latches.awaiting(latch);
+    return latches.subscriberCount(latch);
   }
 
   private void removeRequests(Moment now, SessionRecord session) {
-    latches.end(session);
-    locks.end(now, session);
+    latches.onSessionEnded(session);
+    locks.onSessionEnded(now, session);
   }
 }

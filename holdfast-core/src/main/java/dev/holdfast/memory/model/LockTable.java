@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 /** The locks and semaphores of a {@link LockSpace}: their queues, holders and minimum holds. */
 final class LockTable {
 
-  private final Messages messages;
+  private final SessionNotifier notifier;
   private final GrantPolicy policy;
   private final Map<ResourceId, LockRecord> locks = new HashMap<>();
   // Locks that a minimum hold has kept after their holder left.
   private final Set<ResourceId> abandoned = new HashSet<>();
   private int sweepAtSize;
 
-  LockTable(Messages messages, GrantPolicy policy) {
-    this.messages = messages;
+  LockTable(SessionNotifier notifier, GrantPolicy policy) {
+    this.notifier = notifier;
     this.policy = policy;
   }
 
@@ -57,47 +57,48 @@ final class LockTable {
     return locks.keySet();
   }
 
-  RequestAnswer request(Moment now, SessionRecord session, long seen, Request request) {
-    policy.requireSequence(now, seen);
+  RequestAnswer request(Moment now, SessionRecord session, long highestSeen, Request request) {
+    policy.requireSequence(now, highestSeen);
     LockRecord lock = locks.computeIfAbsent(request.resource(), LockRecord::new);
-    boolean open = policy.serve(now, seen, lock, lock.find(request.id()));
-    RequestRecord own = lock.find(request.id());
-    RequestAnswer impossible = lock.holder(request.id()) == null ? refusal(lock, request) : null;
-    if (impossible != null) {
-      if (own != null) {
-        lock.remove(own);
+    boolean noneBlocked = policy.grantWaiters(now, highestSeen, lock, lock.find(request.id()));
+    RequestRecord entry = lock.find(request.id());
+    RequestAnswer refusal = lock.holder(request.id()) == null ? refusal(lock, request) : null;
+    if (refusal != null) {
+      if (entry != null) {
+        lock.remove(entry);
       }
       dropUnused(lock);
-      return impossible;
+      return refusal;
     }
-    if (own == null) {
+    if (entry == null) {
       // It is new, or its own bound had passed: what is asked for now is a new lease.
-      own = new RequestRecord(request, session, now);
-      boolean drains = request.units() == Request.WHAT_IS_FREE;
-      if (drains) {
-        own.setUnits((int) Math.max(1, lock.free()));
+      entry = new RequestRecord(request, session, now);
+      boolean wantsAllFree = request.units() == Request.WHAT_IS_FREE;
+      if (wantsAllFree) {
+        entry.setUnits((int) Math.max(1, lock.free()));
       }
-      if (open && own.units() <= lock.free()) {
-        policy.grant(now, seen, lock, own);
-        RequestRecord atOnce = own;
-        request.leaseTime().ifPresent(leaseTime -> atOnce.bound(now, leaseTime));
-      } else if (request.mayWait() && !drains) {
-        lock.append(own);
+      if (noneBlocked && entry.units() <= lock.free()) {
+        policy.grant(now, highestSeen, lock, entry);
+        RequestRecord grantedEntry = entry;
+        request.leaseTime().ifPresent(leaseTime -> grantedEntry.startLeaseTime(now, leaseTime));
+      } else if (request.mayWait() && !wantsAllFree) {
+        lock.append(entry);
       } else {
         return new RequestAnswer.Refused();
       }
     }
     if (lock.holder(request.id()) != null) {
-      return new RequestAnswer.Granted(GrantPolicy.grantOf(lock, own), own.units());
+      return new RequestAnswer.Granted(GrantPolicy.grantOf(lock, entry), entry.units());
     }
-    notifyHolders(lock, own);
-    return new RequestAnswer.Queued(lock.place(own), lock.shortestRemaining(now));
+    notifyHolders(lock, entry);
+    return new RequestAnswer.Queued(lock.position(entry), lock.shortestRemaining(now));
   }
 
-  boolean wouldBeGranted(Moment now, long seen, LockRecord lock, Request request) {
-    boolean open = policy.serve(now, seen, lock, null);
+  boolean wouldBeGranted(Moment now, long highestSeen, LockRecord lock, Request request) {
+    boolean noneBlocked = policy.grantWaiters(now, highestSeen, lock, null);
     boolean holds = lock.holder(request.id()) != null;
-    boolean granted = holds || (open && refusal(lock, request) == null && fits(lock, request));
+    boolean granted =
+        holds || (noneBlocked && refusal(lock, request) == null && fits(lock, request));
     dropUnused(lock);
     return granted;
   }
@@ -119,13 +120,14 @@ final class LockTable {
       return;
     }
     for (RequestRecord holder : lock.holders()) {
-      if (lock.firstOther(holder) == waiter) {
-        messages.othersWait(holder.session.id, holder.request.id());
+      if (lock.firstForeignWaiter(holder) == waiter) {
+        notifier.othersWait(holder.session.id, holder.request.id());
       }
     }
   }
 
-  ReleaseAnswer release(Moment now, boolean alive, long seen, ResourceId resource, RequestId id) {
+  ReleaseAnswer release(
+      Moment now, boolean alive, long highestSeen, ResourceId resource, RequestId id) {
     LockRecord lock = locks.get(resource);
     if (lock != null) {
       GrantPolicy.dropEndedLeases(now, lock);
@@ -134,32 +136,32 @@ final class LockTable {
       return new ReleaseAnswer(
           alive ? Outcome.NOT_HOLDING : Outcome.GONE, lock != null && lock.heldByOther(id));
     }
-    RequestRecord own = lock.find(id);
-    boolean found = own != null && !own.leaseRemaining(now).isZero();
-    if (own != null) {
-      leave(now, lock, own);
+    RequestRecord entry = lock.find(id);
+    boolean found = entry != null && !entry.leaseRemaining(now).isZero();
+    if (entry != null) {
+      removeOrKeepMinimum(now, lock, entry);
     }
-    policy.serve(now, seen, lock, null);
+    policy.grantWaiters(now, highestSeen, lock, null);
     dropUnused(lock);
     return new ReleaseAnswer(found ? Outcome.RELEASED : Outcome.NOT_HOLDING, lock.heldByOther(id));
   }
 
   /** Removes the requests of an ended session, without serving waiters. */
-  void end(Moment now, SessionRecord session) {
+  void onSessionEnded(Moment now, SessionRecord session) {
     for (RequestRecord request : List.copyOf(session.requests.values())) {
       LockRecord lock = locks.get(request.request.resource());
       if (lock != null) {
-        leave(now, lock, request);
+        removeOrKeepMinimum(now, lock, request);
         dropUnused(lock);
       }
     }
   }
 
-  private void leave(Moment now, LockRecord lock, RequestRecord request) {
+  private void removeOrKeepMinimum(Moment now, LockRecord lock, RequestRecord request) {
     if (request.abandon(now)) {
       abandoned.add(lock.resource);
       // Waiters ask again, and so learn when the minimum hold ends.
-      lock.waiters().forEach(waiter -> messages.refused(waiter.session.id, waiter.request.id()));
+      lock.waiters().forEach(waiter -> notifier.refused(waiter.session.id, waiter.request.id()));
     } else {
       lock.remove(request);
     }
@@ -186,17 +188,17 @@ final class LockTable {
     sweepAtSize = 2 * abandoned.size();
   }
 
-  PermitsAnswer changePermits(Moment now, long seen, PermitsChange change) {
+  PermitsAnswer changePermits(Moment now, long highestSeen, PermitsChange change) {
     LockRecord semaphore = locks.computeIfAbsent(change.semaphore(), LockRecord::new);
     PermitsAnswer answer = change(now, semaphore, change);
     if (answer.outcome() == PermitsAnswer.Outcome.CHANGED) {
       for (RequestRecord waiter : List.copyOf(semaphore.waiters())) {
         if (waiter.units() > semaphore.capacity()) {
           semaphore.remove(waiter);
-          messages.refused(waiter.session.id, waiter.request.id());
+          notifier.refused(waiter.session.id, waiter.request.id());
         }
       }
-      policy.serve(now, seen, semaphore, null);
+      policy.grantWaiters(now, highestSeen, semaphore, null);
     }
     dropUnused(semaphore);
     return answer;
@@ -227,15 +229,15 @@ final class LockTable {
     }
     holder.holdAtLeast(now, Duration.ZERO);
     if (holder.remaining(now).isZero()) {
-      policy.serve(now, 0, lock, null);
+      policy.grantWaiters(now, 0, lock, null);
       dropUnused(lock);
       return RevokeAnswer.HOLD_ENDED;
     }
     RequestId id = holder.request.id();
-    Revocation note = new Revocation(id, resource, token, force, by);
-    boolean before = note.equals(holder.session.revocations.put(id, note));
-    messages.revoked(holder.session.id, note);
-    return new RevokeAnswer.Noted(id, before);
+    Revocation revocation = new Revocation(id, resource, token, force, by);
+    boolean alreadyPending = revocation.equals(holder.session.revocations.put(id, revocation));
+    notifier.revoked(holder.session.id, revocation);
+    return new RevokeAnswer.Noted(id, alreadyPending);
   }
 
   private void dropUnused(LockRecord lock) {

@@ -10,10 +10,10 @@ import java.util.Deque;
 /** How many permits a semaphore has, and by which changes, of which one may come again. */
 final class PermitsRecord {
 
-  private record Made(RequestId id, long nanos) {}
+  private record AppliedChange(RequestId id, long nanos) {}
 
   // The latest first.
-  private final Deque<Made> changes = new ArrayDeque<>();
+  private final Deque<AppliedChange> changes = new ArrayDeque<>();
   private int capacity;
 
   PermitsRecord(Moment now, PermitsChange first) {
@@ -27,14 +27,16 @@ final class PermitsRecord {
 
   /** Carries out a change of what is set. */
   PermitsAnswer change(Moment now, PermitsChange change) {
-    if (changes.stream().anyMatch(made -> made.id().equals(change.id()))) {
+    if (changes.stream().anyMatch(applied -> applied.id().equals(change.id()))) {
       return new PermitsAnswer(Outcome.CHANGED, capacity);
     }
     if (change.action() == PermitsChange.Action.SET) {
       return new PermitsAnswer(Outcome.ALREADY_SET, capacity);
     }
-    boolean forgets = changes.size() == PermitsChange.REMEMBERED && !change.age().isZero();
-    if (forgets && now.nanos() - changes.getLast().nanos() <= change.age().toNanos()) {
+    boolean historyMayBeIncomplete =
+        changes.size() == PermitsChange.REMEMBERED && !change.age().isZero();
+    if (historyMayBeIncomplete
+        && now.nanos() - changes.getLast().nanos() <= change.age().toNanos()) {
       return new PermitsAnswer(Outcome.UNKNOWN, capacity);
     }
     long sum = (long) capacity + change.permits();
@@ -47,7 +49,7 @@ final class PermitsRecord {
   }
 
   private void remember(Moment now, RequestId id) {
-    changes.addFirst(new Made(id, now.nanos()));
+    changes.addFirst(new AppliedChange(id, now.nanos()));
     if (changes.size() > PermitsChange.REMEMBERED) {
       changes.removeLast();
     }

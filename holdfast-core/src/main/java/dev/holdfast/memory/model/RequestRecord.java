@@ -21,7 +21,7 @@ final class RequestRecord {
   private Instant since;
   private int units;
   private long sequence;
-  private boolean bounded;
+  private boolean hasLeaseTime;
   private long deadlineNanos;
   private long minimumEndNanos;
   // Released, or its session has ended: only the minimum hold keeps it.
@@ -54,11 +54,11 @@ final class RequestRecord {
   }
 
   /** Bounds the lease from now on; only the first bound counts. */
-  void bound(Moment now, Duration leaseTime) {
-    if (bounded) {
+  void startLeaseTime(Moment now, Duration leaseTime) {
+    if (hasLeaseTime) {
       return;
     }
-    bounded = true;
+    hasLeaseTime = true;
     Duration capped = leaseTime.compareTo(LEASE_TIME_MAX) > 0 ? LEASE_TIME_MAX : leaseTime;
     deadlineNanos = now.nanos() + capped.toNanos();
   }
@@ -66,7 +66,7 @@ final class RequestRecord {
   /** How long the lease lasts if nobody renews the session; zero when its own bound has passed. */
   Duration leaseRemaining(Moment now) {
     long nanos = abandoned ? 0 : now.until(session.deadlineNanos);
-    if (bounded) {
+    if (hasLeaseTime) {
       nanos = Math.min(nanos, now.until(deadlineNanos));
     }
     return Duration.ofNanos(Math.max(0, nanos));
@@ -101,6 +101,6 @@ final class RequestRecord {
   }
 
   private Party party() {
-    return session.description.with(request.thread(), request.note());
+    return session.clientInfo.toParty(request.thread(), request.note());
   }
 }

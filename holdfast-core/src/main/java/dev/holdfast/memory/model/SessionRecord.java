@@ -9,14 +9,14 @@ import java.util.Map;
 final class SessionRecord {
 
   final String id;
-  final Description description;
+  final ClientInfo clientInfo;
   final long ttlNanos;
 
   /** Everything that hangs on the session, holding or waiting. */
   final Map<RequestId, RequestRecord> requests = new LinkedHashMap<>();
 
   /** The latches that the session awaits. */
-  final Map<RequestId, LatchRecord> awaits = new LinkedHashMap<>();
+  final Map<RequestId, LatchRecord> subscriptions = new LinkedHashMap<>();
 
   /** What operators have taken away from the session and its client has not acknowledged. */
   final Map<RequestId, Revocation> revocations = new LinkedHashMap<>();
@@ -26,9 +26,9 @@ final class SessionRecord {
   /** Whether a message to the session has a receiver. */
   boolean listening = true;
 
-  SessionRecord(String id, Description description, long ttlNanos) {
+  SessionRecord(String id, ClientInfo clientInfo, long ttlNanos) {
     this.id = id;
-    this.description = description;
+    this.clientInfo = clientInfo;
     this.ttlNanos = ttlNanos;
   }
 

@@ -21,9 +21,9 @@ final class SessionTable {
     this.onEnd = onEnd;
   }
 
-  void open(Moment now, String id, Duration ttl, Description description) {
+  void open(Moment now, String id, Duration ttl, ClientInfo clientInfo) {
     expire(now);
-    SessionRecord session = new SessionRecord(id, description, ttl.toNanos());
+    SessionRecord session = new SessionRecord(id, clientInfo, ttl.toNanos());
     if (sessions.putIfAbsent(id, session) != null) {
       throw new IllegalStateException("Session exists: " + id);
     }

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param request the request id; empty in a session record or a foreign value
  * @param units the units requested or held
  * @param sinceMillis the creation time on the client's wall clock; 0 if unknown
- * @param bound the lease time, if there is one
+ * @param leaseTime the lease time, if there is one
  * @param endsMillis the end of the lease time on the client's wall clock; for display only
  * @param party the requester
  * @param minimum the minimum hold, if there is one
@@ -23,7 +23,7 @@ public record EntryText(
     String request,
     int units,
     long sinceMillis,
-    Optional<Duration> bound,
+    Optional<Duration> leaseTime,
     long endsMillis,
     Party party,
     Optional<Minimum> minimum) {
@@ -55,17 +55,17 @@ public record EntryText(
   /** Describes this client, with the thread name and note truncated for storage. */
   public static Party partyOf(StoreContext context, String thread, String note) {
     return new Party(
-        context.clientName(), context.host(), context.pid(), shortened(thread), shortened(note));
+        context.clientName(), context.host(), context.pid(), truncate(thread), truncate(note));
   }
 
   /** The same with fewer units. */
-  public EntryText withUnits(int fewer) {
-    return new EntryText(request, fewer, sinceMillis, bound, endsMillis, party, minimum);
+  public EntryText withUnits(int newUnits) {
+    return new EntryText(request, newUnits, sinceMillis, leaseTime, endsMillis, party, minimum);
   }
 
   /** The same with another minimum hold, or none. */
-  public EntryText withMinimum(Optional<Minimum> other) {
-    return new EntryText(request, units, sinceMillis, bound, endsMillis, party, other);
+  public EntryText withMinimum(Optional<Minimum> newMinimum) {
+    return new EntryText(request, units, sinceMillis, leaseTime, endsMillis, party, newMinimum);
   }
 
   /** Only a minimum hold. It has another id, so that a repeated release does not find it. */
@@ -81,7 +81,7 @@ public record EntryText(
   }
 
   /** The same with a bounded lease. */
-  public EntryText bounded(Duration leaseTime, long nowMillis) {
+  public EntryText withLeaseTime(Duration leaseTime, long nowMillis) {
     long millis = millis(leaseTime);
     return new EntryText(
         request,
@@ -104,65 +104,65 @@ public record EntryText(
   /** The text to store. */
   public String format() {
     StringBuilder text = new StringBuilder(160);
-    Words.append(text, "v", VERSION);
+    KeyValueText.append(text, "v", VERSION);
     if (!request.isEmpty()) {
-      Words.append(text, "request", request);
+      KeyValueText.append(text, "request", request);
     }
-    Words.append(text, "units", units == Request.ALL ? ALL : Integer.toString(units));
-    Words.append(text, "since", Long.toString(sinceMillis));
-    bound.ifPresent(
+    KeyValueText.append(text, "units", units == Request.ALL ? ALL : Integer.toString(units));
+    KeyValueText.append(text, "since", Long.toString(sinceMillis));
+    leaseTime.ifPresent(
         time -> {
-          Words.append(text, "lease", Long.toString(time.toMillis()));
-          Words.append(text, "ends", Long.toString(endsMillis));
+          KeyValueText.append(text, "lease", Long.toString(time.toMillis()));
+          KeyValueText.append(text, "ends", Long.toString(endsMillis));
         });
     minimum.ifPresent(
         hold -> {
-          Words.append(text, "hold", Long.toString(hold.sequence()));
-          Words.append(text, "owner", Long.toString(hold.owner()));
-          Words.append(text, "until", Long.toString(hold.endsMillis()));
+          KeyValueText.append(text, "hold", Long.toString(hold.sequence()));
+          KeyValueText.append(text, "owner", Long.toString(hold.owner()));
+          KeyValueText.append(text, "until", Long.toString(hold.endsMillis()));
         });
-    Words.append(text, "client", party.client());
-    Words.append(text, "host", party.host());
-    Words.append(text, "pid", Long.toString(party.pid()));
-    Words.append(text, "thread", party.thread());
-    Words.append(text, "note", party.note());
+    KeyValueText.append(text, "client", party.client());
+    KeyValueText.append(text, "host", party.host());
+    KeyValueText.append(text, "pid", Long.toString(party.pid()));
+    KeyValueText.append(text, "thread", party.thread());
+    KeyValueText.append(text, "note", party.note());
     return text.toString();
   }
 
   /** Parses a value, ignoring malformed fields. */
   public static EntryText parse(String text) {
-    Map<String, String> words = isOurs(text) ? Words.read(text) : Map.of();
-    long units = Words.number(words, "units");
-    long lease = Words.number(words, "lease");
+    Map<String, String> fields = isHoldfastFormat(text) ? KeyValueText.parse(text) : Map.of();
+    long units = KeyValueText.number(fields, "units");
+    long lease = KeyValueText.number(fields, "lease");
     return new EntryText(
-        words.getOrDefault("request", ""),
+        fields.getOrDefault("request", ""),
         units > 0 && units < Request.ALL ? (int) units : Request.ALL,
-        Words.number(words, "since"),
+        KeyValueText.number(fields, "since"),
         lease > 0 ? Optional.of(Duration.ofMillis(lease)) : Optional.empty(),
-        Words.number(words, "ends"),
+        KeyValueText.number(fields, "ends"),
         new Party(
-            words.getOrDefault("client", ""),
-            words.getOrDefault("host", ""),
-            Words.number(words, "pid"),
-            words.getOrDefault("thread", ""),
+            fields.getOrDefault("client", ""),
+            fields.getOrDefault("host", ""),
+            KeyValueText.number(fields, "pid"),
+            fields.getOrDefault("thread", ""),
             // A foreign value, such as that of a Go election candidate, is shown as the note.
-            words.getOrDefault("note", isOurs(text) ? "" : shortened(text))),
-        words.containsKey("hold")
+            fields.getOrDefault("note", isHoldfastFormat(text) ? "" : truncate(text))),
+        fields.containsKey("hold")
             ? Optional.of(
                 new Minimum(
-                    Words.number(words, "hold"),
-                    Words.number(words, "owner"),
-                    Words.number(words, "until")))
+                    KeyValueText.number(fields, "hold"),
+                    KeyValueText.number(fields, "owner"),
+                    KeyValueText.number(fields, "until")))
             : Optional.empty());
   }
 
   /** Whether a value has this format. */
-  public static boolean isOurs(String text) {
+  public static boolean isHoldfastFormat(String text) {
     return text.startsWith("v=" + VERSION + " ");
   }
 
   /** Truncates a long string without splitting a surrogate pair. */
-  public static String shortened(String text) {
+  public static String truncate(String text) {
     if (text.length() <= TEXT_MAX) {
       return text;
     }

@@ -17,21 +17,21 @@ public record LatchText(long round, long from, long count, RequestId setter) {
   public String format() {
     StringBuilder text = new StringBuilder("v=1");
     if (round > 0) {
-      Words.append(text, "round", Long.toString(round));
+      KeyValueText.append(text, "round", Long.toString(round));
     }
-    Words.append(text, "from", Long.toString(from));
-    Words.append(text, "count", Long.toString(count));
-    Words.append(text, "setter", setter.value());
+    KeyValueText.append(text, "from", Long.toString(from));
+    KeyValueText.append(text, "count", Long.toString(count));
+    KeyValueText.append(text, "setter", setter.value());
     return text.toString();
   }
 
   /** Parses a value. */
   public static LatchText parse(String text) {
-    Map<String, String> words = Words.read(text);
+    Map<String, String> fields = KeyValueText.parse(text);
     return new LatchText(
-        Words.number(words, "round"),
-        Words.number(words, "from"),
-        Words.number(words, "count"),
-        new RequestId(words.getOrDefault("setter", "")));
+        KeyValueText.number(fields, "round"),
+        KeyValueText.number(fields, "from"),
+        KeyValueText.number(fields, "count"),
+        new RequestId(fields.getOrDefault("setter", "")));
   }
 }

@@ -30,16 +30,17 @@ public record PermitsText(
   }
 
   /** The tombstone that replaces this. */
-  public PermitsText tombstone(long holding) {
-    return new PermitsText(0, Math.max(granted, holding), List.of(), unsettled, true);
+  public PermitsText tombstone(long lastHolderSequence) {
+    return new PermitsText(0, Math.max(granted, lastHolderSequence), List.of(), unsettled, true);
   }
 
   /** The same after a change. */
-  public PermitsText changed(int now, long holding, RequestId change) {
-    List<RequestId> known = new ArrayList<>();
-    known.add(change);
-    known.addAll(changes.subList(0, Math.min(changes.size(), PermitsChange.REMEMBERED - 1)));
-    return new PermitsText(now, Math.max(granted, holding), List.copyOf(known), unsettled, false);
+  public PermitsText withChange(int newPermits, long lastHolderSequence, RequestId change) {
+    List<RequestId> history = new ArrayList<>();
+    history.add(change);
+    history.addAll(changes.subList(0, Math.min(changes.size(), PermitsChange.REMEMBERED - 1)));
+    return new PermitsText(
+        newPermits, Math.max(granted, lastHolderSequence), List.copyOf(history), unsettled, false);
   }
 
   /** The text to store. */
@@ -65,18 +66,18 @@ public record PermitsText(
     long unsettled = 0;
     boolean deleted = false;
     List<RequestId> changes = new ArrayList<>();
-    for (String word : text.split(" ", -1)) {
-      if (word.matches("permits=\\d{1,10}")) {
-        long number = Long.parseLong(word.substring(8));
+    for (String field : text.split(" ", -1)) {
+      if (field.matches("permits=\\d{1,10}")) {
+        long number = Long.parseLong(field.substring(8));
         permits = (int) Math.min(Integer.MAX_VALUE, number);
-      } else if (word.matches("granted=\\d{1,18}")) {
-        granted = Long.parseLong(word.substring(8));
-      } else if (word.matches("unsettled=\\d{1,18}")) {
-        unsettled = Long.parseLong(word.substring(10));
-      } else if (word.equals("deleted=1")) {
+      } else if (field.matches("granted=\\d{1,18}")) {
+        granted = Long.parseLong(field.substring(8));
+      } else if (field.matches("unsettled=\\d{1,18}")) {
+        unsettled = Long.parseLong(field.substring(10));
+      } else if (field.equals("deleted=1")) {
         deleted = true;
-      } else if (word.startsWith("changes=") && word.length() > 8) {
-        for (String id : word.substring(8).split(",", -1)) {
+      } else if (field.startsWith("changes=") && field.length() > 8) {
+        for (String id : field.substring(8).split(",", -1)) {
           changes.add(new RequestId(id));
         }
       }

@@ -23,45 +23,45 @@ public record RevocationText(ResourceId resource, OptionalLong token, boolean fo
   /** The text to store. */
   public String format() {
     StringBuilder text = new StringBuilder(160);
-    Words.append(text, "v", "1");
-    Words.append(text, "kind", resource.kind().name().toLowerCase(Locale.ROOT));
-    Words.append(text, "name", resource.name());
-    token.ifPresent(number -> Words.append(text, "token", Long.toString(number)));
-    Words.append(text, "force", Boolean.toString(force));
-    Words.append(text, "client", by.client());
-    Words.append(text, "host", by.host());
-    Words.append(text, "pid", Long.toString(by.pid()));
+    KeyValueText.append(text, "v", "1");
+    KeyValueText.append(text, "kind", resource.kind().name().toLowerCase(Locale.ROOT));
+    KeyValueText.append(text, "name", resource.name());
+    token.ifPresent(number -> KeyValueText.append(text, "token", Long.toString(number)));
+    KeyValueText.append(text, "force", Boolean.toString(force));
+    KeyValueText.append(text, "client", by.client());
+    KeyValueText.append(text, "host", by.host());
+    KeyValueText.append(text, "pid", Long.toString(by.pid()));
     return text.toString();
   }
 
   /** Parses a value; empty if it names no resource. */
   public static Optional<RevocationText> parse(String text) {
-    Map<String, String> words = Words.read(text);
-    String name = words.get("name");
+    Map<String, String> fields = KeyValueText.parse(text);
+    String name = fields.get("name");
     if (name == null) {
       return Optional.empty();
     }
     ResourceKind kind =
-        words.getOrDefault("kind", "").equals("semaphore")
+        fields.getOrDefault("kind", "").equals("semaphore")
             ? ResourceKind.SEMAPHORE
             : ResourceKind.LOCK;
     return Optional.of(
         new RevocationText(
             new ResourceId(kind, name),
-            words.containsKey("token")
-                ? OptionalLong.of(Words.number(words, "token"))
+            fields.containsKey("token")
+                ? OptionalLong.of(KeyValueText.number(fields, "token"))
                 : OptionalLong.empty(),
-            words.getOrDefault("force", "").equals("true"),
+            fields.getOrDefault("force", "").equals("true"),
             new Party(
-                words.getOrDefault("client", ""),
-                words.getOrDefault("host", ""),
-                Words.number(words, "pid"),
+                fields.getOrDefault("client", ""),
+                fields.getOrDefault("host", ""),
+                KeyValueText.number(fields, "pid"),
                 "",
                 "")));
   }
 
   /** The revocation of a request. */
-  public Revocation about(RequestId id) {
+  public Revocation toRevocation(RequestId id) {
     return new Revocation(id, resource, token, force, by);
   }
 }

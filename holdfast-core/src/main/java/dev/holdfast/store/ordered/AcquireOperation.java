@@ -27,7 +27,7 @@ final class AcquireOperation {
   private final EntryStore store;
   private final Request request;
   private final ResourceId resource;
-  private final boolean drains;
+  private final boolean wantsAllFree;
   private final boolean waits;
   private final long startNanos;
   private final long deadlineNanos;
@@ -38,8 +38,8 @@ final class AcquireOperation {
     this.store = session.store;
     this.request = request;
     this.resource = request.resource();
-    this.drains = request.units() == Request.WHAT_IS_FREE;
-    this.waits = request.mayWait() && !drains;
+    this.wantsAllFree = request.units() == Request.WHAT_IS_FREE;
+    this.waits = request.mayWait() && !wantsAllFree;
     this.startNanos = session.context.time().nanos();
     this.deadlineNanos = store.deadline();
   }
@@ -64,11 +64,11 @@ final class AcquireOperation {
   }
 
   private CompletableFuture<RequestAnswer> enqueueIfItFits(QueueSnapshot queue) {
-    Optional<QueueEntry> own = queue.find(request.id());
-    if (own.isPresent()) {
-      return decide(new Position(own, queue), true);
+    Optional<QueueEntry> ownEntry = queue.find(request.id());
+    if (ownEntry.isPresent()) {
+      return decide(new Position(ownEntry, queue), true);
     }
-    long wanted = drains ? Math.max(1, queue.free()) : request.units();
+    long wanted = wantsAllFree ? Math.max(1, queue.free()) : request.units();
     return queue.isSet() && queue.waiters().isEmpty() && wanted <= queue.free()
         ? enqueue((int) wanted, queue.revision())
         : refuse(queue);
@@ -77,10 +77,10 @@ final class AcquireOperation {
   private CompletableFuture<RequestAnswer> enqueue(int units, long condition) {
     return store
         .enqueue(resource, session.newEntry(request, units), condition, deadlineNanos)
-        .thenCompose(this::enqueued);
+        .thenCompose(this::onEnqueued);
   }
 
-  private CompletableFuture<RequestAnswer> enqueued(Position position) {
+  private CompletableFuture<RequestAnswer> onEnqueued(Position position) {
     if (position.own().isPresent()) {
       boolean undecided = !waits && !position.holds() && position.queue().partial();
       return undecided ? readFirst() : decide(position, true);
@@ -108,21 +108,23 @@ final class AcquireOperation {
 
   /** Answers for an existing entry. Only the first answer applies the lease time. */
   private CompletableFuture<RequestAnswer> decide(Position position, boolean first) {
-    QueueEntry own = position.own().orElseThrow();
+    QueueEntry ownEntry = position.own().orElseThrow();
     QueueSnapshot queue = position.queue();
-    boolean givesUp = queue.isUnsatisfiable(request.units()) || (first && !waits);
-    if (position.holds() || !session.table.unlessGranted(own, !givesUp)) {
+    boolean mustRefuse = queue.isUnsatisfiable(request.units()) || (first && !waits);
+    if (position.holds() || !session.table.updateUnlessGranted(ownEntry, !mustRefuse)) {
       if (!first) {
         session.waiters.remove(resource, request.id());
       }
       return session.grant(
-          first ? request : request.withoutLeaseTime(), own, queue.othersWait(store.session()));
+          first ? request : request.withoutLeaseTime(),
+          ownEntry,
+          queue.othersWait(store.session()));
     }
-    if (givesUp) {
+    if (mustRefuse) {
       session.waiters.remove(resource, request.id());
-      return store.delete(resource, own, deadlineNanos).thenCompose(deleted -> refuse(queue));
+      return store.delete(resource, ownEntry, deadlineNanos).thenCompose(deleted -> refuse(queue));
     }
-    session.waiters.add(resource, own, queue, startNanos);
+    session.waiters.add(resource, ownEntry, queue, startNanos);
     return completedFuture(
         new RequestAnswer.Queued(
             queue.position(request.id()), queue.partial() ? POLL_LONG_QUEUE : POLL));

@@ -42,7 +42,7 @@ public final class CallLimiter {
     CompletableFuture<T> result = new CompletableFuture<>();
     Runnable start =
         () -> {
-          var unused = result.whenComplete((value, failure) -> serial.run(this::finished));
+          var unused = result.whenComplete((value, failure) -> serial.run(this::onCallFinished));
           Futures.pass(call, result);
         };
     serial.run(
@@ -57,7 +57,7 @@ public final class CallLimiter {
     return result;
   }
 
-  private void finished() {
+  private void onCallFinished() {
     Runnable next = backlog.poll();
     if (next == null) {
       free++;

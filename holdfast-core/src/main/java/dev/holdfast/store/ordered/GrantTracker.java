@@ -127,13 +127,13 @@ final class GrantTracker {
       serial.run(
           () -> {
             if (find(waiter) != null) {
-              repeat(waiter, queue);
+              promptRetry(waiter, queue);
             }
           });
     }
 
     /** Prompts the engine to repeat a request, which is then enqueued again or refused. */
-    private void repeat(QueueEntry waiter, QueueSnapshot queue) {
+    private void promptRetry(QueueEntry waiter, QueueSnapshot queue) {
       drop(waiter.id());
       if (queue.isUnsatisfiable(waiter.units())) {
         events.onRefused(waiter.id());
@@ -148,24 +148,24 @@ final class GrantTracker {
       if (seen.partial()) {
         return;
       }
-      Map<RequestId, Waiter> unsettled = new LinkedHashMap<>(waiters);
+      Map<RequestId, Waiter> unresolved = new LinkedHashMap<>(waiters);
       for (QueueEntry entry : seen.waiters()) {
         if (find(entry) != null && !seen.isUnsatisfiable(entry.units())) {
-          unsettled.remove(entry.id());
+          unresolved.remove(entry.id());
         }
       }
       for (QueueEntry entry : seen.holders()) {
         Waiter waiter = find(entry);
         if (waiter != null) {
-          unsettled.remove(entry.id());
+          unresolved.remove(entry.id());
           if (!confirming) {
             grant(waiter.entry(), seen);
           }
         }
       }
-      for (Waiter waiter : unsettled.values()) {
+      for (Waiter waiter : unresolved.values()) {
         if (waiter.addedNanos() - seenNanos < 0) {
-          repeat(waiter.entry(), seen);
+          promptRetry(waiter.entry(), seen);
         }
       }
     }
@@ -214,13 +214,15 @@ final class GrantTracker {
                     (missing, failure) ->
                         serial.run(
                             () ->
-                                confirmed(
+                                onConfirmed(
                                     unconfirmed,
-                                    SessionGoneException.causes(failure) ? unconfirmed : missing)));
+                                    SessionGoneException.isCauseOf(failure)
+                                        ? unconfirmed
+                                        : missing)));
       }
     }
 
-    private void confirmed(List<QueueEntry> entries, @Nullable List<QueueEntry> missing) {
+    private void onConfirmed(List<QueueEntry> entries, @Nullable List<QueueEntry> missing) {
       confirming = false;
       if (missing == null) {
         var unused =
@@ -230,7 +232,7 @@ final class GrantTracker {
       for (QueueEntry entry : entries) {
         if (find(entry) != null) {
           if (missing.contains(entry)) {
-            repeat(entry, latest);
+            promptRetry(entry, latest);
           } else {
             grant(entry, latest);
           }

@@ -52,7 +52,7 @@ final class LeaseExpiry {
       Deletion known = deletions.get(holder.id());
       if (holder.isLoaded() && (known == null || !known.entry().equals(holder))) {
         cancel(holder.id());
-        holder.text().bound().ifPresent(leaseTime -> expireForeign(holder, nanos(leaseTime)));
+        holder.text().leaseTime().ifPresent(leaseTime -> expireForeign(holder, nanos(leaseTime)));
       }
     }
     stale.forEach(this::cancel);
@@ -82,7 +82,7 @@ final class LeaseExpiry {
               deletions.computeIfPresent(
                   entry.id(),
                   (id, known) ->
-                      known.entry().equals(entry) && !SessionGoneException.causes(failure)
+                      known.entry().equals(entry) && !SessionGoneException.isCauseOf(failure)
                           ? schedule(entry, RETRY_NANOS, delete)
                           : known);
               return null;

@@ -80,7 +80,7 @@ public final class LockViews {
       QueueEntry entry, QueueEntry carrier, Duration ttl, boolean gone, long nowMillis) {
     EntryText text = entry.text();
     Duration lease = Duration.ofMillis(Math.max(0, text.endsMillis() - nowMillis));
-    Duration left = text.bound().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
+    Duration left = text.leaseTime().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
     Instant since = Instant.ofEpochMilli(text.sinceMillis());
     LockView.Holder holder =
         new LockView.Holder(

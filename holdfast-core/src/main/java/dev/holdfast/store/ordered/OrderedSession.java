@@ -149,7 +149,9 @@ public abstract class OrderedSession implements StoreSession {
       ResourceId resource, RequestId id, Duration leaseTime) {
     long now = context.time().wallMillis();
     return rewrite(
-            resource, id, text -> text.bound().isPresent() ? text : text.bounded(leaseTime, now))
+            resource,
+            id,
+            text -> text.leaseTime().isPresent() ? text : text.withLeaseTime(leaseTime, now))
         .thenApply(
             entry -> {
               entry.ifPresent(own -> expiry.expireOwn(resource, own, leaseTime));
@@ -322,7 +324,8 @@ public abstract class OrderedSession implements StoreSession {
                 return failedFuture(error);
               }
               expire();
-              return Futures.mapFailure(ifGone.get(), again -> translate(again, lockName));
+              return Futures.mapFailure(
+                  ifGone.get(), nextFailure -> translate(nextFailure, lockName));
             });
   }
 }

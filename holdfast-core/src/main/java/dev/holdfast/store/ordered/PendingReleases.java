@@ -11,25 +11,25 @@ import java.util.function.Predicate;
  * these; otherwise it could find what was just released. Thread-safe.
  */
 public final class PendingReleases {
-  private record Release(ResourceId resource, CompletableFuture<?> answer) {}
+  private record Release(ResourceId resource, CompletableFuture<?> response) {}
 
   private final Set<Release> pending = ConcurrentHashMap.newKeySet();
 
   /** Starts empty. */
   public PendingReleases() {}
 
-  <T> CompletableFuture<T> add(ResourceId resource, CompletableFuture<T> answer) {
-    Release release = new Release(resource, answer);
+  <T> CompletableFuture<T> add(ResourceId resource, CompletableFuture<T> response) {
+    Release release = new Release(resource, response);
     pending.add(release);
-    return answer.whenComplete((value, failure) -> pending.remove(release));
+    return response.whenComplete((value, failure) -> pending.remove(release));
   }
 
   /** Completes when the current releases of some resources have succeeded or failed. */
-  public CompletableFuture<Void> done(Predicate<ResourceId> which) {
+  public CompletableFuture<Void> done(Predicate<ResourceId> filter) {
     return CompletableFuture.allOf(
             pending.stream()
-                .filter(release -> which.test(release.resource()))
-                .map(Release::answer)
+                .filter(release -> filter.test(release.resource()))
+                .map(Release::response)
                 .toArray(CompletableFuture<?>[]::new))
         .exceptionally(failure -> null);
   }

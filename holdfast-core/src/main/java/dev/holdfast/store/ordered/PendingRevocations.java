@@ -19,9 +19,9 @@ public final class PendingRevocations {
   }
 
   /** Records and delivers a stored {@link RevocationText}. */
-  public void written(RequestId id, String value, long revision) {
+  public void onWritten(RequestId id, String value, long revision) {
     RevocationText.parse(value)
-        .map(text -> text.about(id))
+        .map(text -> text.toRevocation(id))
         .ifPresent(
             revocation -> {
               notices.put(id, new Notice(revocation, revision));
@@ -30,8 +30,8 @@ public final class PendingRevocations {
   }
 
   /** Drops a notice, unless it was written after this revision. */
-  public void deleted(RequestId id, long revision) {
-    notices.computeIfPresent(id, (same, notice) -> notice.revision() > revision ? notice : null);
+  public void onDeleted(RequestId id, long revision) {
+    notices.computeIfPresent(id, (key, notice) -> notice.revision() > revision ? notice : null);
   }
 
   /** Delivers all notices again. */

@@ -54,10 +54,10 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   /** The value to write; a tombstone for a deletion. */
   public PermitsText after() {
     List<QueueEntry> holders = queue.holders();
-    long holding = holders.isEmpty() ? 0 : holders.get(holders.size() - 1).sequence();
+    long lastHolderSequence = holders.isEmpty() ? 0 : holders.get(holders.size() - 1).sequence();
     return change.action() == Action.DELETE
-        ? before().tombstone(holding)
-        : before().changed(permits(), holding, change.id());
+        ? before().tombstone(lastHolderSequence)
+        : before().withChange(permits(), lastHolderSequence, change.id());
   }
 
   /** The waiters to delete, because they need more permits than remain. */

@@ -40,7 +40,7 @@ final class RequestTable {
   }
 
   /** Records that a request keeps waiting or gives up; false if it was granted first. */
-  boolean unlessGranted(QueueEntry entry, boolean keepsWaiting) {
+  boolean updateUnlessGranted(QueueEntry entry, boolean keepsWaiting) {
     Row next = keepsWaiting ? new Row(entry, false) : null;
     Row row =
         rows.compute(

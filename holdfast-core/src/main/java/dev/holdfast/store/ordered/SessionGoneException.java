@@ -14,7 +14,7 @@ public final class SessionGoneException extends RuntimeException {
     super("The session has ended", null, false, false);
   }
 
-  static boolean causes(@Nullable Throwable failure) {
+  static boolean isCauseOf(@Nullable Throwable failure) {
     return failure != null && Futures.cause(failure) instanceof SessionGoneException;
   }
 }

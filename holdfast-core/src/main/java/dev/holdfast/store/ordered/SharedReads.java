@@ -28,7 +28,7 @@ public final class SharedReads<K, V> {
   public CompletableFuture<V> read(K key, Supplier<CompletableFuture<V>> read) {
     synchronized (this) {
       if (running.containsKey(key)) {
-        return running.computeIfAbsent(key, same -> new CompletableFuture<>()).copy();
+        return running.computeIfAbsent(key, sameKey -> new CompletableFuture<>()).copy();
       }
       running.put(key, null);
     }

@@ -18,14 +18,14 @@ public final class Futures {
   /** Starts a stage and copies its outcome to a future, including a failure to start. */
   public static <T> void pass(
       Supplier<? extends CompletionStage<T>> from, CompletableFuture<T> to) {
-    CompletionStage<T> begun;
+    CompletionStage<T> started;
     try {
-      begun = from.get();
+      started = from.get();
     } catch (RuntimeException | Error failure) {
       to.completeExceptionally(cause(failure));
       return;
     }
-    begun.whenComplete(
+    started.whenComplete(
         (value, failure) -> {
           if (failure == null) {
             to.complete(value);

@@ -38,9 +38,9 @@ class CallQueueTest {
     return IntStream.range(0, count).mapToObj(i -> submit(Priority.REQUEST, "r" + i)).toList();
   }
 
-  private void respond(int count, Duration apart) {
+  private void respond(int count, Duration interval) {
     for (int i = 0; i < count; i++) {
-      time.pass(apart);
+      time.advance(interval);
       inFlight.remove().complete("ok");
     }
   }
@@ -50,19 +50,19 @@ class CallQueueTest {
     List<CompletableFuture<String>> calls = request(5_000);
     assertThat(inFlight).hasSize(CallWindow.SIZE_INITIAL);
 
-    int most = 0;
+    int maxInFlight = 0;
     while (!inFlight.isEmpty()) {
       respond(1, Duration.ZERO);
-      most = Math.max(most, inFlight.size());
+      maxInFlight = Math.max(maxInFlight, inFlight.size());
     }
 
-    assertThat(most).isEqualTo(CallWindow.SIZE_MAX);
+    assertThat(maxInFlight).isEqualTo(CallWindow.SIZE_MAX);
     assertThat(sent).isEqualTo(IntStream.range(0, 5_000).mapToObj(i -> "r" + i).toList());
     assertThat(calls).allMatch(call -> call.getNow("").equals("ok"));
   }
 
   @Test
-  void slowLink_shrinksTheWindow_andAFastOneRestoresIt() {
+  void slowConnection_shrinksTheWindow_andAFastOneRestoresIt() {
     request(10_000);
     respond(1_000, Duration.ZERO);
     assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
@@ -80,7 +80,7 @@ class CallQueueTest {
   void longRoundTrip_belowTheTarget_stillOpensTheWindow() {
     request(20_000);
     for (int round = 0; round < 25; round++) {
-      time.pass(Duration.ofMillis(400));
+      time.advance(Duration.ofMillis(400));
       respond(inFlight.size(), Duration.ZERO);
     }
 
@@ -88,7 +88,7 @@ class CallQueueTest {
   }
 
   @Test
-  void releases_haveSlotsOfTheirOwn_andThenGoFirst() {
+  void releases_haveReservedSlots_andTheHighestPriority() {
     request(1_000);
     var unused = submit(Priority.BACKGROUND, "cancel");
     sent.clear();
@@ -113,17 +113,18 @@ class CallQueueTest {
   }
 
   @Test
-  void silentStore_failsTheQueuedCalls_withoutSendingThem() {
+  void unresponsiveStore_failsTheQueuedCalls_withoutSendingThem() {
     List<CompletableFuture<String>> calls = request(1_000);
-    time.pass(TIMEOUT);
+    time.advance(TIMEOUT);
 
     inFlight.remove().completeExceptionally(timedOut);
-    time.pass(Duration.ofMillis(1));
+    time.advance(Duration.ofMillis(1));
 
     assertThat(sent).hasSize(CallWindow.SIZE_INITIAL);
     assertThat(calls.subList(sent.size(), 1_000))
         .allSatisfy(
-            call -> assertThat(call.handle((value, why) -> why)).isCompletedWithValue(timedOut));
+            call ->
+                assertThat(call.handle((value, cause) -> cause)).isCompletedWithValue(timedOut));
   }
 
   @Test
@@ -133,7 +134,7 @@ class CallQueueTest {
     respond(20, Duration.ofMillis(100));
 
     stuck.completeExceptionally(timedOut);
-    time.pass(Duration.ofMillis(1));
+    time.advance(Duration.ofMillis(1));
 
     assertThat(calls).filteredOn(CompletableFuture::isCompletedExceptionally).hasSize(1);
   }
@@ -154,7 +155,7 @@ class CallQueueTest {
     respond(1, Duration.ZERO);
     assertThat(calls.stream().filter(CompletableFuture::isDone).count()).isBetween(1L, 2_000L);
 
-    time.pass(Duration.ofMillis(1));
+    time.advance(Duration.ofMillis(1));
     assertThat(calls).allMatch(CompletableFuture::isCompletedExceptionally);
   }
 
@@ -162,7 +163,7 @@ class CallQueueTest {
   void closingClient_sendsEverything() {
     request(3_000);
 
-    queue.removeBound();
+    queue.removeLimit();
 
     assertThat(sent).hasSize(3_000);
   }

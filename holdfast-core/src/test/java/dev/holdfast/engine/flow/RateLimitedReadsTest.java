@@ -38,7 +38,7 @@ class RateLimitedReadsTest {
   @Test
   void callersShareTheReadInFlight_andOneCannotCancelItForOthers() {
     read("a").cancel(false);
-    time.pass(WINDOW.multipliedBy(3));
+    time.advance(WINDOW.multipliedBy(3));
 
     assertThat(read("a", "first")).contains("first");
     assertThat(calls).hasSize(1);
@@ -50,7 +50,7 @@ class RateLimitedReadsTest {
     assertThat(read("a", "second")).contains("second");
     assertThat(read("a", "third")).contains("second");
 
-    time.pass(WINDOW);
+    time.advance(WINDOW);
 
     assertThat(read("a", "fourth")).contains("fourth");
   }
@@ -60,7 +60,7 @@ class RateLimitedReadsTest {
     List.of("a", "b", "c").forEach(key -> assertThat(read(key, key)).contains(key));
     assertThat(read("d", "d")).isEmpty();
 
-    time.pass(WINDOW);
+    time.advance(WINDOW);
 
     assertThat(read("d", "d")).contains("d");
   }
@@ -68,10 +68,10 @@ class RateLimitedReadsTest {
   @Test
   void readsInFlightCountInLaterWindows() {
     List.of("a", "b", "c").forEach(key -> assertThat(read(key)).isNotDone());
-    time.pass(WINDOW.multipliedBy(3));
+    time.advance(WINDOW.multipliedBy(3));
 
     assertThat(read("d", "late")).isEmpty();
-    time.pass(WINDOW);
+    time.advance(WINDOW);
     assertThat(read("d", "d")).contains("d");
   }
 

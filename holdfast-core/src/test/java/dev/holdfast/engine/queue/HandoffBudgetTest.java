@@ -15,7 +15,7 @@ class HandoffBudgetTest {
   private final HandoffBudget budget = new HandoffBudget();
 
   @Test
-  void nobodyElseWaits_isLimitedByTheTokenAndAThirdOfTheTtl() {
+  void uncontended_isLimitedByTheTokenAndAThirdOfTheTtl() {
     budget.begin(new Grant(1, false), START);
     assertThat(budget.allows(Token.HANDOFFS_MAX - 1, START + TTL / 3 - 1, TTL)).isTrue();
     assertThat(budget.allows(Token.HANDOFFS_MAX, START, TTL)).isFalse();
@@ -23,44 +23,44 @@ class HandoffBudgetTest {
   }
 
   @Test
-  void othersWait_isLimitedToSixteen() {
+  void contended_isLimitedToSixteenHandoffs() {
     budget.begin(new Grant(1, true), START);
     for (int handoff = 0; handoff < 16; handoff++) {
       assertThat(budget.allows(handoff, START, TTL)).isTrue();
-      budget.count();
+      budget.recordHandoff();
     }
     assertThat(budget.allows(16, START, TTL)).isFalse();
   }
 
   @Test
-  void othersWait_isLimitedToTwentyMilliseconds() {
+  void contended_isLimitedToTwentyMilliseconds() {
     budget.begin(new Grant(1, true), START);
     assertThat(budget.allows(0, START + TimeUnit.MILLISECONDS.toNanos(20) - 1, TTL)).isTrue();
     assertThat(budget.allows(0, START + TimeUnit.MILLISECONDS.toNanos(20), TTL)).isFalse();
   }
 
   @Test
-  void othersBeginToWait_startsTheBudgetThenAndOnlyOnce() {
+  void contendedLimit_startsAtTheFirstNotification() {
     budget.begin(new Grant(1, false), START);
     long later = START + TimeUnit.SECONDS.toNanos(1);
-    budget.count();
-    budget.othersWait(later);
+    budget.recordHandoff();
+    budget.onOthersWait(later);
     assertThat(budget.allows(500, later, TTL)).isTrue();
-    budget.othersWait(later + TimeUnit.MILLISECONDS.toNanos(19));
+    budget.onOthersWait(later + TimeUnit.MILLISECONDS.toNanos(19));
     assertThat(budget.allows(500, later + TimeUnit.MILLISECONDS.toNanos(20), TTL)).isFalse();
   }
 
   @Test
   void notificationThatOvertakesTheGrant_isKept() {
-    budget.othersWait(START);
+    budget.onOthersWait(START);
     budget.begin(new Grant(1, false), START);
     assertThat(budget.contended()).isTrue();
     assertThat(budget.waiterReported()).isTrue();
   }
 
   @Test
-  void grantSaysNobodyWaits_replacesWhatWasAssumedBefore() {
-    budget.othersMayWait(START);
+  void uncontendedGrant_overridesAssumedContention() {
+    budget.onOthersMayWait(START);
     budget.begin(new Grant(1, false), START);
     assertThat(budget.allows(100, START + TimeUnit.SECONDS.toNanos(1), TTL)).isTrue();
   }

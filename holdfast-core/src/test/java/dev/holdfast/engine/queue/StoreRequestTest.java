@@ -16,7 +16,7 @@ import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.ManualTime;
-import dev.holdfast.engine.session.SessionKeeper;
+import dev.holdfast.engine.session.SessionManager;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.LatchAnswer;
@@ -70,28 +70,28 @@ class StoreRequestTest {
   private static final RequestAnswer GRANT = new RequestAnswer.Granted(new Grant(7, false));
 
   private final ManualTime time = new ManualTime();
-  private final Store store = new Store();
+  private final FakeStore store = new FakeStore();
   private final EngineContext context =
       new EngineContext(
           store, time, time, new Callbacks(Runnable::run, Runnable::run, time, List.of()));
-  private final SessionKeeper keeper = new SessionKeeper(context, 0, TTL);
+  private final SessionManager sessionManager = new SessionManager(context, 0, TTL);
   private final ResourceId lock = new ResourceId(ResourceKind.LOCK, "k");
-  private final LocalQueue queue = new LocalQueue(new Home(), lock);
+  private final LocalQueue queue = new LocalQueue(new FakeQueueServices(), lock);
 
   private EngineLease acquire() {
     AcquireSpec spec =
         AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false);
-    Waiter waiter = Waiter.calling(spec, () -> {});
-    assertThat(queue.enter(waiter)).isTrue();
-    assertThat(waiter.state()).isEqualTo(Waiter.State.GIVEN);
+    Waiter waiter = Waiter.withCallback(spec, () -> {});
+    assertThat(queue.addWaiter(waiter)).isTrue();
+    assertThat(waiter.state()).isEqualTo(Waiter.State.GRANTED);
     return waiter.lease();
   }
 
   @Test
   void refreshWithTheSameGrant_keepsTheLease() {
     EngineLease lease = acquire();
-    time.pass(TTL.multipliedBy(2));
-    assertThat(store.asked).hasSizeGreaterThan(3);
+    time.advance(TTL.multipliedBy(2));
+    assertThat(store.requested).hasSizeGreaterThan(3);
     assertThat(lease.held(time.nanos())).isTrue();
     assertThat(store.released).isEmpty();
   }
@@ -100,21 +100,21 @@ class StoreRequestTest {
   void renewalThatCountsFromBeforeASuspension_confirmsNothing() {
     store.renewalLag = Duration.ofMillis(50);
     EngineLease lease = acquire();
-    time.pass(Duration.ofMillis(100));
+    time.advance(Duration.ofMillis(100));
     time.suspend(TTL.dividedBy(2));
     Waiter heldBack =
-        Waiter.calling(
+        Waiter.withCallback(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false),
             () -> {});
-    new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "other")).enter(heldBack);
+    new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "other")).addWaiter(heldBack);
 
-    time.pass(Duration.ofMillis(1));
+    time.advance(Duration.ofMillis(1));
     assertThat(lease.held(time.nanos())).isFalse();
     assertThat(heldBack.state()).isEqualTo(Waiter.State.WAITING);
 
-    time.pass(TTL.dividedBy(2));
+    time.advance(TTL.dividedBy(2));
     assertThat(lease.held(time.nanos())).isTrue();
-    assertThat(heldBack.state()).isEqualTo(Waiter.State.GIVEN);
+    assertThat(heldBack.state()).isEqualTo(Waiter.State.GRANTED);
   }
 
   @Test
@@ -123,13 +123,13 @@ class StoreRequestTest {
     store.renewal = new CompletableFuture<>();
     time.suspend(TTL.dividedBy(2));
     Waiter waiter =
-        Waiter.calling(
+        Waiter.withCallback(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false),
             () -> {});
     LocalQueue free = new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "free"));
-    free.enter(waiter);
+    free.addWaiter(waiter);
 
-    assertThat(free.waitOver(waiter)).isTrue();
+    assertThat(free.timeOut(waiter)).isTrue();
 
     assertThat(waiter.failure()).isInstanceOf(StoreUnavailableException.class);
   }
@@ -137,7 +137,7 @@ class StoreRequestTest {
   @Test
   void attachSentBeforeASuspension_confirmsNothing() {
     EngineLease lease = acquire();
-    time.pass(Duration.ofMillis(100));
+    time.advance(Duration.ofMillis(100));
     long sentNanos = time.nanos();
     time.suspend(TTL.dividedBy(2));
     store.renewal = new CompletableFuture<>();
@@ -166,7 +166,7 @@ class StoreRequestTest {
                   return List.<Known>of().iterator();
                 });
     CompletableFuture<ReleaseOutcome> release = queue.release(lease);
-    queue.step(effects -> lease.request().sessionClosed(ReleaseOutcome.RELEASED, effects));
+    queue.transition(effects -> lease.request().onSessionClosed(ReleaseOutcome.RELEASED, effects));
 
     assertThat(heldAtStoreCall).containsExactly(false);
     assertThat(release).isCompletedWithValue(ReleaseOutcome.RELEASED);
@@ -176,8 +176,8 @@ class StoreRequestTest {
 
   @Test
   void claimedLease_cannotBeReentered() {
-    queue.enter(
-        Waiter.parking(
+    queue.addWaiter(
+        Waiter.forCurrentThread(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, true)));
     ThreadHold hold = queue.hold(Thread.currentThread(), LockMode.WRITE);
     assertThat(queue.reenter(hold, LockMode.WRITE)).isTrue();
@@ -189,33 +189,33 @@ class StoreRequestTest {
   }
 
   @Test
-  void queueWithOnlyAHandle_dropsItsCores_untilItHasMoreState() {
+  void queueWithOnlyAHandle_dropsItsLockState_untilItHasMoreState() {
     EngineLease lease = acquire();
-    Cores before = queue.read(queue::cores);
-    assertThat(queue.read(queue::cores)).isNotSameAs(before);
+    LockState before = queue.read(queue::lockState);
+    assertThat(queue.read(queue::lockState)).isNotSameAs(before);
     assertThat(queue.current()).isSameAs(lease);
 
     store.listener.onDetached();
     assertThat(queue.read(() -> queue.outage().serving())).isFalse();
     store.listener.onAttached(time.nanos(), false, Set.of());
-    Waiter next = Waiter.calling(lease.spec(), () -> {});
-    queue.enter(next);
+    Waiter next = Waiter.withCallback(lease.spec(), () -> {});
+    queue.addWaiter(next);
 
-    assertThat(queue.release(lease)).isCompletedWithValue(ReleaseOutcome.HANDED_ON);
+    assertThat(queue.release(lease)).isCompletedWithValue(ReleaseOutcome.HANDED_OFF);
     assertThat(queue.current()).isSameAs(next.lease());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"expired", "bounded", "released", "remoteWaiter", "localWaiter"})
+  @ValueSource(strings = {"expired", "leaseTime", "released", "remoteWaiter", "localWaiter"})
   void leaseThatNeedsATransition_cannotBeClaimed(String reason) {
     EngineLease lease = acquire();
     long nowNanos = time.nanos();
     switch (reason) {
       case "expired" -> nowNanos += TTL.toNanos();
-      case "bounded" -> queue.step(effects -> lease.bound(TTL, new Effects()));
+      case "leaseTime" -> queue.transition(effects -> lease.startLeaseTime(TTL, new Effects()));
       case "released" -> queue.release(lease).join();
       case "remoteWaiter" -> store.listener.onOthersWait(lease.request().id());
-      default -> queue.enter(Waiter.calling(lease.spec(), () -> {}));
+      default -> queue.addWaiter(Waiter.withCallback(lease.spec(), () -> {}));
     }
 
     assertThat(queue.claim(nowNanos)).isNull();
@@ -228,26 +228,26 @@ class StoreRequestTest {
     List<Boolean> yields = new ArrayList<>();
 
     for (int i = 0; i < 16; i++) {
-      queue.enter(
-          Waiter.calling(
+      queue.addWaiter(
+          Waiter.withCallback(
               lease.spec(),
               () ->
                   yields.add(
                       queue.handingOff
-                          && queue.read(() -> queue.cores().exclusive().takeYield()))));
-      assertThat(queue.release(queue.current())).isCompletedWithValue(ReleaseOutcome.HANDED_ON);
+                          && queue.read(() -> queue.lockState().exclusive().consumeYieldHint()))));
+      assertThat(queue.release(queue.current())).isCompletedWithValue(ReleaseOutcome.HANDED_OFF);
     }
 
     assertThat(yields).hasSize(16).containsOnlyOnce(false).endsWith(false);
   }
 
   @Test
-  void requestThatWasNotSent_isNotRestatedAfterAFailover() {
+  void unsentRequest_isNotReportedAsKnownAfterAFailover() {
     EngineLease lease = acquire();
     store.down = true;
     LockOptions fair = LockOptions.NONE.withFair(true);
-    queue.enter(
-        Waiter.calling(
+    queue.addWaiter(
+        Waiter.withCallback(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), fair, false), () -> {}));
 
     assertThat(store.listener.known()).extracting(Known::id).containsExactly(lease.request().id());
@@ -265,10 +265,10 @@ class StoreRequestTest {
   void refreshWithAnyOtherResponse_losesAndReleasesTheLease(RequestAnswer other) {
     EngineLease lease = acquire();
     store.answer = other;
-    time.pass(TTL.dividedBy(2));
+    time.advance(TTL.dividedBy(2));
     assertThat(lease.lossReason()).isEqualTo(LossReason.STORE_SAID);
     assertThat(lease.held(time.nanos())).isFalse();
-    assertThat(store.released).containsExactly(store.asked.get(0));
+    assertThat(store.released).containsExactly(store.requested.get(0));
     assertThat(queue.current()).isNull();
   }
 
@@ -324,10 +324,10 @@ class StoreRequestTest {
     store.manual = true;
     LockOptions fair = LockOptions.NONE.withFair(true);
     Waiter waiter =
-        Waiter.calling(
+        Waiter.withCallback(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), fair, false), () -> {});
-    queue.enter(waiter);
-    StoreRequest request = waiter.own();
+    queue.addWaiter(waiter);
+    StoreRequest request = waiter.dedicatedRequest();
     store.calls.clear();
 
     for (String event : events.split(" ", -1)) {
@@ -342,15 +342,15 @@ class StoreRequestTest {
   private void apply(String event, StoreRequest request, Waiter waiter) {
     CompletableFuture<Object> call = store.inFlight;
     switch (event) {
-      case "ok" -> call.complete(store.usual);
+      case "ok" -> call.complete(store.defaultResponse);
       case "queued" -> call.complete(new RequestAnswer.Queued(1, TTL));
       case "refused" -> call.complete(new RequestAnswer.Refused());
       case "gone" -> call.complete(new RequestAnswer.Gone());
       case "notHolding" -> call.complete(ShrinkAnswer.NOT_HOLDING);
       case "fail" -> call.completeExceptionally(new TimeoutException());
       case "denied" -> call.completeExceptionally(new StoreRefusedException("no", "k", "", null));
-      case "backoff" -> time.pass(Duration.ofMillis(50));
-      case "renew" -> time.pass(TTL.dividedBy(3));
+      case "backoff" -> time.advance(Duration.ofMillis(50));
+      case "renew" -> time.advance(TTL.dividedBy(3));
       case "suspend" -> time.suspend(TTL);
       case "push" -> store.listener.onGrant(request.id(), lock, new Grant(7, false));
       case "poll" -> store.listener.onRefused(request.id());
@@ -362,15 +362,17 @@ class StoreRequestTest {
       case "missingOnAttach" -> store.listener.onAttached(time.nanos(), true, Set.of(request.id()));
       case "sessionLost" -> store.listener.onGone();
       case "cancel" -> queue.withdraw(waiter);
-      case "release" -> queue.step(request::withdraw);
+      case "release" -> queue.transition(request::withdraw);
       case "shrink" -> {
-        var unused = queue.call(effects -> request.shrink(request.units() == 2 ? 1 : 2, effects));
+        var unused =
+            queue.transitionAndGet(
+                effects -> request.shrink(request.units() == 2 ? 1 : 2, effects));
       }
       default -> throw new AssertionError(event);
     }
   }
 
-  private final class Home implements QueueServices {
+  private final class FakeQueueServices implements QueueServices {
 
     private final DetailReads detailReads = new DetailReads();
     private final Backlog backlog = new Backlog(100, "");
@@ -383,12 +385,12 @@ class StoreRequestTest {
 
     @Override
     public CompletableFuture<ClientSession> session(ResourceId resource) {
-      return keeper.session();
+      return sessionManager.session();
     }
 
     @Override
     public ShardFlow flow(ResourceId resource) {
-      return keeper.flow();
+      return sessionManager.flow();
     }
 
     @Override
@@ -440,16 +442,16 @@ class StoreRequestTest {
     public void retire(LocalQueue retired) {}
 
     @Override
-    public void remember(ThreadHold hold) {}
+    public void trackLostHold(ThreadHold hold) {}
 
     @Override
-    public void unkept(ThreadHold hold) {}
+    public void untrackLostHold(ThreadHold hold) {}
   }
 
   /** Responds at once, or on demand if {@code manual} is set. */
-  private static final class Store implements LockStore, StoreSession {
+  private static final class FakeStore implements LockStore, StoreSession {
 
-    private final List<RequestId> asked = new CopyOnWriteArrayList<>();
+    private final List<RequestId> requested = new CopyOnWriteArrayList<>();
     private final List<RequestId> released = new CopyOnWriteArrayList<>();
     private volatile RequestAnswer answer = GRANT;
     private final List<String> calls = new ArrayList<>();
@@ -459,7 +461,7 @@ class StoreRequestTest {
     private Duration renewalLag = Duration.ZERO;
     private SessionListener listener;
     private CompletableFuture<Object> inFlight = done(null);
-    private Object usual;
+    private Object defaultResponse;
 
     @SuppressWarnings("unchecked") // The table pairs each call with a response of its type.
     private <T> CompletionStage<T> respond(String call, T response) {
@@ -467,7 +469,7 @@ class StoreRequestTest {
         return done(response);
       }
       calls.add(inFlight.isDone() ? call : "OVERLAP");
-      usual = response;
+      defaultResponse = response;
       inFlight = new CompletableFuture<>();
       return (CompletionStage<T>) inFlight;
     }
@@ -484,7 +486,7 @@ class StoreRequestTest {
 
     @Override
     public CompletionStage<RequestAnswer> request(Request request) {
-      asked.add(request.id());
+      requested.add(request.id());
       return respond("request", answer);
     }
 

@@ -27,7 +27,7 @@ class CallbacksTest {
   }
 
   @Test
-  void executorOfTheApplication_runsIt() {
+  void applicationExecutor_runsTheTask() {
     Queue<Runnable> tasks = new ArrayDeque<>();
     callbacks(tasks::add).run(() -> ran.add("task"));
     assertThat(ran).isEmpty();
@@ -37,7 +37,7 @@ class CallbacksTest {
   }
 
   @Test
-  void inlineExecutor_isNotObeyed() {
+  void inlineExecutor_fallsBackToThePool() {
     callbacks(Runnable::run).run(() -> ran.add("task"));
     assertThat(ran).as("ran on the thread that handed it over").isEmpty();
     runPool();
@@ -45,7 +45,7 @@ class CallbacksTest {
   }
 
   @Test
-  void refused_runsInThePool() {
+  void rejectedTask_runsInThePool() {
     callbacks(
             task -> {
               throw new RejectedExecutionException("shut down");
@@ -57,7 +57,7 @@ class CallbacksTest {
   }
 
   @Test
-  void executorThatTakesATaskAndThenFails_runsItOnce() {
+  void executorThatAcceptsATaskAndThenThrows_runsItOnce() {
     Queue<Runnable> tasks = new ArrayDeque<>();
     callbacks(
             task -> {
@@ -83,7 +83,7 @@ class CallbacksTest {
   }
 
   @Test
-  void loopOfOneThread_mayRunWhatItsOwnTaskHandsOver() {
+  void singleThreadedEventLoop_runsTasksSubmittedByItsOwnTasks() {
     Queue<Runnable> loop = new ArrayDeque<>();
     Callbacks callbacks = callbacks(loop::add);
     callbacks.run(() -> callbacks.run(() -> ran.add("inner")));
@@ -95,7 +95,7 @@ class CallbacksTest {
   }
 
   @Test
-  void failure_isLogged_andStopsNothing() {
+  void failingCallback_doesNotStopTheNext() {
     Callbacks callbacks = callbacks(Runnable::run);
     callbacks.run(
         () -> {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class EarlyEventsTest {
 
   private final EarlyEvents events = new EarlyEvents();
-  private final Heard session = new Heard();
+  private final RecordingListener session = new RecordingListener();
 
   @Test
   void earlyEvents_areDeliveredInOrder() {
@@ -25,11 +25,12 @@ class EarlyEventsTest {
     events.onAttached(1, false, Set.of());
     events.onDetached();
     events.onAttached(2, false, Set.of());
-    assertThat(session.heard).isEmpty();
+    assertThat(session.received).isEmpty();
 
     events.deliverTo(session);
 
-    assertThat(session.heard).containsExactly("detached", "attached 1", "detached", "attached 2");
+    assertThat(session.received)
+        .containsExactly("detached", "attached 1", "detached", "attached 2");
   }
 
   @Test
@@ -39,7 +40,7 @@ class EarlyEventsTest {
     events.onDetached();
     events.onGone();
 
-    assertThat(session.heard).containsExactly("detached", "gone");
+    assertThat(session.received).containsExactly("detached", "gone");
   }
 
   @Test
@@ -49,41 +50,41 @@ class EarlyEventsTest {
 
     events.deliverTo(session);
 
-    assertThat(session.heard).containsExactly("gone");
+    assertThat(session.received).containsExactly("gone");
   }
 
-  private static final class Heard implements SessionListener {
+  private static final class RecordingListener implements SessionListener {
 
-    private final List<String> heard = new ArrayList<>();
+    private final List<String> received = new ArrayList<>();
 
     @Override
     public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-      heard.add("grant " + id);
+      received.add("grant " + id);
     }
 
     @Override
     public void onOthersWait(RequestId id) {
-      heard.add("others " + id);
+      received.add("others " + id);
     }
 
     @Override
     public void onRefused(RequestId id) {
-      heard.add("refused " + id);
+      received.add("refused " + id);
     }
 
     @Override
     public void onLatchEnded(RequestId id, long round, LatchEnd end) {
-      heard.add("latch " + id);
+      received.add("latch " + id);
     }
 
     @Override
     public void onRevoked(Revocation revocation) {
-      heard.add("revoked " + revocation.id());
+      received.add("revoked " + revocation.id());
     }
 
     @Override
     public void onDetached() {
-      heard.add("detached");
+      received.add("detached");
     }
 
     @Override
@@ -94,14 +95,14 @@ class EarlyEventsTest {
     @Override
     public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
       if (sentNanos < 0) {
-        throw new IllegalArgumentException("planted");
+        throw new IllegalArgumentException("injected failure");
       }
-      heard.add("attached " + sentNanos);
+      received.add("attached " + sentNanos);
     }
 
     @Override
     public void onGone() {
-      heard.add("gone");
+      received.add("gone");
     }
   }
 }

@@ -25,7 +25,7 @@ class InterruptsTest {
   }
 
   @Test
-  void manyLossesOfOneThread_takeOneTask() {
+  void manyLossesOfOneThread_shareOneTask() {
     for (int i = 0; i < 1_000; i++) {
       interrupts.request(Thread.currentThread()).run();
     }

@@ -21,16 +21,16 @@ class LeaseClockTest {
 
   @Test
   void unrenewed_runsOutBeforeTheStoresTtl() {
-    time.pass(TTL.minusMillis(300));
+    time.advance(TTL.minusMillis(300));
     assertThat(clock.remainingNanos(time.nanos())).isNotPositive();
   }
 
   @Test
-  void confirmed_countsFromTheSending() {
-    time.pass(Duration.ofSeconds(10));
+  void confirmed_countsFromTheSendTime() {
+    time.advance(Duration.ofSeconds(10));
     long sent = time.nanos();
     long sentWall = time.wallMillis();
-    time.pass(Duration.ofSeconds(5));
+    time.advance(Duration.ofSeconds(5));
     long before = clock.remainingNanos(time.nanos());
     assertThat(clock.confirm(sent, sentWall)).isTrue();
     assertThat(clock.remainingNanos(time.nanos()) - before)
@@ -41,7 +41,7 @@ class LeaseClockTest {
   void confirmedLate_neverShortens() {
     long early = time.nanos();
     long earlyWall = time.wallMillis();
-    time.pass(Duration.ofSeconds(10));
+    time.advance(Duration.ofSeconds(10));
     clock.confirm(time.nanos(), time.wallMillis());
     long remaining = clock.remainingNanos(time.nanos());
     assertThat(clock.confirm(early, earlyWall)).isFalse();
@@ -50,27 +50,27 @@ class LeaseClockTest {
 
   @Test
   void halfOfTheTtlWithoutConfirmation_isStale() {
-    time.pass(TTL.dividedBy(2).minusNanos(1));
+    time.advance(TTL.dividedBy(2).minusNanos(1));
     assertThat(clock.stale(time.nanos())).isFalse();
-    time.pass(Duration.ofNanos(1));
+    time.advance(Duration.ofNanos(1));
     assertThat(clock.stale(time.nanos())).isTrue();
     clock.confirm(time.nanos(), time.wallMillis());
     assertThat(clock.stale(time.nanos())).isFalse();
   }
 
   @Test
-  void suspended_isDoubtfulUntilConfirmed() {
-    assertThat(clock.doubtful()).isFalse();
+  void suspend_isDetectedUntilTheNextConfirmation() {
+    assertThat(clock.mayHaveBeenSuspended()).isFalse();
     time.suspend(Duration.ofSeconds(2));
-    assertThat(clock.doubtful()).isTrue();
+    assertThat(clock.mayHaveBeenSuspended()).isTrue();
     clock.confirm(time.nanos() + 1, time.wallMillis());
-    assertThat(clock.doubtful()).isFalse();
+    assertThat(clock.mayHaveBeenSuspended()).isFalse();
   }
 
   @Test
   void wallClockSteppedBack_changesNothing() {
     time.suspend(Duration.ofHours(-1));
-    assertThat(clock.doubtful()).isFalse();
+    assertThat(clock.mayHaveBeenSuspended()).isFalse();
     assertThat(clock.remainingNanos(time.nanos())).isPositive();
   }
 

@@ -11,12 +11,12 @@ import java.util.List;
 /** Clocks and a timer that stand still until the test moves them. Used by one thread. */
 public final class ManualTime implements TimeSource, Scheduler {
 
-  private record Task(Runnable run, long atNanos, long number) {}
+  private record Task(Runnable action, long atNanos, long number) {}
 
   private final List<Task> tasks = new ArrayList<>();
   private long nanos = Long.MAX_VALUE - 1_000_000;
   private long wallMillis = 1_800_000_000_000L;
-  private long numbers;
+  private long sequence;
 
   @Override
   public long nanos() {
@@ -30,13 +30,13 @@ public final class ManualTime implements TimeSource, Scheduler {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    Task entry = new Task(task, nanos + Math.max(0, delayNanos), numbers++);
+    Task entry = new Task(task, nanos + Math.max(0, delayNanos), sequence++);
     tasks.add(entry);
     return () -> tasks.remove(entry);
   }
 
   /** Lets time pass, running what becomes due in order. */
-  public void pass(Duration duration) {
+  public void advance(Duration duration) {
     long end = nanos + duration.toNanos();
     while (true) {
       Task next =
@@ -47,16 +47,16 @@ public final class ManualTime implements TimeSource, Scheduler {
                       .thenComparingLong(Task::number))
               .orElse(null);
       if (next == null) {
-        move(end - nanos);
+        moveClocks(end - nanos);
         return;
       }
       tasks.remove(next);
-      move(Math.max(0, next.atNanos() - nanos));
-      next.run().run();
+      moveClocks(Math.max(0, next.atNanos() - nanos));
+      next.action().run();
     }
   }
 
-  private void move(long byNanos) {
+  private void moveClocks(long byNanos) {
     long before = nanos;
     nanos += byNanos;
     wallMillis += nanos / 1_000_000 - before / 1_000_000;
@@ -67,7 +67,7 @@ public final class ManualTime implements TimeSource, Scheduler {
     wallMillis += duration.toMillis();
   }
 
-  int timers() {
+  int timerCount() {
     return tasks.size();
   }
 }

@@ -12,55 +12,52 @@ import org.junit.jupiter.api.Test;
 class OutageTrackerTest {
 
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "k");
-  private final HoldfastException moving =
+  private final HoldfastException migrating =
       new StoreUnavailableException("it moves", "k", "store", null);
-  private final HoldfastException away =
+  private final HoldfastException unreachable =
       new StoreUnavailableException("it is away", "k", "store", null);
 
   private final OutageTracker outage = new OutageTracker();
 
-  private void fails(HoldfastException why, long second) {
-    var unused = outage.failed(new UnusedStore(), LOCK, TimeUnit.SECONDS.toNanos(second), why);
+  private void recordFailure(HoldfastException cause, long second) {
+    var unused =
+        outage.recordFailure(new StubStore(), LOCK, TimeUnit.SECONDS.toNanos(second), cause);
   }
 
-  private boolean tooLongAt(long second) {
-    return outage.tooLong(TimeUnit.SECONDS.toNanos(second));
+  private boolean limitExceededAt(long second) {
+    return outage.limitExceeded(TimeUnit.SECONDS.toNanos(second));
   }
 
   @Test
-  void noSignOfLife_isTooLongAfterThirtySeconds() {
-    fails(away, 1);
-    fails(away, 30);
-    assertThat(tooLongAt(30)).isFalse();
-    assertThat(tooLongAt(31)).isTrue();
+  void unreachableStore_exceedsTheLimitAfterThirtySeconds() {
+    recordFailure(unreachable, 1);
+    recordFailure(unreachable, 30);
+    assertThat(limitExceededAt(30)).isFalse();
+    assertThat(limitExceededAt(31)).isTrue();
     assertThat(
-            outage
-                .failure(new UnusedStore(), new ResourceId(ResourceKind.LOCK, "k"), "")
-                .getCause())
-        .isSameAs(away);
+            outage.failure(new StubStore(), new ResourceId(ResourceKind.LOCK, "k"), "").getCause())
+        .isSameAs(unreachable);
     outage.reset();
-    assertThat(tooLongAt(100)).isFalse();
+    assertThat(limitExceededAt(100)).isFalse();
   }
 
   @Test
-  void answersOfAStoreThatMovesIt_areNeverTooLong() {
+  void migratingResource_neverExceedsTheLimit() {
     for (int second = 0; second < 1_000; second++) {
-      fails(moving, second);
-      assertThat(tooLongAt(second)).isFalse();
+      recordFailure(migrating, second);
+      assertThat(limitExceededAt(second)).isFalse();
     }
     assertThat(
-            outage
-                .failure(new UnusedStore(), new ResourceId(ResourceKind.LOCK, "k"), "")
-                .getCause())
-        .isSameAs(moving);
+            outage.failure(new StubStore(), new ResourceId(ResourceKind.LOCK, "k"), "").getCause())
+        .isSameAs(migrating);
   }
 
   @Test
-  void silenceAfterThat_countsFromItsOwnBeginning() {
-    fails(away, 0);
-    fails(moving, 20);
-    fails(away, 25);
-    assertThat(tooLongAt(54)).isFalse();
-    assertThat(tooLongAt(55)).isTrue();
+  void outageAfterAMigration_countsFromItsOwnStart() {
+    recordFailure(unreachable, 0);
+    recordFailure(migrating, 20);
+    recordFailure(unreachable, 25);
+    assertThat(limitExceededAt(54)).isFalse();
+    assertThat(limitExceededAt(55)).isTrue();
   }
 }

@@ -15,99 +15,99 @@ class WaiterPollerTest {
   private static final Duration TTL = Duration.ofSeconds(30);
 
   private final ManualTime time = new ManualTime();
-  private final WaiterPoller check =
+  private final WaiterPoller poller =
       new WaiterPoller(
           new EngineContext(
-              new UnusedStore(),
+              new StubStore(),
               time,
               time,
               new Callbacks(Runnable::run, Runnable::run, time, List.of())),
           TTL);
-  private final List<String> asked = new ArrayList<>();
+  private final List<String> polled = new ArrayList<>();
 
   @Test
-  void longHolder_isAskedAboutWithinAThirdOfTheTtl() {
-    check.watch(new Waiting("a"), Duration.ofMinutes(10));
-    time.pass(Duration.ofMillis(7_900));
-    assertThat(asked).isEmpty();
-    time.pass(Duration.ofMillis(2_100));
-    assertThat(asked).containsExactly("a");
+  void longLease_isPolledWithinAThirdOfTheTtl() {
+    poller.add(new RecordingWaiter("a"), Duration.ofMinutes(10));
+    time.advance(Duration.ofMillis(7_900));
+    assertThat(polled).isEmpty();
+    time.advance(Duration.ofMillis(2_100));
+    assertThat(polled).containsExactly("a");
   }
 
   @Test
-  void holderAboutToEnd_isAskedAboutWhenItEnds() {
-    check.watch(new Waiting("a"), Duration.ofMillis(300));
-    time.pass(Duration.ofMillis(299));
-    assertThat(asked).isEmpty();
-    time.pass(Duration.ofMillis(1));
-    assertThat(asked).containsExactly("a");
+  void leaseAboutToExpire_isPolledAtItsExpiry() {
+    poller.add(new RecordingWaiter("a"), Duration.ofMillis(300));
+    time.advance(Duration.ofMillis(299));
+    assertThat(polled).isEmpty();
+    time.advance(Duration.ofMillis(1));
+    assertThat(polled).containsExactly("a");
   }
 
   @Test
-  void endedHolder_isNotAskedAboutInABusyLoop() {
-    check.watch(new Waiting("a"), Duration.ZERO);
-    time.pass(Duration.ofMillis(19));
-    assertThat(asked).isEmpty();
-    time.pass(Duration.ofMillis(1));
-    assertThat(asked).hasSize(1);
+  void expiredLease_isNotPolledInABusyLoop() {
+    poller.add(new RecordingWaiter("a"), Duration.ZERO);
+    time.advance(Duration.ofMillis(19));
+    assertThat(polled).isEmpty();
+    time.advance(Duration.ofMillis(1));
+    assertThat(polled).hasSize(1);
   }
 
   @Test
-  void manyWaiters_areAskedAboutInFewRounds() {
+  void manyWaiters_arePolledInFewRounds() {
     for (int i = 0; i < 1_000; i++) {
-      check.watch(new Waiting("w" + i), Duration.ofMinutes(1));
+      poller.add(new RecordingWaiter("w" + i), Duration.ofMinutes(1));
     }
-    assertThat(time.timers()).isEqualTo(1);
+    assertThat(time.timerCount()).isEqualTo(1);
     int rounds = 0;
     int before = 0;
     for (int millis = 0; millis < 10_000; millis += 10) {
-      time.pass(Duration.ofMillis(10));
-      rounds += asked.size() > before ? 1 : 0;
-      before = asked.size();
+      time.advance(Duration.ofMillis(10));
+      rounds += polled.size() > before ? 1 : 0;
+      before = polled.size();
     }
-    assertThat(asked).hasSize(1_000).doesNotHaveDuplicates();
+    assertThat(polled).hasSize(1_000).doesNotHaveDuplicates();
     assertThat(rounds).isLessThanOrEqualTo(4);
   }
 
   @Test
   void waitersOfOneQueue_costTwoPolls_theOldestAndTheOthersInTurn() {
-    List.of("k:a", "k:b", "k:c", "k:d").forEach(name -> check.watch(new Waiting(name), TTL));
-    time.pass(Duration.ofSeconds(40));
-    assertThat(asked).containsExactly("k:a", "k:b", "k:a", "k:c", "k:a", "k:d", "k:a", "k:b");
-    asked.clear();
+    List.of("k:a", "k:b", "k:c", "k:d").forEach(name -> poller.add(new RecordingWaiter(name), TTL));
+    time.advance(Duration.ofSeconds(40));
+    assertThat(polled).containsExactly("k:a", "k:b", "k:a", "k:c", "k:a", "k:d", "k:a", "k:b");
+    polled.clear();
 
-    check.forget(new RequestId("k:a"));
-    check.forget(new RequestId("k:c"));
-    time.pass(Duration.ofSeconds(10));
+    poller.remove(new RequestId("k:a"));
+    poller.remove(new RequestId("k:c"));
+    time.advance(Duration.ofSeconds(10));
 
-    assertThat(asked).containsExactly("k:b", "k:d");
+    assertThat(polled).containsExactly("k:b", "k:d");
   }
 
   @Test
-  void forgotten_isNotAskedAbout() {
-    check.watch(new Waiting("a"), Duration.ofSeconds(1));
-    check.forget(new RequestId("a"));
-    time.pass(TTL);
-    assertThat(asked).isEmpty();
-    assertThat(time.timers()).isZero();
+  void removedWaiter_isNotPolled() {
+    poller.add(new RecordingWaiter("a"), Duration.ofSeconds(1));
+    poller.remove(new RequestId("a"));
+    time.advance(TTL);
+    assertThat(polled).isEmpty();
+    assertThat(time.timerCount()).isZero();
   }
 
   @Test
-  void ended_leavesNoTimer() {
-    check.watch(new Waiting("a"), Duration.ofSeconds(1));
-    check.end();
-    check.watch(new Waiting("b"), Duration.ofSeconds(1));
-    time.pass(TTL);
-    assertThat(asked).isEmpty();
-    assertThat(time.timers()).isZero();
+  void stop_leavesNoTimer() {
+    poller.add(new RecordingWaiter("a"), Duration.ofSeconds(1));
+    poller.stop();
+    poller.add(new RecordingWaiter("b"), Duration.ofSeconds(1));
+    time.advance(TTL);
+    assertThat(polled).isEmpty();
+    assertThat(time.timerCount()).isZero();
   }
 
   /** A member that notes when it is asked to ask. */
-  private final class Waiting extends UnusedMember {
+  private final class RecordingWaiter extends StubMember {
 
     private final String name;
 
-    Waiting(String name) {
+    RecordingWaiter(String name) {
       super(name);
       this.name = name;
     }
@@ -119,7 +119,7 @@ class WaiterPollerTest {
 
     @Override
     public void poll() {
-      asked.add(name);
+      polled.add(name);
     }
   }
 }

@@ -21,7 +21,7 @@ class WaitsTest {
   }
 
   @Test
-  void waitsAddedToAnyMoment_stayInTheFuture() {
+  void longestWaitAddedToAnyClockValue_staysInTheFuture() {
     for (long now : new long[] {Long.MIN_VALUE, -1, 0, Long.MAX_VALUE}) {
       long deadline = now + Waits.MAX.toNanos();
       assertThat(deadline - now).isPositive();
@@ -29,7 +29,7 @@ class WaitsTest {
   }
 
   @Test
-  void negativeWait_isRefusedAsDurationAndNoWaitAsLockTakesIt() {
+  void negativeWait_isRejectedAsDuration_andMeansNoWaitWithTimeUnit() {
     assertThatThrownBy(() -> Waits.checkedNanos(Duration.ofNanos(-1)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("-1ns");

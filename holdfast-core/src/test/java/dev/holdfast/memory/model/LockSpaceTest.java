@@ -1,12 +1,12 @@
 package dev.holdfast.memory.model;
 
-import static dev.holdfast.memory.model.Desk.LOCK;
-import static dev.holdfast.memory.model.Desk.TTL;
-import static dev.holdfast.memory.model.Desk.atOnce;
-import static dev.holdfast.memory.model.Desk.bounded;
-import static dev.holdfast.memory.model.Desk.fair;
-import static dev.holdfast.memory.model.Desk.request;
-import static dev.holdfast.memory.model.Desk.sequence;
+import static dev.holdfast.memory.model.LockSpaceFixture.LOCK;
+import static dev.holdfast.memory.model.LockSpaceFixture.TTL;
+import static dev.holdfast.memory.model.LockSpaceFixture.fair;
+import static dev.holdfast.memory.model.LockSpaceFixture.nonWaiting;
+import static dev.holdfast.memory.model.LockSpaceFixture.request;
+import static dev.holdfast.memory.model.LockSpaceFixture.sequence;
+import static dev.holdfast.memory.model.LockSpaceFixture.withLeaseTime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,74 +32,74 @@ class LockSpaceTest {
 
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  private final Desk desk = new Desk();
+  private final LockSpaceFixture fixture = new LockSpaceFixture();
 
   @BeforeEach
   void openSessions() {
-    desk.open("a", "b", "c");
+    fixture.open("a", "b", "c");
   }
 
   @Test
-  void request_free_granted_againSameGrant() {
-    var first = desk.ask("a", "a1");
-    desk.pass(SECOND);
-    assertThat(desk.ask("a", "a1")).isEqualTo(first).isInstanceOf(Granted.class);
-    assertThat(desk.inspect().holders()).hasSize(1);
-    assertThat(desk.heard).isEmpty();
+  void request_freeLock_isGranted_andIdempotent() {
+    var first = fixture.send("a", "a1");
+    fixture.advance(SECOND);
+    assertThat(fixture.send("a", "a1")).isEqualTo(first).isInstanceOf(Granted.class);
+    assertThat(fixture.inspect().holders()).hasSize(1);
+    assertThat(fixture.events).isEmpty();
   }
 
   @Test
   void request_held_queuedOnceInOrderOfArrival() {
-    desk.ask("a", "a1");
-    desk.pass(SECOND);
-    assertThat(desk.ask("b", "b1")).isEqualTo(new Queued(1, Duration.ofSeconds(29)));
-    assertThat(desk.ask("c", "c1")).isEqualTo(new Queued(2, Duration.ofSeconds(29)));
-    assertThat(desk.ask("b", "b1")).isEqualTo(new Queued(1, Duration.ofSeconds(29)));
-    assertThat(desk.inspect().queue())
+    fixture.send("a", "a1");
+    fixture.advance(SECOND);
+    assertThat(fixture.send("b", "b1")).isEqualTo(new Queued(1, Duration.ofSeconds(29)));
+    assertThat(fixture.send("c", "c1")).isEqualTo(new Queued(2, Duration.ofSeconds(29)));
+    assertThat(fixture.send("b", "b1")).isEqualTo(new Queued(1, Duration.ofSeconds(29)));
+    assertThat(fixture.inspect().queue())
         .extracting(LockView.Waiter::requestId)
         .containsExactly("b1", "c1");
   }
 
   @Test
   void request_mayNotWait_refusedWithoutATrace() {
-    desk.ask("a", "a1");
-    assertThat(desk.ask("b", atOnce("b1"))).isEqualTo(new Refused());
-    assertThat(desk.inspect().queue()).isEmpty();
-    assertThat(desk.heard).isEmpty();
+    fixture.send("a", "a1");
+    assertThat(fixture.send("b", nonWaiting("b1"))).isEqualTo(new Refused());
+    assertThat(fixture.inspect().queue()).isEmpty();
+    assertThat(fixture.events).isEmpty();
   }
 
   @Test
-  void request_mayNotWait_holderDeadAndSomebodyWaits_waiterServedFirst() {
-    desk.ask("a", "a1");
-    desk.pass(SECOND);
-    desk.renew("b");
-    desk.renew("c");
-    desk.ask("b", "b1");
-    desk.pass(TTL.minus(SECOND));
-    assertThat(desk.ask("c", atOnce("c1"))).isEqualTo(new Refused());
-    assertThat(desk.heard).containsExactly("a: others wait a1", "b: grant b1");
+  void request_mayNotWait_holderExpired_queuedWaiterIsGrantedFirst() {
+    fixture.send("a", "a1");
+    fixture.advance(SECOND);
+    fixture.renew("b");
+    fixture.renew("c");
+    fixture.send("b", "b1");
+    fixture.advance(TTL.minus(SECOND));
+    assertThat(fixture.send("c", nonWaiting("c1"))).isEqualTo(new Refused());
+    assertThat(fixture.events).containsExactly("a: others wait a1", "b: grant b1");
   }
 
   @Test
-  void release_handsOnToTheFirstThatWaits_withAHigherSequence() {
-    long first = sequence(desk.ask("a", "a1"));
-    desk.ask("b", "b1");
-    desk.ask("c", "c1");
-    assertThat(desk.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
-    assertThat(desk.heard).containsExactly("a: others wait a1", "b: grant b1");
-    Grant grant = desk.grantsHeard.get(0);
+  void release_grantsTheFirstWaiter_withAHigherSequence() {
+    long first = sequence(fixture.send("a", "a1"));
+    fixture.send("b", "b1");
+    fixture.send("c", "c1");
+    assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
+    assertThat(fixture.events).containsExactly("a: others wait a1", "b: grant b1");
+    Grant grant = fixture.pushedGrants.get(0);
     assertThat(grant.sequence()).isGreaterThan(first);
     assertThat(grant.othersWait()).isTrue();
-    assertThat(desk.ask("b", "b1")).isEqualTo(new Granted(grant));
+    assertThat(fixture.send("b", "b1")).isEqualTo(new Granted(grant));
   }
 
   @Test
-  void release_again_affectsNobodyElse() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    desk.release("a", "a1");
-    assertThat(desk.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
-    assertThat(desk.inspect().holders())
+  void release_repeated_doesNotAffectTheNextHolder() {
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    fixture.release("a", "a1");
+    assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
+    assertThat(fixture.inspect().holders())
         .singleElement()
         .extracting(holder -> holder.party().client())
         .isEqualTo("b");
@@ -107,219 +107,221 @@ class LockSpaceTest {
 
   @Test
   void release_waiting_leavesNothing() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    assertThat(desk.release("b", "b1")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
-    desk.release("a", "a1");
-    assertThat(desk.space.locks(desk.now())).isEmpty();
-    assertThat(desk.grantsHeard).isEmpty();
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    assertThat(fixture.release("b", "b1")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
+    fixture.release("a", "a1");
+    assertThat(fixture.space.locks(fixture.now())).isEmpty();
+    assertThat(fixture.pushedGrants).isEmpty();
   }
 
   @Test
   void release_unknownLock_nothingIsKept() {
-    assertThat(desk.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, false));
-    assertThat(desk.space.locks(desk.now())).isEmpty();
+    assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, false));
+    assertThat(fixture.space.locks(fixture.now())).isEmpty();
   }
 
   @Test
-  void endedSession_isGoneForEveryCommand_andNeverComesBack() {
-    desk.ask("a", "a1");
-    desk.pass(TTL);
-    assertThat(desk.renew("a")).isEqualTo(RenewAnswer.GONE);
-    assertThat(desk.ask("a", "a1")).isEqualTo(new Gone());
-    assertThat(desk.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.GONE, false));
-    assertThat(desk.settle("a", "a1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
-    assertThat(desk.space.sessions(desk.now())).isEmpty();
-    assertThat(desk.space.locks(desk.now())).isEmpty();
+  void endedSession_isGoneForEveryCommand() {
+    fixture.send("a", "a1");
+    fixture.advance(TTL);
+    assertThat(fixture.renew("a")).isEqualTo(RenewAnswer.GONE);
+    assertThat(fixture.send("a", "a1")).isEqualTo(new Gone());
+    assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.GONE, false));
+    assertThat(fixture.settle("a", "a1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(fixture.space.sessions(fixture.now())).isEmpty();
+    assertThat(fixture.space.locks(fixture.now())).isEmpty();
   }
 
   @Test
   void renew_extendsByTheFullTtl() {
-    desk.pass(TTL.minusNanos(1));
-    assertThat(desk.renew("a")).isEqualTo(RenewAnswer.RENEWED);
-    desk.pass(TTL.minusNanos(1));
-    assertThat(desk.renew("a")).isEqualTo(RenewAnswer.RENEWED);
-    desk.pass(TTL);
-    assertThat(desk.renew("a")).isEqualTo(RenewAnswer.GONE);
+    fixture.advance(TTL.minusNanos(1));
+    assertThat(fixture.renew("a")).isEqualTo(RenewAnswer.RENEWED);
+    fixture.advance(TTL.minusNanos(1));
+    assertThat(fixture.renew("a")).isEqualTo(RenewAnswer.RENEWED);
+    fixture.advance(TTL);
+    assertThat(fixture.renew("a")).isEqualTo(RenewAnswer.GONE);
   }
 
   @Test
-  void holderDies_waiterThatAsksAgainGetsItAsItsAnswer() {
-    long first = sequence(desk.ask("a", "a1"));
-    desk.pass(SECOND);
-    desk.renew("b");
-    desk.ask("b", "b1");
-    desk.pass(TTL.minus(SECOND));
-    assertThat(sequence(desk.ask("b", "b1"))).isGreaterThan(first);
-    assertThat(desk.grantsHeard).isEmpty();
+  void holderExpires_pollingWaiterGetsTheGrantInItsResponse() {
+    long first = sequence(fixture.send("a", "a1"));
+    fixture.advance(SECOND);
+    fixture.renew("b");
+    fixture.send("b", "b1");
+    fixture.advance(TTL.minus(SECOND));
+    assertThat(sequence(fixture.send("b", "b1"))).isGreaterThan(first);
+    assertThat(fixture.pushedGrants).isEmpty();
   }
 
   @Test
   void deadWaiter_isSkipped() {
-    desk.ask("b", "b1");
-    desk.ask("a", "a1");
-    desk.pass(SECOND);
-    desk.renew("b");
-    desk.renew("c");
-    desk.ask("c", "c1");
-    desk.pass(TTL.minus(SECOND));
-    desk.release("b", "b1");
-    assertThat(desk.heard).contains("c: grant c1").doesNotContain("a: grant a1");
+    fixture.send("b", "b1");
+    fixture.send("a", "a1");
+    fixture.advance(SECOND);
+    fixture.renew("b");
+    fixture.renew("c");
+    fixture.send("c", "c1");
+    fixture.advance(TTL.minus(SECOND));
+    fixture.release("b", "b1");
+    assertThat(fixture.events).contains("c: grant c1").doesNotContain("a: grant a1");
   }
 
   @Test
-  void closedSession_holdsNothing_andServesNobodyByItself() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    desk.space.close(desk.now(), "a");
-    assertThat(desk.grantsHeard).isEmpty();
-    assertThat(desk.inspect().holders()).isEmpty();
-    assertThat(desk.ask("b", "b1")).isInstanceOf(Granted.class);
+  void closedSession_holdsNothing_andTriggersNoGrant() {
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    fixture.space.close(fixture.now(), "a");
+    assertThat(fixture.pushedGrants).isEmpty();
+    assertThat(fixture.inspect().holders()).isEmpty();
+    assertThat(fixture.send("b", "b1")).isInstanceOf(Granted.class);
   }
 
   @Test
-  void leaseTime_grantedAtOnce_endsByItself() {
-    desk.ask("a", bounded("a1", SECOND));
-    assertThat(desk.inspect().holders().get(0).remaining()).isEqualTo(SECOND);
-    assertThat(desk.ask("b", "b1")).isEqualTo(new Queued(1, SECOND));
-    desk.pass(SECOND);
-    assertThat(desk.inspect().holders()).isEmpty();
-    assertThat(desk.ask("b", "b1")).isInstanceOf(Granted.class);
-    assertThat(desk.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
+  void leaseTime_immediateGrant_expires() {
+    fixture.send("a", withLeaseTime("a1", SECOND));
+    assertThat(fixture.inspect().holders().get(0).remaining()).isEqualTo(SECOND);
+    assertThat(fixture.send("b", "b1")).isEqualTo(new Queued(1, SECOND));
+    fixture.advance(SECOND);
+    assertThat(fixture.inspect().holders()).isEmpty();
+    assertThat(fixture.send("b", "b1")).isInstanceOf(Granted.class);
+    assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
   }
 
   @Test
-  void leaseTime_asksAgainAfterItsEnd_isANewLease() {
-    long first = sequence(desk.ask("a", bounded("a1", SECOND)));
-    desk.pass(SECOND);
-    assertThat(sequence(desk.ask("a", bounded("a1", SECOND)))).isGreaterThan(first);
-    assertThat(desk.inspect().holders().get(0).remaining()).isEqualTo(SECOND);
+  void leaseTime_requestRepeatedAfterExpiry_getsANewLease() {
+    long first = sequence(fixture.send("a", withLeaseTime("a1", SECOND)));
+    fixture.advance(SECOND);
+    assertThat(sequence(fixture.send("a", withLeaseTime("a1", SECOND)))).isGreaterThan(first);
+    assertThat(fixture.inspect().holders().get(0).remaining()).isEqualTo(SECOND);
   }
 
   @Test
-  void leaseTime_throughTheQueue_unboundedUntilSettled_onlyTheFirstSettleCounts() {
-    desk.ask("a", "a1");
-    desk.ask("b", bounded("b1", SECOND));
-    desk.release("a", "a1");
-    assertThat(desk.inspect().holders().get(0).remaining()).isEqualTo(TTL);
-    assertThat(desk.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
-    desk.pass(SECOND.dividedBy(2));
-    assertThat(desk.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
-    desk.pass(SECOND.dividedBy(2));
-    assertThat(desk.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
+  void leaseTime_queuedGrant_startsAtTheFirstSettleCall() {
+    fixture.send("a", "a1");
+    fixture.send("b", withLeaseTime("b1", SECOND));
+    fixture.release("a", "a1");
+    assertThat(fixture.inspect().holders().get(0).remaining()).isEqualTo(TTL);
+    assertThat(fixture.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
+    fixture.advance(SECOND.dividedBy(2));
+    assertThat(fixture.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
+    fixture.advance(SECOND.dividedBy(2));
+    assertThat(fixture.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
   }
 
   @Test
-  void othersWait_toldAtTheFirstWaiterAndWheneverItAsks_notForOwnWaiters() {
-    desk.ask("a", "a1");
-    desk.ask("a", "a2");
-    assertThat(desk.heard).isEmpty();
-    desk.ask("b", "b1");
-    desk.ask("c", "c1");
-    desk.ask("c", "c1");
-    assertThat(desk.heard).containsExactly("a: others wait a1");
-    desk.ask("b", "b1");
-    assertThat(desk.heard).containsExactly("a: others wait a1", "a: others wait a1");
+  void othersWait_isSentForEachRequestOfTheFirstForeignWaiter() {
+    fixture.send("a", "a1");
+    fixture.send("a", "a2");
+    assertThat(fixture.events).isEmpty();
+    fixture.send("b", "b1");
+    fixture.send("c", "c1");
+    fixture.send("c", "c1");
+    assertThat(fixture.events).containsExactly("a: others wait a1");
+    fixture.send("b", "b1");
+    assertThat(fixture.events).containsExactly("a: others wait a1", "a: others wait a1");
   }
 
   @Test
-  void handOn_nextHolderIsToldThatOthersWait() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    desk.ask("b", "b2");
-    desk.release("a", "a1");
-    assertThat(desk.grantsHeard.get(0).othersWait()).isFalse();
-    desk.ask("c", "c1");
-    assertThat(desk.heard).endsWith("b: others wait b1");
-    desk.release("b", "b1");
-    assertThat(desk.grantsHeard.get(1).othersWait()).isTrue();
+  void handoff_nextHolderIsNotifiedOfOtherWaiters() {
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    fixture.send("b", "b2");
+    fixture.release("a", "a1");
+    assertThat(fixture.pushedGrants.get(0).othersWait()).isFalse();
+    fixture.send("c", "c1");
+    assertThat(fixture.events).endsWith("b: others wait b1");
+    fixture.release("b", "b1");
+    assertThat(fixture.pushedGrants.get(1).othersWait()).isTrue();
   }
 
   @Test
-  void silentWaiter_isPassedOver_keepsItsPlace_unlessItIsFair() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    desk.ask("c", "c1");
-    desk.space.setListening("b", false);
-    desk.release("a", "a1");
-    assertThat(desk.heard).endsWith("c: grant c1");
-    desk.ask("a", "a2");
-    assertThat(desk.inspect().queue())
+  void disconnectedWaiter_isSkippedButKeepsItsPosition_unlessFair() {
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    fixture.send("c", "c1");
+    fixture.space.setListening("b", false);
+    fixture.release("a", "a1");
+    assertThat(fixture.events).endsWith("c: grant c1");
+    fixture.send("a", "a2");
+    assertThat(fixture.inspect().queue())
         .extracting(LockView.Waiter::requestId)
         .containsExactly("b1", "a2");
-    desk.release("c", "c1");
-    assertThat(desk.heard).endsWith("a: grant a2");
+    fixture.release("c", "c1");
+    assertThat(fixture.events).endsWith("a: grant a2");
 
-    desk.ask("b", fair("b2"));
-    desk.release("b", "b1");
-    desk.ask("c", "c2");
-    desk.release("a", "a2");
-    assertThat(desk.heard).endsWith("b: grant b2");
+    fixture.send("b", fair("b2"));
+    fixture.release("b", "b1");
+    fixture.send("c", "c2");
+    fixture.release("a", "a2");
+    assertThat(fixture.events).endsWith("b: grant b2");
   }
 
   @Test
-  void onlySilentWaiters_nobodyIsGranted_theNextThatAsksIs_andTheyKeepTheirPlaces() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    desk.space.setListening("b", false);
-    assertThat(desk.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
-    assertThat(desk.grantsHeard).isEmpty();
-    assertThat(desk.inspect().holders()).isEmpty();
+  void onlyDisconnectedWaiters_newRequestIsGranted_andTheyKeepTheirPositions() {
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    fixture.space.setListening("b", false);
+    assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
+    assertThat(fixture.pushedGrants).isEmpty();
+    assertThat(fixture.inspect().holders()).isEmpty();
 
-    Grant grant = ((Granted) desk.ask("c", atOnce("c1"))).grant();
+    Grant grant = ((Granted) fixture.send("c", nonWaiting("c1"))).grant();
     assertThat(grant.othersWait()).isTrue();
-    assertThat(desk.inspect().queue()).extracting(LockView.Waiter::requestId).containsExactly("b1");
-    desk.release("c", "c1");
-    assertThat(desk.ask("b", "b1")).isInstanceOf(Granted.class);
-    assertThat(desk.inspect().queue()).isEmpty();
+    assertThat(fixture.inspect().queue())
+        .extracting(LockView.Waiter::requestId)
+        .containsExactly("b1");
+    fixture.release("c", "c1");
+    assertThat(fixture.send("b", "b1")).isInstanceOf(Granted.class);
+    assertThat(fixture.inspect().queue()).isEmpty();
   }
 
   @Test
-  void silentWaiterThatAsksAgain_isServedBeforeThoseBehindIt() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    desk.ask("b", "b2");
-    desk.space.setListening("b", false);
-    desk.release("a", "a1");
-    assertThat(desk.ask("b", "b2")).isInstanceOf(Granted.class);
-    assertThat(desk.ask("b", "b1")).isEqualTo(new Queued(1, TTL));
+  void disconnectedWaiterThatPolls_isGrantedBeforeOtherDisconnectedWaiters() {
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    fixture.send("b", "b2");
+    fixture.space.setListening("b", false);
+    fixture.release("a", "a1");
+    assertThat(fixture.send("b", "b2")).isInstanceOf(Granted.class);
+    assertThat(fixture.send("b", "b1")).isEqualTo(new Queued(1, TTL));
   }
 
   @Test
-  void sequence_hasTheClockAndTheCallersKnowledgeAsFloors() {
-    long first = sequence(desk.ask("a", "a1"));
+  void sequence_hasTheClockAndTheHighestSeenAsFloors() {
+    long first = sequence(fixture.send("a", "a1"));
     assertThat(first).isEqualTo(1_000_000_000L);
-    desk.release("a", "a1");
-    desk.wallMillis -= 3_600_000;
-    long second = sequence(desk.ask("a", "a2"));
+    fixture.release("a", "a1");
+    fixture.wallMillis -= 3_600_000;
+    long second = sequence(fixture.send("a", "a2"));
     assertThat(second).isEqualTo(first + 1);
-    desk.release("a", "a2");
-    desk.seen = second + 500;
-    assertThat(sequence(desk.ask("a", "a3"))).isGreaterThan(second + 500);
+    fixture.release("a", "a2");
+    fixture.highestSeen = second + 500;
+    assertThat(sequence(fixture.send("a", "a3"))).isGreaterThan(second + 500);
   }
 
   @Test
-  void sequence_usedUp_isRefusedAndChangesNothing() {
-    desk.seen = Token.SEQUENCE_MAX;
-    assertThatThrownBy(() -> desk.ask("a", "a1")).isInstanceOf(IllegalStateException.class);
-    assertThat(desk.space.locks(desk.now())).isEmpty();
+  void sequence_exhausted_isRefusedAndChangesNothing() {
+    fixture.highestSeen = Token.SEQUENCE_MAX;
+    assertThatThrownBy(() -> fixture.send("a", "a1")).isInstanceOf(IllegalStateException.class);
+    assertThat(fixture.space.locks(fixture.now())).isEmpty();
   }
 
   @Test
-  void forget_leavesNoTrace_andTheNextGetsIt() {
-    desk.ask("a", "a1");
-    desk.ask("b", "b1");
-    desk.space.forget(LOCK);
-    assertThat(desk.ask("c", request("c1"))).isInstanceOf(Granted.class);
-    assertThat(desk.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
+  void forget_leavesNoTrace_andTheNextRequestIsGranted() {
+    fixture.send("a", "a1");
+    fixture.send("b", "b1");
+    fixture.space.forget(LOCK);
+    assertThat(fixture.send("c", request("c1"))).isInstanceOf(Granted.class);
+    assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
   }
 
   @Test
   void inspect_changesNothing_andShowsPartiesAndTokens() {
-    long sequence = sequence(desk.ask("a", "a1"));
-    desk.ask("b", "b1");
-    LockView view = desk.inspect();
-    assertThat(view).isEqualTo(desk.inspect());
+    long sequence = sequence(fixture.send("a", "a1"));
+    fixture.send("b", "b1");
+    LockView view = fixture.inspect();
+    assertThat(view).isEqualTo(fixture.inspect());
     assertThat(view.holders().get(0).fencingToken()).isEqualTo(Token.of(sequence, 0));
     assertThat(view.holders().get(0).party())
         .isEqualTo(new LockView.Party("a", "host", 7, "main", ""));
@@ -327,26 +329,26 @@ class LockSpaceTest {
   }
 
   @Test
-  void revoke_toldUntilAcknowledged_heldUntilReleased() {
-    long sequence = sequence(desk.ask("a", "a1"));
-    assertThat(desk.revoke(sequence)).isEqualTo(new Noted(new RequestId("a1"), false));
-    assertThat(desk.revoke(sequence)).isEqualTo(new Noted(new RequestId("a1"), true));
-    desk.renew("a");
-    assertThat(desk.heard).containsExactly("a: revoked a1", "a: revoked a1", "a: revoked a1");
-    assertThat(desk.inspect().holders()).hasSize(1);
-    desk.space.acknowledge(desk.now(), "a", new RequestId("a1"));
-    desk.renew("a");
-    assertThat(desk.heard).hasSize(3);
-    desk.release("a", "a1");
-    assertThat(desk.revoke(sequence)).isEqualTo(new NotHeld());
+  void revoke_notifiesUntilAcknowledged_heldUntilReleased() {
+    long sequence = sequence(fixture.send("a", "a1"));
+    assertThat(fixture.revoke(sequence)).isEqualTo(new Noted(new RequestId("a1"), false));
+    assertThat(fixture.revoke(sequence)).isEqualTo(new Noted(new RequestId("a1"), true));
+    fixture.renew("a");
+    assertThat(fixture.events).containsExactly("a: revoked a1", "a: revoked a1", "a: revoked a1");
+    assertThat(fixture.inspect().holders()).hasSize(1);
+    fixture.space.acknowledge(fixture.now(), "a", new RequestId("a1"));
+    fixture.renew("a");
+    assertThat(fixture.events).hasSize(3);
+    fixture.release("a", "a1");
+    assertThat(fixture.revoke(sequence)).isEqualTo(new NotHeld());
   }
 
   @Test
-  void revoke_ofAnotherGrant_orOfALeaseThatIsOver_isNotHeld() {
-    long sequence = sequence(desk.ask("a", bounded("a1", SECOND)));
-    assertThat(desk.revoke(sequence + 1)).isEqualTo(new NotHeld());
-    desk.pass(SECOND);
-    assertThat(desk.revoke(sequence)).isEqualTo(new NotHeld());
-    assertThat(desk.heard).isEmpty();
+  void revoke_ofAnotherGrant_orOfAnExpiredLease_isNotHeld() {
+    long sequence = sequence(fixture.send("a", withLeaseTime("a1", SECOND)));
+    assertThat(fixture.revoke(sequence + 1)).isEqualTo(new NotHeld());
+    fixture.advance(SECOND);
+    assertThat(fixture.revoke(sequence)).isEqualTo(new NotHeld());
+    assertThat(fixture.events).isEmpty();
   }
 }

@@ -13,31 +13,31 @@ class EntryTextTest {
   private static final Party PARTY = new Party("my app", "host-1", 42, "worker %1", "nöte\n+");
 
   @Test
-  void whatIsWritten_isReadBack() {
+  void formatAndParse_roundTrip() {
     EntryText text = new EntryText(new RequestId("r.1"), Request.ALL, 1_764_530_000_000L, PARTY);
     assertThat(text.format())
         .startsWith(
             "v=1 request=r.1 units=all since=1764530000000 client=my%20app host=host-1 pid=42");
     assertThat(EntryText.parse(text.format())).isEqualTo(text);
-    EntryText bounded = text.bounded(Duration.ofNanos(1_500_001), 1_000);
-    assertThat(bounded.bound()).contains(Duration.ofMillis(2));
-    assertThat(bounded.endsMillis()).isEqualTo(1_002);
-    assertThat(EntryText.parse(bounded.format())).isEqualTo(bounded);
+    EntryText withLeaseTime = text.withLeaseTime(Duration.ofNanos(1_500_001), 1_000);
+    assertThat(withLeaseTime.leaseTime()).contains(Duration.ofMillis(2));
+    assertThat(withLeaseTime.endsMillis()).isEqualTo(1_002);
+    assertThat(EntryText.parse(withLeaseTime.format())).isEqualTo(withLeaseTime);
   }
 
   @Test
   void enormousLeaseTime_staysPositive() {
-    EntryText text = new EntryText(0, PARTY).bounded(Duration.ofSeconds(Long.MAX_VALUE), 1);
-    assertThat(text.bound().orElseThrow()).isPositive();
+    EntryText text = new EntryText(0, PARTY).withLeaseTime(Duration.ofSeconds(Long.MAX_VALUE), 1);
+    assertThat(text.leaseTime().orElseThrow()).isPositive();
     assertThat(text.endsMillis()).isPositive();
   }
 
   @Test
-  void whatSomebodyElseWrote_countsAsARequestForAll() {
+  void foreignValue_countsAsARequestForAllUnits() {
     for (String foreign : new String[] {"", "x", "units=-3", "units=0 client=%zz", "{\"a\":1}"}) {
       EntryText text = EntryText.parse(foreign);
       assertThat(text.units()).as(foreign).isEqualTo(Request.ALL);
-      assertThat(text.bound()).as(foreign).isEmpty();
+      assertThat(text.leaseTime()).as(foreign).isEmpty();
     }
   }
 }

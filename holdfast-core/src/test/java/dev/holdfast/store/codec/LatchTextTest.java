@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class LatchTextTest {
 
   @Test
-  void whatIsWritten_isReadBack() {
+  void formatAndParse_roundTrip() {
     LatchText open = new LatchText(0, 0, 5, new RequestId("a.1"));
     assertThat(open.format()).isEqualTo("v=1 from=0 count=5 setter=a.1");
     assertThat(LatchText.parse(open.format())).isEqualTo(open);
@@ -17,7 +17,7 @@ class LatchTextTest {
   }
 
   @Test
-  void foreignText_isARoundOfNothing() {
+  void foreignValue_parsesAsAnEmptyRound() {
     assertThat(LatchText.parse("hello")).isEqualTo(new LatchText(0, 0, 0, new RequestId("")));
   }
 }

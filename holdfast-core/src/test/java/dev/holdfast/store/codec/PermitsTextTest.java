@@ -10,21 +10,21 @@ import org.junit.jupiter.api.Test;
 class PermitsTextTest {
 
   @Test
-  void whatIsWritten_isReadBack() {
+  void formatAndParse_roundTrip() {
     PermitsText first = new PermitsText(0, 0, List.of());
     assertThat(PermitsText.parse(first.format())).isEqualTo(first);
     PermitsText second =
-        first.changed(4, 17, new RequestId("a.1")).changed(3, 5, new RequestId("b.2"));
+        first.withChange(4, 17, new RequestId("a.1")).withChange(3, 5, new RequestId("b.2"));
     assertThat(second)
         .isEqualTo(new PermitsText(3, 17, List.of(new RequestId("b.2"), new RequestId("a.1"))));
     assertThat(PermitsText.parse(second.format())).isEqualTo(second);
   }
 
   @Test
-  void changesAreRemembered_upToTheirNumber() {
+  void changeHistory_keepsOnlyTheNewestEntries() {
     PermitsText text = new PermitsText(0, 0, List.of());
     for (int i = 0; i < 2 * PermitsChange.REMEMBERED; i++) {
-      text = text.changed(i, 0, new RequestId("c" + i));
+      text = text.withChange(i, 0, new RequestId("c" + i));
     }
     assertThat(text.changes())
         .hasSize(PermitsChange.REMEMBERED)

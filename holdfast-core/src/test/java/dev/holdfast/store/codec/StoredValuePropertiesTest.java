@@ -49,7 +49,7 @@ class StoredValuePropertiesTest {
     EntryText entry = EntryText.parse("v=1 units=" + number + " lease=" + number);
 
     assertThat(entry.units()).isEqualTo(Request.ALL);
-    assertThat(entry.bound()).isEmpty();
+    assertThat(entry.leaseTime()).isEmpty();
     assertThat(PermitsText.parse("v=1 permits=" + number + " granted=" + number))
         .isEqualTo(new PermitsText(0, 0, List.of()));
   }

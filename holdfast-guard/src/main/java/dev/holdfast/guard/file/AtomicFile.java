@@ -20,47 +20,49 @@ final class AtomicFile {
 
   /** Returns when the content, and that it has this name, are on the disk. */
   static void replace(Path file, byte[] content) throws IOException {
-    removeLeftOver(file);
-    Path fresh = fresh(file);
+    deleteTempFile(file);
+    Path temp = tempFile(file);
     try {
-      write(fresh, content, file);
-      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+      write(temp, content, file);
+      Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException | RuntimeException | Error e) {
       // On a full disk, half a file would keep all others from writing.
       try {
-        removeLeftOver(file);
-      } catch (IOException alsoThis) {
-        e.addSuppressed(alsoThis);
+        deleteTempFile(file);
+      } catch (IOException cleanupFailure) {
+        e.addSuppressed(cleanupFailure);
       }
       throw e;
     }
-    forceFolder(file);
+    syncDirectory(file);
   }
 
   /** Deletes what a writer that died has left beside the file. */
-  static void removeLeftOver(Path file) throws IOException {
-    Files.deleteIfExists(fresh(file));
+  static void deleteTempFile(Path file) throws IOException {
+    Files.deleteIfExists(tempFile(file));
   }
 
-  private static Path fresh(Path file) {
+  private static Path tempFile(Path file) {
     return file.resolveSibling("." + file.getFileName() + ".holdfast-new");
   }
 
   /** The new file has the rights of the old one before it has any content. */
-  private static void write(Path fresh, byte[] content, Path old) throws IOException {
+  private static void write(Path temp, byte[] content, Path old) throws IOException {
     PosixFileAttributeView view = Files.getFileAttributeView(old, PosixFileAttributeView.class);
-    boolean hasRights = view != null && Files.exists(old);
-    FileAttribute<?>[] atFirst =
-        hasRights
+    boolean hasPermissions = view != null && Files.exists(old);
+    FileAttribute<?>[] initialAttributes =
+        hasPermissions
             ? new FileAttribute<?>[] {
               PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
             }
             : new FileAttribute<?>[0];
     try (FileChannel channel =
         FileChannel.open(
-            fresh, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), atFirst)) {
-      if (hasRights) {
-        keepRights(view.readAttributes(), fresh);
+            temp,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            initialAttributes)) {
+      if (hasPermissions) {
+        copyPermissions(view.readAttributes(), temp);
       }
       ByteBuffer bytes = ByteBuffer.wrap(content);
       while (bytes.hasRemaining()) {
@@ -70,21 +72,22 @@ final class AtomicFile {
     }
   }
 
-  private static void keepRights(PosixFileAttributes old, Path fresh) throws IOException {
-    PosixFileAttributeView view = Files.getFileAttributeView(fresh, PosixFileAttributeView.class);
+  private static void copyPermissions(PosixFileAttributes old, Path temp) throws IOException {
+    PosixFileAttributeView view = Files.getFileAttributeView(temp, PosixFileAttributeView.class);
     try {
       view.setGroup(old.group());
-    } catch (IOException notInIt) {
+    } catch (IOException notAMember) {
       // Only members may give a file to a group: it stays in the writer's own, as documented.
     }
     view.setPermissions(old.permissions());
   }
 
-  private static void forceFolder(Path file) throws IOException {
-    Path folder = file.getParent();
+  private static void syncDirectory(Path file) throws IOException {
+    Path directory = file.getParent();
     // Other systems than those with POSIX rights can't open a folder, and need not.
-    if (folder != null && folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+    if (directory != null
+        && directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
         channel.force(true);
       }
     }

@@ -24,7 +24,7 @@ import java.util.Set;
 final class ExclusiveAccess {
 
   /** Lock files that a thread of this class loader is at. Guarded by itself. */
-  private static final Set<Path> TAKEN = new HashSet<>();
+  private static final Set<Path> LOCKED_FILES = new HashSet<>();
 
   private ExclusiveAccess() {}
 
@@ -35,8 +35,8 @@ final class ExclusiveAccess {
   }
 
   /** Waits until it is alone, and works. */
-  static <T> T during(Path lock, Work<T> work) throws IOException {
-    take(lock);
+  static <T> T runLocked(Path lock, Work<T> work) throws IOException {
+    acquireInProcess(lock);
     try {
       synchronized (("dev.holdfast.guard.file:" + lock).intern()) {
         // Unlocked when the channel is closed, or by the system when the process dies.
@@ -47,15 +47,15 @@ final class ExclusiveAccess {
         }
       }
     } finally {
-      give(lock);
+      releaseInProcess(lock);
     }
   }
 
-  private static void take(Path lock) throws InterruptedIOException {
-    synchronized (TAKEN) {
-      while (!TAKEN.add(lock)) {
+  private static void acquireInProcess(Path lock) throws InterruptedIOException {
+    synchronized (LOCKED_FILES) {
+      while (!LOCKED_FILES.add(lock)) {
         try {
-          TAKEN.wait();
+          LOCKED_FILES.wait();
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new InterruptedIOException("Interrupted while waiting for " + lock);
@@ -64,10 +64,10 @@ final class ExclusiveAccess {
     }
   }
 
-  private static void give(Path lock) {
-    synchronized (TAKEN) {
-      TAKEN.remove(lock);
-      TAKEN.notifyAll();
+  private static void releaseInProcess(Path lock) {
+    synchronized (LOCKED_FILES) {
+      LOCKED_FILES.remove(lock);
+      LOCKED_FILES.notifyAll();
     }
   }
 }

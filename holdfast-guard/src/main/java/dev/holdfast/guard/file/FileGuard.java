@@ -36,7 +36,7 @@ import java.util.function.UnaryOperator;
 public final class FileGuard {
 
   /** As many as Linux follows. */
-  private static final int LINKS_MAX = 40;
+  private static final int MAX_LINKS = 40;
 
   private final Path file;
   private final Path fence;
@@ -59,7 +59,7 @@ public final class FileGuard {
   public static FileGuard of(Path file) throws IOException {
     Path target = file.toAbsolutePath();
     for (int links = 0; !Files.exists(target) && Files.isSymbolicLink(target); links++) {
-      if (links == LINKS_MAX) {
+      if (links == MAX_LINKS) {
         throw new FileSystemLoopException(file.toString());
       }
       target = target.resolveSibling(Files.readSymbolicLink(target));
@@ -89,7 +89,7 @@ public final class FileGuard {
    */
   public void write(long token, byte[] content) throws IOException {
     Objects.requireNonNull(content, "content");
-    alone(token, () -> replace(content));
+    runFenced(token, () -> replace(content));
   }
 
   /**
@@ -105,7 +105,7 @@ public final class FileGuard {
    */
   public void update(long token, UnaryOperator<byte[]> change) throws IOException {
     Objects.requireNonNull(change, "change");
-    alone(token, () -> replace(change.apply(content().orElse(new byte[0]))));
+    runFenced(token, () -> replace(change.apply(content().orElse(new byte[0]))));
   }
 
   /**
@@ -118,7 +118,7 @@ public final class FileGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public Optional<byte[]> read(long token) throws IOException {
-    return alone(token, this::content);
+    return runFenced(token, this::content);
   }
 
   /**
@@ -131,21 +131,21 @@ public final class FileGuard {
     String text;
     try {
       text = Files.readString(fence, StandardCharsets.US_ASCII).strip();
-    } catch (NoSuchFileException none) {
+    } catch (NoSuchFileException missing) {
       return OptionalLong.empty();
     }
     try {
       return OptionalLong.of(FencingTokens.parse(text));
-    } catch (IllegalArgumentException damaged) {
-      throw new IOException(fence + " is corrupt: " + damaged.getMessage(), damaged);
+    } catch (IllegalArgumentException corrupt) {
+      throw new IOException(fence + " is corrupt: " + corrupt.getMessage(), corrupt);
     }
   }
 
   /** Locks, compares, raises the token, and works. */
-  private Optional<byte[]> alone(long token, ExclusiveAccess.Work<Optional<byte[]>> work)
+  private Optional<byte[]> runFenced(long token, ExclusiveAccess.Work<Optional<byte[]>> work)
       throws IOException {
     FencingTokens.requireToken(token);
-    return ExclusiveAccess.during(
+    return ExclusiveAccess.runLocked(
         lock,
         () -> {
           long accepted = acceptedToken().orElse(0);
@@ -154,7 +154,7 @@ public final class FileGuard {
           }
           if (accepted < token) {
             // It may fill the disk, and the token needs a place.
-            AtomicFile.removeLeftOver(file);
+            AtomicFile.deleteTempFile(file);
             AtomicFile.replace(fence, (token + "\n").getBytes(StandardCharsets.US_ASCII));
           }
           return work.run();
@@ -169,7 +169,7 @@ public final class FileGuard {
   private Optional<byte[]> content() throws IOException {
     try {
       return Optional.of(Files.readAllBytes(file));
-    } catch (NoSuchFileException none) {
+    } catch (NoSuchFileException missing) {
       return Optional.empty();
     }
   }

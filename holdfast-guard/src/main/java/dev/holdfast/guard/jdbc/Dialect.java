@@ -56,7 +56,7 @@ enum Dialect {
                   + " (resource, token, checks) VALUES (?, ?, 1) ON DUPLICATE KEY UPDATE"
                   + " checks = checks + (token <= ?), token = GREATEST(token, ?)",
               3);
-      return changed == 2 ? row.token() : row.read().orElseThrow(Dialect::vanished);
+      return changed == 2 ? row.token() : row.read().orElseThrow(Dialect::rowVanished);
     }
   },
 
@@ -65,7 +65,7 @@ enum Dialect {
     @Override
     long raise(GuardRow row) throws SQLException {
       String update = " SET token = ?2, checks = checks + 1 WHERE resource = ?1 AND token <= ?2";
-      for (int tries = 0; tries < TRIES_MAX; tries++) {
+      for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
         if (row.execute("UPDATE " + row.table() + update, 1) == 1) {
           return row.token();
         }
@@ -77,20 +77,20 @@ enum Dialect {
           return row.token();
         }
       }
-      throw vanished();
+      throw rowVanished();
     }
   };
 
-  private static final int TRIES_MAX = 3;
+  private static final int MAX_ATTEMPTS = 3;
   private static final String SERIALIZATION_FAILURE = "40001";
   private static final int MARIADB_RECORD_CHANGED = 1020;
 
-  private final String file;
-  private final String locking;
+  private final String scriptSuffix;
+  private final String lockingClause;
 
-  Dialect(String file, String locking) {
-    this.file = file;
-    this.locking = locking;
+  Dialect(String scriptSuffix, String lockingClause) {
+    this.scriptSuffix = scriptSuffix;
+    this.lockingClause = lockingClause;
   }
 
   /**
@@ -133,13 +133,13 @@ enum Dialect {
   }
 
   /** Ends a SELECT that must see the newest committed row, and keep it. */
-  String locking() {
-    return locking;
+  String lockingClause() {
+    return lockingClause;
   }
 
   /** The statement that makes the table of a guard. */
   String createTable(String table) {
-    String name = "guard-table-" + file + ".sql";
+    String name = "guard-table-" + scriptSuffix + ".sql";
     try (InputStream in = Dialect.class.getResourceAsStream(name)) {
       if (in == null) {
         throw new IllegalStateException(name + " is missing");
@@ -160,7 +160,7 @@ enum Dialect {
                 + " DO UPDATE SET token = excluded.token, checks = g.checks + 1"
                 + " WHERE g.token <= excluded.token",
             1);
-    return changed == 1 ? row.token() : row.read().orElseThrow(Dialect::vanished);
+    return changed == 1 ? row.token() : row.read().orElseThrow(Dialect::rowVanished);
   }
 
   /** Gives MariaDB's snapshot conflict the SQLState that callers retry on; other errors pass. */
@@ -173,7 +173,7 @@ enum Dialect {
   }
 
   /** Only a transaction that can't see what others have committed meanwhile comes here. */
-  private static SQLTransactionRollbackException vanished() {
+  private static SQLTransactionRollbackException rowVanished() {
     return new SQLTransactionRollbackException(
         "Another transaction has changed the guard's row; run this transaction again",
         SERIALIZATION_FAILURE);

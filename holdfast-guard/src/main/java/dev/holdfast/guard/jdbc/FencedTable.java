@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FencedTable {
 
-  private static final int TRIES_MAX = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
   private final String table;
   private final String keyColumn;
@@ -112,7 +112,9 @@ public final class FencedTable {
   public boolean check(Connection connection, Object key, long token) throws SQLException {
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
-          "The fence of " + row(key) + " was checked outside of a transaction: begin one first");
+          "The fence of "
+              + describeRow(key)
+              + " was checked outside of a transaction: begin one first");
     }
     return write(connection, key, token, "", List.of());
   }
@@ -158,28 +160,28 @@ public final class FencedTable {
       throws SQLException {
     FencingTokens.requireToken(token);
     tokens.requireFits(connection, token);
-    for (int tries = 0; tries < TRIES_MAX; tries++) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       int rows = execute(connection, sql, parameters);
       if (rows > 1) {
         throw new IllegalStateException(
-            row(key) + " matches " + rows + " rows instead of one; roll back");
+            describeRow(key) + " matches " + rows + " rows instead of one; roll back");
       }
       if (rows == 1) {
         return true;
       }
-      OptionalLong fence = fence(connection, key);
+      OptionalLong fence = readFence(connection, key);
       if (fence.isEmpty()) {
         return false;
       }
       if (fence.getAsLong() > token) {
-        throw new StaleTokenException(row(key), "its fence", token, fence.getAsLong());
+        throw new StaleTokenException(describeRow(key), "its fence", token, fence.getAsLong());
       }
-      if (tries > 0 && fence.getAsLong() == token && Dialect.of(connection) == Dialect.MYSQL) {
+      if (attempt > 0 && fence.getAsLong() == token && Dialect.of(connection) == Dialect.MYSQL) {
         return true;
       }
     }
     throw new SQLException(
-        row(key)
+        describeRow(key)
             + " was not written although its fence allows it: a trigger or rule suppressed"
             + " the write, or the row was repeatedly deleted and inserted");
   }
@@ -196,9 +198,9 @@ public final class FencedTable {
     }
   }
 
-  private OptionalLong fence(Connection connection, Object key) throws SQLException {
+  private OptionalLong readFence(Connection connection, Object key) throws SQLException {
     String sql = "SELECT " + fenceColumn + " FROM " + table + " WHERE " + keyColumn + " = ?";
-    String locking = Dialect.of(connection).locking();
+    String locking = Dialect.of(connection).lockingClause();
     try (PreparedStatement statement = connection.prepareStatement(sql + locking)) {
       statement.setObject(1, key);
       try (ResultSet rows = statement.executeQuery()) {
@@ -208,7 +210,7 @@ public final class FencedTable {
         long fence = rows.getLong(1);
         if (rows.wasNull()) {
           throw new IllegalStateException(
-              row(key) + " has no fence: declare the column BIGINT NOT NULL DEFAULT 0");
+              describeRow(key) + " has no fence: declare the column BIGINT NOT NULL DEFAULT 0");
         }
         return OptionalLong.of(fence);
       }
@@ -217,7 +219,7 @@ public final class FencedTable {
     }
   }
 
-  private String row(Object key) {
+  private String describeRow(Object key) {
     return table + " " + keyColumn + " " + key;
   }
 }

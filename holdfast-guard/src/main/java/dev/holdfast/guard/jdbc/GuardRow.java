@@ -26,10 +26,10 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
   }
 
   /** Runs a statement whose parameters are the resource and then the token, so many times. */
-  int execute(String sql, int tokens) throws SQLException {
+  int execute(String sql, int tokenCount) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       dialect.bind(statement, 1, resource);
-      for (int i = 0; i < tokens; i++) {
+      for (int i = 0; i < tokenCount; i++) {
         statement.setLong(2 + i, token);
       }
       return statement.executeUpdate();
@@ -53,16 +53,16 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
 
   /** The token of the newest committed row, which is locked. */
   OptionalLong read() throws SQLException {
-    return read(dialect.locking());
+    return read(dialect.lockingClause());
   }
 
   /** The token as this transaction sees it. */
-  OptionalLong look() throws SQLException {
+  OptionalLong readWithoutLock() throws SQLException {
     return read("");
   }
 
-  private OptionalLong read(String locking) throws SQLException {
-    String sql = "SELECT token FROM " + table + " WHERE resource = ?" + locking;
+  private OptionalLong read(String lockingClause) throws SQLException {
+    String sql = "SELECT token FROM " + table + " WHERE resource = ?" + lockingClause;
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       dialect.bind(statement, 1, resource);
       try (ResultSet rows = statement.executeQuery()) {

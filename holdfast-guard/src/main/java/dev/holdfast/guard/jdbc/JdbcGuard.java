@@ -106,13 +106,13 @@ public final class JdbcGuard {
     } catch (SQLException e) {
       // It may be there all the same: "if not exists" is not atomic everywhere, and PostgreSQL asks
       // for the right to make tables first.
-      if (!isThere(connection)) {
+      if (!tableExists(connection)) {
         throw e;
       }
     }
   }
 
-  private boolean isThere(Connection connection) {
+  private boolean tableExists(Connection connection) {
     try {
       execute(connection, "SELECT resource, token, checks FROM " + table + " WHERE token < 0");
       return true;
@@ -149,7 +149,7 @@ public final class JdbcGuard {
     check(connection, resource, token, token);
   }
 
-  private void check(Connection connection, String resource, long token, long raised)
+  private void check(Connection connection, String resource, long token, long tokenToRecord)
       throws SQLException {
     ResourceNames.check(resource);
     FencingTokens.requireToken(token);
@@ -161,7 +161,7 @@ public final class JdbcGuard {
               + " same transaction, so begin one (auto-commit off) before the check");
     }
     tokens.requireFits(connection, token);
-    long accepted = row(connection, resource, raised).raise();
+    long accepted = row(connection, resource, tokenToRecord).raise();
     if (accepted > token) {
       throw new StaleTokenException(resource, "table " + table, token, accepted);
     }
@@ -215,7 +215,7 @@ public final class JdbcGuard {
    */
   public OptionalLong acceptedToken(Connection connection, String resource) throws SQLException {
     ResourceNames.check(resource);
-    OptionalLong stored = row(connection, resource, NO_TOKEN).look();
+    OptionalLong stored = row(connection, resource, NO_TOKEN).readWithoutLock();
     return stored.orElse(NO_TOKEN) == NO_TOKEN ? OptionalLong.empty() : stored;
   }
 

@@ -11,20 +11,22 @@ import java.util.regex.Pattern;
 final class Placeholders {
 
   /** Quoted text and names, comments, and question marks that are operators. */
-  private static final Pattern OTHER =
+  private static final Pattern IGNORED_SQL =
       Pattern.compile("'[^']*'|\"[^\"]*\"|`[^`]*`|--.*|/\\*(?s:.*?)\\*/|\\?\\?");
 
   private Placeholders() {}
 
-  static void check(String sql, int values) {
+  static void check(String sql, int valueCount) {
     // What a backslash does to a quote depends on the database: left to the driver.
     if (sql.indexOf('\\') >= 0) {
       return;
     }
-    long marks = OTHER.matcher(sql).replaceAll("").chars().filter(c -> c == '?').count();
-    if (marks != values) {
+    long placeholders =
+        IGNORED_SQL.matcher(sql).replaceAll("").chars().filter(c -> c == '?').count();
+    if (placeholders != valueCount) {
       throw new IllegalArgumentException(
-          "Wrong number of values for '%s': expected %d, got %d".formatted(sql, marks, values));
+          "Wrong number of values for '%s': expected %d, got %d"
+              .formatted(sql, placeholders, valueCount));
     }
   }
 }

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 /** Checks names of resources: what is a lock's name may be one. */
 final class ResourceNames {
 
-  private static final int BYTES_MAX = 1024;
+  private static final int MAX_BYTES = 1024;
 
   private ResourceNames() {}
 
@@ -18,7 +18,7 @@ final class ResourceNames {
     }
     try {
       ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(name));
-      if (bytes.remaining() > BYTES_MAX) {
+      if (bytes.remaining() > MAX_BYTES) {
         throw new IllegalArgumentException(
             "The name of a resource must have at most 1024 bytes in UTF-8; this one"
                 + " has "

@@ -18,10 +18,10 @@ final class SqlNames {
     return check(COLUMN, "column", name);
   }
 
-  private static String check(Pattern allowed, String what, String name) {
+  private static String check(Pattern allowed, String description, String name) {
     if (!allowed.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "Expected the unquoted name of a " + what + ": '" + name + "'");
+          "Expected the unquoted name of a " + description + ": '" + name + "'");
     }
     return name;
   }

@@ -60,8 +60,8 @@ final class TokenColumn {
         String type = typeName(statement.getMetaData());
         return new Capacity(database, type, maxInSqlite(type));
       }
-      try (ResultSet none = statement.executeQuery()) {
-        ResultSetMetaData columns = none.getMetaData();
+      try (ResultSet emptyResult = statement.executeQuery()) {
+        ResultSetMetaData columns = emptyResult.getMetaData();
         return new Capacity(database, typeName(columns), max(columns));
       }
     }

@@ -63,7 +63,7 @@ public final class RedisGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public void set(String key, long token, String value) {
-    done(call(key, token, "set", value, ""));
+    requireDone(call(key, token, "set", value, ""));
   }
 
   /**
@@ -82,7 +82,7 @@ public final class RedisGuard {
       throw new IllegalArgumentException(
           "The TTL of a value must be at least 1ms, not " + DurationText.of(ttl));
     }
-    done(call(key, token, "set", value, Long.toString(millis)));
+    requireDone(call(key, token, "set", value, Long.toString(millis)));
   }
 
   /**
@@ -94,7 +94,7 @@ public final class RedisGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public void delete(String key, long token) {
-    done(call(key, token, "delete", "", ""));
+    requireDone(call(key, token, "delete", "", ""));
   }
 
   /**
@@ -107,31 +107,31 @@ public final class RedisGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public Optional<String> get(String key, long token) {
-    List<?> answer = call(key, token, "get", "", "");
-    return switch (word(answer, 0)) {
-      case "value" -> Optional.of(word(answer, 1));
+    List<?> reply = call(key, token, "get", "", "");
+    return switch (stringAt(reply, 0)) {
+      case "value" -> Optional.of(stringAt(reply, 1));
       case "none" -> Optional.empty();
-      default -> throw notUnderstood(answer);
+      default -> throw unexpectedReply(reply);
     };
   }
 
-  private List<?> call(String key, long token, String verb, String value, String ttlMillis) {
+  private List<?> call(String key, long token, String operation, String value, String ttlMillis) {
     FencingTokens.requireToken(token);
-    List<String> keys = List.of(key, markKey(key));
-    Object answer = redis.eval(SCRIPT, keys, List.of(padded(token), verb, value, ttlMillis));
-    if (!(answer instanceof List<?> list) || list.isEmpty()) {
-      throw notUnderstood(answer);
+    List<String> keys = List.of(key, fenceKey(key));
+    Object reply = redis.eval(SCRIPT, keys, List.of(padded(token), operation, value, ttlMillis));
+    if (!(reply instanceof List<?> list) || list.isEmpty()) {
+      throw unexpectedReply(reply);
     }
-    if (word(list, 0).equals("stale")) {
-      long accepted = Long.parseLong(word(list, 1));
+    if (stringAt(list, 0).equals("stale")) {
+      long accepted = Long.parseLong(stringAt(list, 1));
       throw new StaleTokenException(key, "Redis", token, accepted);
     }
     return list;
   }
 
-  private static void done(List<?> answer) {
-    if (!word(answer, 0).equals("done")) {
-      throw notUnderstood(answer);
+  private static void requireDone(List<?> reply) {
+    if (!stringAt(reply, 0).equals("done")) {
+      throw unexpectedReply(reply);
     }
   }
 
@@ -140,7 +140,7 @@ public final class RedisGuard {
    * one, or from the whole key if there is none. So a key with braces keeps its own; any other is
    * put into some. No two keys share one mark.
    */
-  static String markKey(String key) {
+  static String fenceKey(String key) {
     boolean canBeTag = !key.isEmpty() && key.indexOf('}') < 0;
     return canBeTag ? "{" + key + "}:fence" : "fence:" + key;
   }
@@ -150,20 +150,20 @@ public final class RedisGuard {
     return "0".repeat(19 - digits.length()) + digits;
   }
 
-  private static String word(List<?> answer, int index) {
-    Object word = index < answer.size() ? answer.get(index) : null;
-    if (word instanceof byte[] bytes) {
+  private static String stringAt(List<?> reply, int index) {
+    Object element = index < reply.size() ? reply.get(index) : null;
+    if (element instanceof byte[] bytes) {
       return new String(bytes, StandardCharsets.UTF_8);
     }
-    if (word == null) {
-      throw notUnderstood(answer);
+    if (element == null) {
+      throw unexpectedReply(reply);
     }
-    return word.toString();
+    return element.toString();
   }
 
-  private static IllegalStateException notUnderstood(@Nullable Object answer) {
+  private static IllegalStateException unexpectedReply(@Nullable Object reply) {
     return new IllegalStateException(
-        "The guard's script returns a list of strings, but the Redis client returned: " + answer);
+        "The guard's script returns a list of strings, but the Redis client returned: " + reply);
   }
 
   private static String script() {

@@ -96,7 +96,7 @@ public final class JdbcTemplateGuard {
     jdbc.execute(
         (ConnectionCallback<Boolean>)
             connection -> {
-              check.on(connection);
+              check.run(connection);
               return true;
             });
   }
@@ -104,6 +104,6 @@ public final class JdbcTemplateGuard {
   /** A question to the guard. */
   @FunctionalInterface
   private interface Check {
-    void on(Connection connection) throws SQLException;
+    void run(Connection connection) throws SQLException;
   }
 }

@@ -40,7 +40,7 @@ class FileGuardTest {
   private FileGuard guard;
 
   @BeforeEach
-  void make() throws IOException {
+  void createGuard() throws IOException {
     file = folder.resolve("report");
     guard = FileGuard.of(file);
   }
@@ -69,7 +69,7 @@ class FileGuardTest {
   }
 
   @Test
-  void onlyTheFileItsTokenAndItsLock_stay() throws IOException {
+  void write_leavesOnlyContentFenceAndLockFiles() throws IOException {
     guard.write(TOKEN, bytes("x"));
     try (Stream<Path> left = Files.list(folder)) {
       assertThat(left.map(path -> path.getFileName().toString()))
@@ -79,7 +79,7 @@ class FileGuardTest {
   }
 
   @Test
-  void read_keepsEarlierHoldersOut() throws IOException {
+  void read_fencesOffEarlierHolders() throws IOException {
     assertThat(guard.read(TOKEN)).isEmpty();
     guard.write(TOKEN, bytes("x"));
     assertThat(guard.read(TOKEN + 1)).hasValueSatisfying(x -> assertThat(x).isEqualTo(bytes("x")));
@@ -91,7 +91,7 @@ class FileGuardTest {
 
   /** A writer may die between the two, and nowhere else in between is anything to be seen. */
   @Test
-  void tokenRaisedAndContentOld_isAStateThatNobodySuffersFrom() throws IOException {
+  void crashBetweenTokenAndContent_isHarmless() throws IOException {
     guard.write(TOKEN, bytes("old"));
     guard.read(TOKEN + 1);
     Files.write(folder.resolve(".report.holdfast-new"), bytes("half of wh"));
@@ -106,7 +106,7 @@ class FileGuardTest {
   }
 
   @Test
-  void failedChange_leavesTheContent_andFreesTheFile() throws IOException {
+  void failedUpdate_keepsTheContent_andReleasesTheLock() throws IOException {
     guard.write(TOKEN, bytes("old"));
     assertThatThrownBy(
             () ->
@@ -122,12 +122,12 @@ class FileGuardTest {
   }
 
   @Test
-  void manyThreadsAndObjects_updateOneAfterTheOther() throws Exception {
+  void updatesFromManyThreadsAndInstances_areSerialized() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
-      List<Future<Void>> done = new ArrayList<>();
+      List<Future<Void>> futures = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
-        done.add(
+        futures.add(
             threads.submit(
                 () -> {
                   for (int n = 0; n < 25; n++) {
@@ -136,7 +136,7 @@ class FileGuardTest {
                   return null;
                 }));
       }
-      for (Future<Void> one : done) {
+      for (Future<Void> one : futures) {
         one.get(60, TimeUnit.SECONDS);
       }
     } finally {
@@ -151,8 +151,8 @@ class FileGuardTest {
   }
 
   @Test
-  void interruptedWhileAnotherIsAtIt_givesUp_andIsStillInterrupted() throws Exception {
-    CountDownLatch atIt = new CountDownLatch(1);
+  void interruptWhileWaitingForAnotherWriter_throws_andKeepsTheInterruptFlag() throws Exception {
+    CountDownLatch updateStarted = new CountDownLatch(1);
     CountDownLatch end = new CountDownLatch(1);
     ExecutorService other = Executors.newSingleThreadExecutor();
     try {
@@ -162,13 +162,13 @@ class FileGuardTest {
                 guard.update(
                     TOKEN,
                     content -> {
-                      atIt.countDown();
+                      updateStarted.countDown();
                       awaitUninterrupted(end);
                       return content;
                     });
                 return null;
               });
-      assertThat(atIt.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(updateStarted.await(10, TimeUnit.SECONDS)).isTrue();
       Thread.currentThread().interrupt();
       assertThatThrownBy(() -> guard.write(TOKEN, bytes("x"))).isInstanceOf(IOException.class);
       assertThat(Thread.interrupted()).isTrue();
@@ -190,7 +190,7 @@ class FileGuardTest {
   }
 
   @Test
-  void linkAndFile_haveOneGuard_andRightsAreKept() throws IOException {
+  void linkAndTarget_shareAGuard_andPermissionsAreKept() throws IOException {
     Files.write(file, bytes("old"));
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
     Path link = Files.createSymbolicLink(folder.resolve("link"), file);
@@ -205,7 +205,7 @@ class FileGuardTest {
   }
 
   @Test
-  void linkToAFileThatIsYetToCome_hasTheGuardOfThatFile() throws IOException {
+  void danglingLink_sharesTheGuardOfItsTarget() throws IOException {
     Path data = Files.createDirectory(folder.resolve("data"));
     Path current = Files.createSymbolicLink(folder.resolve("current"), Path.of("to-data/report"));
     Files.createSymbolicLink(folder.resolve("to-data"), Path.of("data"));
@@ -223,7 +223,7 @@ class FileGuardTest {
 
   /** The system goes to the folder that a link leads to before it goes up. */
   @Test
-  void pathThroughALinkAndUp_leadsWhereTheSystemGoes() throws IOException {
+  void dotDotAfterALink_resolvesLikeTheOperatingSystem() throws IOException {
     Files.createDirectories(folder.resolve("other/deep"));
     Files.createSymbolicLink(folder.resolve("link"), Path.of("other/deep"));
     FileGuard.of(folder.resolve("link/../new")).write(TOKEN, bytes("x"));
@@ -234,7 +234,7 @@ class FileGuardTest {
   void privateContent_isPrivateWhileItIsWritten() throws Exception {
     Files.write(file, bytes("old"));
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-    Path fresh = folder.resolve(".report.holdfast-new");
+    Path temp = folder.resolve(".report.holdfast-new");
     Set<String> seen = ConcurrentHashMap.newKeySet();
     AtomicBoolean end = new AtomicBoolean();
     Thread watcher =
@@ -242,10 +242,10 @@ class FileGuardTest {
             () -> {
               while (!end.get()) {
                 try {
-                  if (Files.size(fresh) > 0) {
-                    seen.add(PosixFilePermissions.toString(Files.getPosixFilePermissions(fresh)));
+                  if (Files.size(temp) > 0) {
+                    seen.add(PosixFilePermissions.toString(Files.getPosixFilePermissions(temp)));
                   }
-                } catch (IOException notThere) {
+                } catch (IOException missing) {
                   Thread.onSpinWait();
                 }
               }
@@ -263,7 +263,7 @@ class FileGuardTest {
   }
 
   @Test
-  void writeThatFails_leavesNoPartBehind() throws IOException {
+  void failedWrite_leavesNoTempFile() throws IOException {
     Files.createDirectories(file.resolve("now a folder"));
     assertThatThrownBy(() -> guard.write(TOKEN, bytes("x"))).isInstanceOf(IOException.class);
     assertThat(folder.resolve(".report.holdfast-new")).doesNotExist();
@@ -275,7 +275,7 @@ class FileGuardTest {
 
   /** As web applications do, each with a library of its own. */
   @Test
-  void twoClassLoadersOfOneJvm_writeOneAfterTheOther() throws Exception {
+  void writesFromTwoClassLoaders_areSerialized() throws Exception {
     URL[] classes = {
       FileGuard.class.getProtectionDomain().getCodeSource().getLocation(),
       HoldfastException.class.getProtectionDomain().getCodeSource().getLocation()
@@ -283,13 +283,13 @@ class FileGuardTest {
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try (URLClassLoader one = new URLClassLoader(classes, null);
         URLClassLoader other = new URLClassLoader(classes, null)) {
-      List<Future<Void>> done = new ArrayList<>();
+      List<Future<Void>> futures = new ArrayList<>();
       for (ClassLoader loader : List.of(one, other)) {
         Class<?> type = loader.loadClass(FileGuard.class.getName());
         Object loaded = type.getMethod("of", Path.class).invoke(null, file);
         Method update = type.getMethod("update", long.class, UnaryOperator.class);
         UnaryOperator<byte[]> plusOne = FileGuardTest::plusOne;
-        done.add(
+        futures.add(
             threads.submit(
                 () -> {
                   for (int n = 0; n < 50; n++) {
@@ -298,7 +298,7 @@ class FileGuardTest {
                   return null;
                 }));
       }
-      for (Future<Void> each : done) {
+      for (Future<Void> each : futures) {
         each.get(60, TimeUnit.SECONDS);
       }
     } finally {
@@ -308,7 +308,7 @@ class FileGuardTest {
   }
 
   @Test
-  void damagedToken_stopsEverything() throws IOException {
+  void corruptFenceFile_failsTheWrite() throws IOException {
     Files.write(folder.resolve("report.fence"), bytes("none of yours"));
     assertThatThrownBy(() -> guard.write(TOKEN, bytes("x")))
         .isInstanceOf(IOException.class)
@@ -318,11 +318,11 @@ class FileGuardTest {
 
   @Test
   @SuppressWarnings("NullAway") // What the compiler of a user may not see.
-  void whatCannotBe_isRefused() throws IOException {
+  void invalidArguments_areRefused() throws IOException {
     assertThatThrownBy(() -> guard.write(TOKEN, null)).isInstanceOf(NullPointerException.class);
     assertThat(guard.acceptedToken()).isEmpty();
-    for (String no : List.of("", "/", "/dev/null")) {
-      assertThatThrownBy(() -> FileGuard.of(folder.resolve(no)))
+    for (String notAFile : List.of("", "/", "/dev/null")) {
+      assertThatThrownBy(() -> FileGuard.of(folder.resolve(notAFile)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("Not a regular file");
     }

@@ -7,12 +7,12 @@ import java.util.List;
 public final class Conflicts {
 
   /** What H2 says for them, beside class 40: concurrent update, and the end of its lock wait. */
-  private static final List<String> OF_H2 = List.of("90131", "HYT00");
+  private static final List<String> H2_STATES = List.of("90131", "HYT00");
 
   private Conflicts() {}
 
   public static boolean isConflict(SQLException e) {
     String state = e.getSQLState();
-    return state != null && (state.startsWith("40") || OF_H2.contains(state));
+    return state != null && (state.startsWith("40") || H2_STATES.contains(state));
   }
 }

@@ -82,7 +82,7 @@ class FencedTableTest {
   }
 
   @Test
-  void rowThatATriggerLeavesOut_isNotSaidToBeWritten() throws SQLException {
+  void writeSuppressedByATrigger_throws() throws SQLException {
     TestDatabase database = TestDatabase.POSTGRESQL;
     create(database);
     database.execute("UPDATE " + table + " SET fence = 34");
@@ -105,7 +105,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void missingRow_isNoStaleToken(TestDatabase database) throws SQLException {
+  void missingRow_returnsFalse(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
       assertThat(reports.update(connection, MISSING, 33, "body = ?", "x")).isFalse();
@@ -118,7 +118,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void delete_isRefusedToo(TestDatabase database) throws SQLException {
+  void deleteWithAStaleToken_isRefused(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
       reports.update(connection, ID, 34, "body = ?", "by 34");
@@ -131,7 +131,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void rollback_takesValueAndFenceBack(TestDatabase database) throws SQLException {
+  void rollback_restoresValueAndFence(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.begin()) {
       reports.check(connection, ID, 40);
@@ -147,7 +147,7 @@ class FencedTableTest {
   /** The read of the later holder stands: after its check, the earlier one's write is refused. */
   @ParameterizedTest
   @EachDatabase
-  void check_keepsEarlierHoldersOut_untilTheEnd(TestDatabase database) throws Exception {
+  void check_blocksAndThenRejectsAnEarlierHolder(TestDatabase database) throws Exception {
     create(database);
     ExecutorService other = Executors.newSingleThreadExecutor();
     CountDownLatch writing = new CountDownLatch(1);
@@ -177,7 +177,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void rowsThatAreNotAsTheyShouldBe_areToldApart(TestDatabase database) throws SQLException {
+  void nullFenceAndDuplicateKey_haveDistinctErrors(TestDatabase database) throws SQLException {
     create(database);
     database.execute("INSERT INTO " + table + " (id, body, fence) VALUES (44, 'x', NULL)");
     database.execute("INSERT INTO " + table + " (id, body, fence) VALUES (45, 'x', 0)");
@@ -197,7 +197,7 @@ class FencedTableTest {
   /** Such a connection counts a row that is already as it should be as no row. */
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
-  void connectionThatCountsChangedRowsOnly_writesAllTheSame(TestDatabase database)
+  void connectionThatCountsChangedRowsOnly_acceptsAnIdenticalWrite(TestDatabase database)
       throws SQLException {
     create(database);
     String url = database.url() + "&useAffectedRows=true";

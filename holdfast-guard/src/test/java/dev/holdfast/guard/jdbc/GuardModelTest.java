@@ -32,23 +32,23 @@ import org.junit.jupiter.params.provider.MethodSource;
 class GuardModelTest {
 
   private static final int WRITERS = 5;
-  private static final int POOL = 3;
+  private static final int POOL_SIZE = 3;
   private static final int TRANSACTIONS = 40;
-  private static final int LATE_MAX = 8;
+  private static final int MAX_TOKEN_LAG = 8;
 
   private final JdbcGuard guard = JdbcGuard.create();
   private final String resource = TestDatabase.unique("model");
-  private final Writer writer = new Writer(guard, resource);
+  private final CounterWriter writer = new CounterWriter(guard, resource);
   private final AtomicLong newest = new AtomicLong(1_000);
-  private final Queue<Long> inTheWay = new ConcurrentLinkedQueue<>();
+  private final Queue<Long> rejectingTokens = new ConcurrentLinkedQueue<>();
   private final long seed = Long.getLong("seed", System.nanoTime());
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   @Tag("slow")
-  void committedTokens_neverFall(TestDatabase.Level level) throws Exception {
+  void committedTokens_neverDecrease(TestDatabase.Level level) throws Exception {
     System.out.println("seed " + seed);
-    Writer.create(level.database(), resource);
+    CounterWriter.create(level.database(), resource);
     long committed = 0;
     try (HikariDataSource pool = pool(level)) {
       ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
@@ -66,22 +66,22 @@ class GuardModelTest {
       }
     }
 
-    List<Writer.Entry> history = writer.history(level.database());
+    List<CounterWriter.Entry> history = writer.history(level.database());
     try (Connection connection = level.database().connect()) {
-      assertThat(Writer.faults(history, writer.value(connection))).isEmpty();
+      assertThat(CounterWriter.violations(history, writer.value(connection))).isEmpty();
       assertThat(guard.acceptedToken(connection, resource))
           .hasValue(history.get(history.size() - 1).token());
     }
     assertThat(history).hasSize((int) committed);
-    Set<Long> tokens = history.stream().map(Writer.Entry::token).collect(Collectors.toSet());
-    assertThat(tokens).containsAll(inTheWay);
-    assertThat(inTheWay).isNotEmpty();
+    Set<Long> tokens = history.stream().map(CounterWriter.Entry::token).collect(Collectors.toSet());
+    assertThat(tokens).containsAll(rejectingTokens);
+    assertThat(rejectingTokens).isNotEmpty();
   }
 
   private static HikariDataSource pool(TestDatabase.Level level) {
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(level.database().url());
-    config.setMaximumPoolSize(POOL);
+    config.setMaximumPoolSize(POOL_SIZE);
     config.setAutoCommit(false);
     if (level.database() != TestDatabase.SQLITE) {
       config.setTransactionIsolation(Integer.toString(level.isolation()));
@@ -92,8 +92,8 @@ class GuardModelTest {
   private int write(HikariDataSource pool, Random random) throws SQLException {
     int committed = 0;
     for (int done = 0; done < TRANSACTIONS; done++) {
-      boolean late = random.nextInt(3) == 0;
-      long token = late ? newest.get() - random.nextInt(LATE_MAX) : newest.incrementAndGet();
+      boolean stale = random.nextInt(3) == 0;
+      long token = stale ? newest.get() - random.nextInt(MAX_TOKEN_LAG) : newest.incrementAndGet();
       boolean rollback = random.nextInt(10) == 0;
       while (true) {
         try (Connection connection = pool.getConnection()) {
@@ -109,7 +109,7 @@ class GuardModelTest {
         } catch (StaleTokenException refused) {
           // Closed without an end: the pool rolls back.
           assertThat(refused.acceptedToken()).isGreaterThan(token);
-          inTheWay.add(refused.acceptedToken());
+          rejectingTokens.add(refused.acceptedToken());
           break;
         } catch (SQLException e) {
           if (!Conflicts.isConflict(e)) {
@@ -122,11 +122,11 @@ class GuardModelTest {
   }
 
   @Test
-  void model_noticesWhatIsWrong() {
-    Writer.Entry one = new Writer.Entry(1, 7);
-    assertThat(Writer.faults(List.of(one, new Writer.Entry(2, 7)), 2)).isEmpty();
-    assertThat(Writer.faults(List.of(one, new Writer.Entry(2, 6)), 2)).hasSize(1);
-    assertThat(Writer.faults(List.of(one, new Writer.Entry(1, 8)), 1)).hasSize(2);
-    assertThat(Writer.faults(List.of(one), 2)).hasSize(1);
+  void model_detectsViolations() {
+    CounterWriter.Entry one = new CounterWriter.Entry(1, 7);
+    assertThat(CounterWriter.violations(List.of(one, new CounterWriter.Entry(2, 7)), 2)).isEmpty();
+    assertThat(CounterWriter.violations(List.of(one, new CounterWriter.Entry(2, 6)), 2)).hasSize(1);
+    assertThat(CounterWriter.violations(List.of(one, new CounterWriter.Entry(1, 8)), 1)).hasSize(2);
+    assertThat(CounterWriter.violations(List.of(one), 2)).hasSize(1);
   }
 }

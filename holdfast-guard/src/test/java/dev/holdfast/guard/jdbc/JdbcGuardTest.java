@@ -64,7 +64,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void refusal_leavesTheTransactionUsable_andTheTokenAsItWas(TestDatabase database)
+  void refusal_leavesTheTransactionUsable_andTheTokenUnchanged(TestDatabase database)
       throws SQLException {
     String other = TestDatabase.unique("other");
     commit(database, resource, FIRST);
@@ -105,7 +105,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void rollback_takesTheTokenBack(TestDatabase database) throws SQLException {
+  void rollback_restoresThePreviousToken(TestDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
       guard.check(connection, resource, FIRST);
       connection.rollback();
@@ -125,7 +125,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void manyChecksAndABatch_ofOneTransaction(TestDatabase database) throws SQLException {
+  void repeatedChecksAndABatch_workInOneTransaction(TestDatabase database) throws SQLException {
     String table = TestDatabase.unique("lines");
     database.execute("CREATE TABLE " + table + " (n INT NOT NULL)");
     try (Connection connection = database.begin();
@@ -157,17 +157,17 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void oddNames_areDifferentResources(TestDatabase database) throws SQLException {
-    List<String> odd =
+  void similarAndUnusualNames_areDifferentResources(TestDatabase database) throws SQLException {
+    List<String> suffixes =
         List.of("A", "a", "a ", " a", "caf\u00e9", "cafe\u0301", "cafe", "\ud83d\udd12", "'", "%");
-    for (int i = 0; i < odd.size(); i++) {
-      commit(database, resource + odd.get(i), 100 - i);
+    for (int i = 0; i < suffixes.size(); i++) {
+      commit(database, resource + suffixes.get(i), 100 - i);
     }
     String longest = "\u00e9".repeat(512);
     commit(database, longest, 1);
     try (Connection connection = database.connect()) {
-      for (int i = 0; i < odd.size(); i++) {
-        assertThat(guard.acceptedToken(connection, resource + odd.get(i))).hasValue(100 - i);
+      for (int i = 0; i < suffixes.size(); i++) {
+        assertThat(guard.acceptedToken(connection, resource + suffixes.get(i))).hasValue(100 - i);
       }
       assertThat(guard.acceptedToken(connection, longest)).hasValue(1);
     }
@@ -189,7 +189,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void noTable_isAnErrorOfTheDatabase(TestDatabase database) throws SQLException {
+  void missingTable_throwsSqlException(TestDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
       assertThatThrownBy(() -> JdbcGuard.inTable("nowhere").check(connection, resource, 1))
           .isInstanceOf(SQLException.class);
@@ -198,11 +198,11 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void table_isMadeOnce_byManyAtOnce(TestDatabase database) throws Exception {
+  void concurrentCreateTable_succeeds(TestDatabase database) throws Exception {
     JdbcGuard other = JdbcGuard.inTable(TestDatabase.unique("guard"));
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
-      List<Future<Void>> made =
+      List<Future<Void>> creations =
           IntStream.range(0, 4)
               .mapToObj(
                   i ->
@@ -214,8 +214,8 @@ class JdbcGuardTest {
                             return (Void) null;
                           }))
               .toList();
-      for (Future<Void> one : made) {
-        one.get();
+      for (Future<Void> creation : creations) {
+        creation.get();
       }
     } finally {
       threads.shutdown();
@@ -228,7 +228,7 @@ class JdbcGuardTest {
 
   /** Applications often may write to tables, and not make any. */
   @Test
-  void tableThatIsThere_needsNoRightToMakeOne() throws SQLException {
+  void existingTable_needsNoCreatePrivilege() throws SQLException {
     String role = TestDatabase.unique("app");
     try (Connection connection = TestDatabase.POSTGRESQL.connect();
         Statement statement = connection.createStatement()) {
@@ -243,7 +243,7 @@ class JdbcGuardTest {
   }
 
   @Test
-  void databaseThatIgnoresCase_tellsNamesApart() throws SQLException {
+  void caseInsensitiveDatabase_stillDistinguishesNames() throws SQLException {
     try (Connection connection =
         DriverManager.getConnection("jdbc:h2:mem:" + resource + ";IGNORECASE=TRUE")) {
       guard.createTable(connection);
@@ -260,7 +260,7 @@ class JdbcGuardTest {
   /** Read-only sessions, and replicas: the guard can't do its work there, and says so. */
   @ParameterizedTest
   @MethodSource("servers")
-  void readOnlyTransaction_isAnErrorOfTheDatabase(TestDatabase database) throws SQLException {
+  void readOnlyTransaction_throwsSqlException(TestDatabase database) throws SQLException {
     try (Connection connection = database.connect();
         Statement statement = connection.createStatement()) {
       statement.execute(
@@ -296,7 +296,7 @@ class JdbcGuardTest {
   }
 
   @Test
-  void whatIsNoTokenOrName_isRefused() throws SQLException {
+  void invalidTokensAndNames_areRefused() throws SQLException {
     try (Connection connection = TestDatabase.H2.begin()) {
       for (long token : List.of(0L, -1L, Long.MIN_VALUE)) {
         assertThatThrownBy(() -> guard.check(connection, resource, token))

@@ -22,34 +22,34 @@ class OverlapTest {
 
   private static final long LOW = 33;
   private static final long HIGH = 34;
-  private static final int TRIES_MAX = 5;
+  private static final int MAX_RETRIES = 5;
 
   private final JdbcGuard guard = JdbcGuard.create();
   private final ExecutorService other = Executors.newSingleThreadExecutor();
 
   @AfterEach
-  void end() {
+  void shutDownExecutor() {
     other.shutdownNow();
   }
 
   /** How the first transaction ends. */
-  private enum End {
+  private enum Completion {
     COMMIT,
     ROLLBACK
   }
 
   /** What came of the second one. */
-  private record Outcome(boolean refused, long read, boolean afterTheFirst, int failures) {}
+  private record Outcome(boolean refused, long read, boolean ranAfterFirst, int failures) {}
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void laterHolder_waitsForTheEarlier_andReadsWhatItWrote(TestDatabase.Level level)
       throws Exception {
     for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, LOW, End.COMMIT, HIGH);
+      Outcome second = overlap(level, isNew, LOW, Completion.COMMIT, HIGH);
       assertThat(second.refused()).isFalse();
       assertThat(second.read()).isEqualTo(1);
-      assertThat(second.afterTheFirst()).isTrue();
+      assertThat(second.ranAfterFirst()).isTrue();
     }
   }
 
@@ -57,9 +57,9 @@ class OverlapTest {
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void earlierHolder_isRefused_onceTheLaterHasCommitted(TestDatabase.Level level) throws Exception {
     for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, HIGH, End.COMMIT, LOW);
+      Outcome second = overlap(level, isNew, HIGH, Completion.COMMIT, LOW);
       assertThat(second.refused()).isTrue();
-      assertThat(second.afterTheFirst()).isTrue();
+      assertThat(second.ranAfterFirst()).isTrue();
     }
   }
 
@@ -67,7 +67,7 @@ class OverlapTest {
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void earlierHolder_passes_whenTheLaterRolledBack(TestDatabase.Level level) throws Exception {
     for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, HIGH, End.ROLLBACK, LOW);
+      Outcome second = overlap(level, isNew, HIGH, Completion.ROLLBACK, LOW);
       assertThat(second.refused()).isFalse();
       assertThat(second.read()).isZero();
     }
@@ -75,38 +75,42 @@ class OverlapTest {
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void twoTransactionsOfOneLease_runOneAfterTheOther(TestDatabase.Level level) throws Exception {
+  void twoTransactionsOfOneLease_areSerialized(TestDatabase.Level level) throws Exception {
     for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, HIGH, End.COMMIT, HIGH);
+      Outcome second = overlap(level, isNew, HIGH, Completion.COMMIT, HIGH);
       assertThat(second.refused()).isFalse();
       assertThat(second.read()).isEqualTo(1);
-      assertThat(second.afterTheFirst()).isTrue();
+      assertThat(second.ranAfterFirst()).isTrue();
     }
   }
 
   private Outcome overlap(
-      TestDatabase.Level level, boolean isNew, long firstToken, End end, long secondToken)
+      TestDatabase.Level level,
+      boolean isNew,
+      long firstToken,
+      Completion completion,
+      long secondToken)
       throws Exception {
     String resource = TestDatabase.unique("overlap");
-    Writer.create(level.database(), resource);
+    CounterWriter.create(level.database(), resource);
     if (!isNew) {
       try (Connection before = begin(level)) {
         guard.check(before, resource, 1);
         before.commit();
       }
     }
-    Writer writer = new Writer(guard, resource);
+    CounterWriter writer = new CounterWriter(guard, resource);
     CountDownLatch checking = new CountDownLatch(1);
     CountDownLatch ending = new CountDownLatch(1);
     try (Connection first = begin(level)) {
       long read = writer.read(first, firstToken);
       Future<Outcome> second =
-          other.submit(() -> second(level, writer, secondToken, checking, ending));
+          other.submit(() -> runSecond(level, writer, secondToken, checking, ending));
       assertThat(checking.await(10, TimeUnit.SECONDS)).isTrue();
       writer.write(first, firstToken, read);
       // If the second one did not wait, it is past its check by now, or will be soon.
       ending.countDown();
-      if (end == End.COMMIT) {
+      if (completion == Completion.COMMIT) {
         first.commit();
       } else {
         first.rollback();
@@ -115,9 +119,9 @@ class OverlapTest {
     }
   }
 
-  private static Outcome second(
+  private static Outcome runSecond(
       TestDatabase.Level level,
-      Writer writer,
+      CounterWriter writer,
       long token,
       CountDownLatch checking,
       CountDownLatch ending)
@@ -126,15 +130,15 @@ class OverlapTest {
       try (Connection connection = begin(level)) {
         checking.countDown();
         long read = writer.read(connection, token);
-        boolean afterTheFirst = ending.getCount() == 0;
+        boolean ranAfterFirst = ending.getCount() == 0;
         writer.write(connection, token, read);
         connection.commit();
-        return new Outcome(false, read, afterTheFirst, failures);
+        return new Outcome(false, read, ranAfterFirst, failures);
       } catch (StaleTokenException refused) {
         return new Outcome(true, -1, ending.getCount() == 0, failures);
       } catch (SQLException e) {
         // A higher isolation level may tell the one that waited to begin again.
-        if (failures == TRIES_MAX || !Conflicts.isConflict(e)) {
+        if (failures == MAX_RETRIES || !Conflicts.isConflict(e)) {
           throw e;
         }
       }

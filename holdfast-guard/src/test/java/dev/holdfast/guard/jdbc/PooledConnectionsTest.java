@@ -30,13 +30,13 @@ class PooledConnectionsTest {
 
   @ParameterizedTest
   @EachDatabase
-  void fewConnectionsForManyTransactions_noneWaitsForEver(TestDatabase database) throws Exception {
+  void moreTransactionsThanConnections_doNotDeadlock(TestDatabase database) throws Exception {
     for (int size : new int[] {1, 2}) {
       ExecutorService threads = Executors.newFixedThreadPool(4);
       try (HikariDataSource pool = pool(database, size)) {
-        List<Future<Void>> done = new ArrayList<>();
+        List<Future<Void>> futures = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-          done.add(
+          futures.add(
               threads.submit(
                   () -> {
                     try (Connection connection = pool.getConnection()) {
@@ -47,8 +47,8 @@ class PooledConnectionsTest {
                     return null;
                   }));
         }
-        for (Future<Void> one : done) {
-          one.get(30, TimeUnit.SECONDS);
+        for (Future<Void> future : futures) {
+          future.get(30, TimeUnit.SECONDS);
         }
       } finally {
         threads.shutdownNow();
@@ -58,7 +58,7 @@ class PooledConnectionsTest {
 
   @ParameterizedTest
   @EachDatabase
-  void connectionThatSawARefusal_goesBackClean(TestDatabase database) throws Exception {
+  void connectionAfterARefusal_returnsToThePoolClean(TestDatabase database) throws Exception {
     try (HikariDataSource pool = pool(database, 1)) {
       try (Connection connection = pool.getConnection()) {
         connection.setAutoCommit(false);

@@ -29,20 +29,20 @@ public enum TestDatabase {
   POSTGRESQL(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
     @Override
     String launch() {
-      return serve(DatabaseProgram.POSTGRESQL);
+      return startServer(DatabaseProgram.POSTGRESQL);
     }
   },
   MARIADB(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
     @Override
     String launch() {
-      return serve(DatabaseProgram.MARIADB);
+      return startServer(DatabaseProgram.MARIADB);
     }
   },
   /** Only where it was provided, as by {@code dev/test-servers mysql}. */
   MYSQL(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
     @Override
     String launch() {
-      return serve(DatabaseProgram.MYSQL);
+      return startServer(DatabaseProgram.MYSQL);
     }
   },
   /** In this JVM, and served to others. */
@@ -61,8 +61,8 @@ public enum TestDatabase {
       Path file = folder.resolve("guard.db");
       atExit(
           () -> {
-            for (String end : List.of("", "-wal", "-shm", "-journal")) {
-              Files.deleteIfExists(folder.resolve("guard.db" + end));
+            for (String suffix : List.of("", "-wal", "-shm", "-journal")) {
+              Files.deleteIfExists(folder.resolve("guard.db" + suffix));
             }
             Files.delete(folder);
           });
@@ -149,11 +149,11 @@ public enum TestDatabase {
   }
 
   /** A name for a table or resource that nothing else in this JVM has. */
-  public static String unique(String beginning) {
-    return beginning + ProcessHandle.current().pid() + "_" + NAMES.incrementAndGet();
+  public static String unique(String prefix) {
+    return prefix + ProcessHandle.current().pid() + "_" + NAMES.incrementAndGet();
   }
 
-  private static String serve(DatabaseProgram program) {
+  private static String startServer(DatabaseProgram program) {
     DatabaseServer server = DatabaseServer.start(program);
     atExit(server);
     return server.jdbcUrl();

@@ -21,46 +21,47 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class KilledFileWriterTest {
 
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(60);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
   private static final int KILLS = 6;
 
   @TempDir Path folder;
 
   @Test
-  void whereverTheWriterDies_theFileIsWhole_andNoLowerTokenPasses() throws Exception {
+  void writerKilledAtAnyPoint_leavesACompleteFile_andLowerTokensAreRefused() throws Exception {
     Path file = folder.resolve("report");
     FileGuard guard = FileGuard.of(file);
     long token = 10;
     for (int i = 0; i < KILLS; i++) {
       try (LineProcess writer =
-          ChildJvm.of(FileMain.class, file.toString(), Long.toString(token), "0").start()) {
-        writer.await("written", ANSWER_MAX);
+          ChildJvm.of(FileWriterMain.class, file.toString(), Long.toString(token), "0").start()) {
+        writer.await("written", RESPONSE_TIMEOUT);
         // Anywhere in one of the next writes.
         LockSupport.parkNanos(ThreadLocalRandom.current().nextInt(5_000_000));
         writer.kill();
       }
       token = guard.acceptedToken().orElseThrow();
       List<String> lines = Files.readAllLines(file);
-      assertThat(lines).hasSize(FileMain.LINES);
+      assertThat(lines).hasSize(FileWriterMain.LINES);
       long written = Long.parseLong(lines.get(0));
       assertThat(lines).containsOnly(Long.toString(written));
       assertThat(token).isBetween(written, written + 1);
-      long late = token - 1;
-      assertThatThrownBy(() -> guard.write(late, new byte[0]))
+      long staleToken = token - 1;
+      assertThatThrownBy(() -> guard.write(staleToken, new byte[0]))
           .isInstanceOf(StaleTokenException.class);
     }
   }
 
   @Test
-  void twoProcesses_updateOneAfterTheOther() throws Exception {
+  void updatesFromTwoProcesses_areSerialized() throws Exception {
     Path file = folder.resolve("counter");
     FileGuard guard = FileGuard.of(file);
-    try (LineProcess other = ChildJvm.of(FileMain.class, file.toString(), "1", "100").start()) {
-      other.await("ready", ANSWER_MAX);
+    try (LineProcess other =
+        ChildJvm.of(FileWriterMain.class, file.toString(), "1", "100").start()) {
+      other.await("ready", RESPONSE_TIMEOUT);
       for (int i = 0; i < 100; i++) {
-        guard.update(1, FileMain::plusOne);
+        guard.update(1, FileWriterMain::plusOne);
       }
-      assertThat(other.awaitExit(ANSWER_MAX)).isZero();
+      assertThat(other.awaitExit(RESPONSE_TIMEOUT)).isZero();
     }
     assertThat(file).hasContent("200");
   }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.guard.jdbc.CounterWriter;
 import dev.holdfast.guard.jdbc.EachDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.TestDatabase;
-import dev.holdfast.guard.jdbc.Writer;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.RedisServer;
@@ -37,13 +37,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 class PausedWriterTest {
 
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(60);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration LEASE_WAIT = Duration.ofSeconds(30);
 
   private static RedisServer redis;
 
   private final String resource = TestDatabase.unique("paused");
-  private final Writer writer = new Writer(JdbcGuard.create(), resource);
+  private final CounterWriter writer = new CounterWriter(JdbcGuard.create(), resource);
 
   @BeforeAll
   static void startRedis() {
@@ -55,58 +55,58 @@ class PausedWriterTest {
     redis.close();
   }
 
-  private LineProcess start(TestDatabase database, String more) throws SQLException {
-    Writer.create(database, resource);
+  private LineProcess start(TestDatabase database, String urlOptions) throws SQLException {
+    CounterWriter.create(database, resource);
     LineProcess process =
-        ChildJvm.of(StepsMain.class, database.url() + more, redis.uri(), resource)
+        ChildJvm.of(SteppedWriterMain.class, database.url() + urlOptions, redis.uri(), resource)
             .withClassArchive()
             .start();
-    process.await("ready", ANSWER_MAX);
+    process.await("ready", RESPONSE_TIMEOUT);
     return process;
   }
 
   private static String step(LineProcess process, String step) {
     process.send(step);
-    return answer(process);
+    return awaitResponse(process);
   }
 
-  private static String answer(LineProcess process) {
-    return process.await(line -> line.matches("(done|refused|failed).*"), ANSWER_MAX);
+  private static String awaitResponse(LineProcess process) {
+    return process.await(line -> line.matches("(done|refused|failed).*"), RESPONSE_TIMEOUT);
   }
 
-  private void assertHistory(TestDatabase database, List<Writer.Entry> expected)
+  private void assertHistory(TestDatabase database, List<CounterWriter.Entry> expected)
       throws SQLException {
-    List<Writer.Entry> history = writer.history(database);
+    List<CounterWriter.Entry> history = writer.history(database);
     assertThat(history).isEqualTo(expected);
     try (Connection connection = database.connect()) {
-      assertThat(Writer.faults(history, writer.value(connection))).isEmpty();
+      assertThat(CounterWriter.violations(history, writer.value(connection))).isEmpty();
     }
   }
 
   @ParameterizedTest
   @EachDatabase
-  void stoppedBeforeItsCheck_isRefused_andStoppedAfterIt_comesFirst(TestDatabase database)
+  void holderPausedBeforeItsCheck_isRefused_andPausedAfterIt_commitsFirst(TestDatabase database)
       throws Exception {
-    try (LineProcess a = start(database, "");
+    try (LineProcess holder = start(database, "");
         LockClient locks = LockClient.connect(redis.uri());
         Connection connection = database.begin()) {
-      String acquired = step(a, "acquire");
-      a.pause();
+      String acquired = step(holder, "acquire");
+      holder.pause();
       long first;
       try (Lease lease = locks.lock(resource).acquire(LEASE_WAIT)) {
         first = lease.fencingToken();
         writer.write(connection, first, writer.read(connection, first));
         connection.commit();
       }
-      a.resume();
-      assertThat(step(a, "check")).isEqualTo("refused " + first);
+      holder.resume();
+      assertThat(step(holder, "check")).isEqualTo("refused " + first);
       assertThat(acquired).isLessThan("done " + first);
-      assertThat(step(a, "rollback")).isEqualTo("done");
+      assertThat(step(holder, "rollback")).isEqualTo("done");
 
-      long second = Long.parseLong(step(a, "acquire").substring("done ".length()));
-      assertThat(step(a, "check")).isEqualTo("done");
-      assertThat(step(a, "write")).isEqualTo("done");
-      a.pause();
+      long second = Long.parseLong(step(holder, "acquire").substring("done ".length()));
+      assertThat(step(holder, "check")).isEqualTo("done");
+      assertThat(step(holder, "write")).isEqualTo("done");
+      holder.pause();
       ExecutorService thread = Executors.newSingleThreadExecutor();
       try (Lease lease = locks.lock(resource).acquire(LEASE_WAIT)) {
         long third = lease.fencingToken();
@@ -118,16 +118,16 @@ class PausedWriterTest {
                   return writer.read(connection, third);
                 });
         assertThat(checking.await(10, TimeUnit.SECONDS)).isTrue();
-        a.resume();
-        assertThat(step(a, "commit")).isEqualTo("done");
+        holder.resume();
+        assertThat(step(holder, "commit")).isEqualTo("done");
         writer.write(connection, third, read.get(30, TimeUnit.SECONDS));
         connection.commit();
         assertHistory(
             database,
             List.of(
-                new Writer.Entry(1, first),
-                new Writer.Entry(2, second),
-                new Writer.Entry(3, third)));
+                new CounterWriter.Entry(1, first),
+                new CounterWriter.Entry(2, second),
+                new CounterWriter.Entry(3, third)));
       } finally {
         thread.shutdownNow();
       }
@@ -148,22 +148,22 @@ class PausedWriterTest {
   /** What docs/guards.md advises, so that nobody waits for a process that does not wake up. */
   @ParameterizedTest
   @MethodSource("idleTimeouts")
-  void databaseEndsTheStoppedTransaction_andTheNextGoesOn(TestDatabase database, String option)
-      throws Exception {
-    try (LineProcess a = start(database, option);
+  void idleTimeout_abortsThePausedTransaction_andTheNextHolderProceeds(
+      TestDatabase database, String option) throws Exception {
+    try (LineProcess holder = start(database, option);
         LockClient locks = LockClient.connect(redis.uri());
         Connection connection = database.begin()) {
-      step(a, "acquire");
-      step(a, "check");
-      step(a, "write");
-      a.pause();
+      step(holder, "acquire");
+      step(holder, "check");
+      step(holder, "write");
+      holder.pause();
       try (Lease lease = locks.lock(resource).acquire(LEASE_WAIT)) {
         long token = lease.fencingToken();
         writer.write(connection, token, writer.read(connection, token));
         connection.commit();
-        a.resume();
-        assertThat(step(a, "commit")).startsWith("failed");
-        assertHistory(database, List.of(new Writer.Entry(1, token)));
+        holder.resume();
+        assertThat(step(holder, "commit")).startsWith("failed");
+        assertHistory(database, List.of(new CounterWriter.Entry(1, token)));
       }
     }
   }

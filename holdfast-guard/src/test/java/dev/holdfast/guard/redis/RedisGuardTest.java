@@ -48,10 +48,10 @@ class RedisGuardTest {
 
   private static Object eval(
       RawRedis redis, String script, List<String> keys, List<String> arguments) {
-    List<String> words = new ArrayList<>(List.of("EVAL", script, Integer.toString(keys.size())));
-    words.addAll(keys);
-    words.addAll(arguments);
-    return redis.command(words.toArray(String[]::new));
+    List<String> command = new ArrayList<>(List.of("EVAL", script, Integer.toString(keys.size())));
+    command.addAll(keys);
+    command.addAll(arguments);
+    return redis.command(command.toArray(String[]::new));
   }
 
   @ParameterizedTest
@@ -59,14 +59,14 @@ class RedisGuardTest {
   void risingAndEqualTokens_write_lowerOnesAreRefused(RedisVersion version) {
     try (RedisServer other = RedisServer.start(version.assumeAvailable());
         RawRedis redis = other.raw()) {
-      RedisGuard ofOther =
+      RedisGuard versionGuard =
           RedisGuard.over((script, keys, arguments) -> eval(redis, script, keys, arguments));
-      ofOther.set("k", 5, "by 5");
-      ofOther.set("k", LOW, "by low");
-      ofOther.set("k", HIGH, "by high");
-      ofOther.set("k", HIGH, "again");
+      versionGuard.set("k", 5, "by 5");
+      versionGuard.set("k", LOW, "by low");
+      versionGuard.set("k", HIGH, "by high");
+      versionGuard.set("k", HIGH, "again");
 
-      assertThatThrownBy(() -> ofOther.set("k", LOW, "late"))
+      assertThatThrownBy(() -> versionGuard.set("k", LOW, "late"))
           .isInstanceOfSatisfying(
               StaleTokenException.class,
               refusal -> {
@@ -90,7 +90,7 @@ class RedisGuardTest {
   }
 
   @Test
-  void get_keepsEarlierHoldersOut() {
+  void get_fencesOffEarlierHolders() {
     assertThat(guard.get("read", LOW)).isEmpty();
     guard.set("read", LOW, "\ud83d\udd12");
     assertThat(guard.get("read", HIGH)).hasValue("\ud83d\udd12");
@@ -101,7 +101,7 @@ class RedisGuardTest {
   }
 
   @Test
-  void timeToLive_isThatOfTheValueOnly() {
+  void ttl_appliesToTheValueOnly() {
     guard.set("brief", HIGH, "x", Duration.ofSeconds(60));
     assertThat((Long) raw.command("PTTL", "brief")).isBetween(1L, 60_000L);
     assertThat(raw.command("PTTL", "{brief}:fence")).isEqualTo(-1L);
@@ -110,25 +110,25 @@ class RedisGuardTest {
   }
 
   @Test
-  void keyOfTheToken_hasTheSlotOfTheValue() {
-    assertThat(RedisGuard.markKey("report:42")).isEqualTo("{report:42}:fence");
-    assertThat(RedisGuard.markKey("{report}:42")).isEqualTo("fence:{report}:42");
+  void fenceKey_isInTheSameSlotAsTheValue() {
+    assertThat(RedisGuard.fenceKey("report:42")).isEqualTo("{report:42}:fence");
+    assertThat(RedisGuard.fenceKey("{report}:42")).isEqualTo("fence:{report}:42");
     List<String> keys =
         List.of("a", "{a}", "a{b", "a{b}c", "{", "x{a}{b}", "}{a}", "\u00e9", "a b");
     for (String key : keys) {
-      assertThat(SlotHash.getSlot(RedisGuard.markKey(key)))
+      assertThat(SlotHash.getSlot(RedisGuard.fenceKey(key)))
           .as(key)
           .isEqualTo(SlotHash.getSlot(key));
     }
-    assertThat(keys.stream().map(RedisGuard::markKey)).doesNotHaveDuplicates();
+    assertThat(keys.stream().map(RedisGuard::fenceKey)).doesNotHaveDuplicates();
   }
 
   @Test
-  void applicationsOwnLettuce_isEnough() {
+  void worksWithAPlainLettuceClient() {
     RedisClient client = RedisClient.create(server.uri());
     try (StatefulRedisConnection<String, String> connection = client.connect()) {
       RedisCommands<String, String> commands = connection.sync();
-      RedisGuard byLettuce =
+      RedisGuard lettuceGuard =
           RedisGuard.over(
               (script, keys, arguments) ->
                   commands.eval(
@@ -136,9 +136,9 @@ class RedisGuardTest {
                       ScriptOutputType.MULTI,
                       keys.toArray(new String[0]),
                       arguments.toArray(new String[0])));
-      byLettuce.set("lettuce", HIGH, "x");
-      assertThat(byLettuce.get("lettuce", HIGH)).hasValue("x");
-      assertThatThrownBy(() -> byLettuce.set("lettuce", LOW, "late"))
+      lettuceGuard.set("lettuce", HIGH, "x");
+      assertThat(lettuceGuard.get("lettuce", HIGH)).hasValue("x");
+      assertThatThrownBy(() -> lettuceGuard.set("lettuce", LOW, "late"))
           .isInstanceOf(StaleTokenException.class);
     } finally {
       client.shutdown(Duration.ZERO, Duration.ofSeconds(2));
@@ -150,21 +150,22 @@ class RedisGuardTest {
   }
 
   @Test
-  void bytes_areTextToo() {
-    RedisGuard ofBytes =
+  void byteArrayReplies_areDecoded() {
+    RedisGuard bytesGuard =
         RedisGuard.over((script, keys, arguments) -> List.of(utf8("value"), utf8("x")));
-    assertThat(ofBytes.get("k", 1)).hasValue("x");
+    assertThat(bytesGuard.get("k", 1)).hasValue("x");
   }
 
   @Test
-  void whatCannotBe_isRefused() {
+  void invalidArgumentsAndReplies_areRefused() {
     assertThatThrownBy(() -> guard.set("k", 0, "x")).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> guard.set("k", 1, "x", Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class);
-    for (Object answer : List.of("done", List.of(), List.of("other"))) {
-      RedisGuard odd = RedisGuard.over((script, keys, arguments) -> answer);
-      assertThatThrownBy(() -> odd.set("k", 1, "x")).isInstanceOf(IllegalStateException.class);
-      assertThatThrownBy(() -> odd.get("k", 1)).isInstanceOf(IllegalStateException.class);
+    for (Object reply : List.of("done", List.of(), List.of("other"))) {
+      RedisGuard brokenGuard = RedisGuard.over((script, keys, arguments) -> reply);
+      assertThatThrownBy(() -> brokenGuard.set("k", 1, "x"))
+          .isInstanceOf(IllegalStateException.class);
+      assertThatThrownBy(() -> brokenGuard.get("k", 1)).isInstanceOf(IllegalStateException.class);
     }
   }
 }

@@ -70,7 +70,7 @@ class JdbcTemplateGuardTest {
   /** It is a savepoint of the outer one. */
   @ParameterizedTest
   @EachDatabase
-  void nestedTransaction_takesBackItsOwnChecksOnly(TestDatabase database) throws SQLException {
+  void nestedRollback_undoesOnlyItsOwnChecks(TestDatabase database) throws SQLException {
     DriverManagerDataSource source = new DriverManagerDataSource(database.url());
     JdbcTransactionManager manager = new JdbcTransactionManager(source);
     TransactionTemplate outer = new TransactionTemplate(manager);
@@ -83,10 +83,10 @@ class JdbcTemplateGuardTest {
         status -> {
           guard.check(resource, 34);
           nested.executeWithoutResult(
-              part -> {
+              nestedStatus -> {
                 guard.check(resource, 34);
                 guard.check(inner, 34);
-                part.setRollbackOnly();
+                nestedStatus.setRollbackOnly();
               });
         });
 
@@ -101,7 +101,7 @@ class JdbcTemplateGuardTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "H2"})
-  void lease_andErrorsOfTheDatabase(TestDatabase database) throws Exception {
+  void leaseIsChecked_andDatabaseErrorsAreTranslated(TestDatabase database) throws Exception {
     DriverManagerDataSource source = new DriverManagerDataSource(database.url());
     JdbcTemplate jdbc = new JdbcTemplate(source);
     TransactionTemplate transactions = new TransactionTemplate(new JdbcTransactionManager(source));
@@ -110,9 +110,9 @@ class JdbcTemplateGuardTest {
       JdbcTemplateGuard guard = new JdbcTemplateGuard(jdbc);
       transactions.executeWithoutResult(status -> guard.check(lease));
 
-      JdbcTemplateGuard nowhere = new JdbcTemplateGuard(jdbc, JdbcGuard.inTable("nowhere"));
+      JdbcTemplateGuard withoutTable = new JdbcTemplateGuard(jdbc, JdbcGuard.inTable("nowhere"));
       assertThatThrownBy(
-              () -> transactions.executeWithoutResult(status -> nowhere.check(resource, 1)))
+              () -> transactions.executeWithoutResult(status -> withoutTable.check(resource, 1)))
           .isInstanceOf(DataAccessException.class);
     }
   }

@@ -70,15 +70,15 @@ public final class LockMetrics {
   private void register() {
     for (LockKind kind : KINDS) {
       for (AcquireOutcome outcome : AcquireOutcome.values()) {
-        var unused = acquire(kind, NO_GROUP, outcome);
+        var unused = acquireTimer(kind, NO_GROUP, outcome);
       }
       for (boolean lost : new boolean[] {false, true}) {
-        var unused = hold(kind, NO_GROUP, lost);
+        var unused = holdTimer(kind, NO_GROUP, lost);
       }
     }
-    for (boolean yes : new boolean[] {false, true}) {
-      var unusedHandoffs = handoffs(yes);
-      var unusedRenewals = renewals(yes);
+    for (boolean flag : new boolean[] {false, true}) {
+      var unusedHandoffs = handoffs(flag);
+      var unusedRenewals = renewals(flag);
     }
     for (LossReason reason : LossReason.values()) {
       var unused = sessionLosses(reason);
@@ -92,44 +92,44 @@ public final class LockMetrics {
    * @param client the client, which must not already have meters with this {@code store} tag
    */
   public void watch(LockClient client) {
-    client.addListener(new Events());
-    Snapshot snapshot = new Snapshot(client, registry.config().clock());
+    client.addListener(new MeterListener());
+    StatusCache statusCache = new StatusCache(client, registry.config().clock());
     for (LockKind kind : KINDS) {
-      Tags tags = store.and("kind", word(kind));
+      Tags tags = store.and("kind", tagValue(kind));
       gauge(
           "holdfast.lock.held",
           "Leases held by this process",
           tags,
-          snapshot,
-          status -> status.held().stream().filter(one -> one.kind() == kind).count());
+          statusCache,
+          status -> status.held().stream().filter(entry -> entry.kind() == kind).count());
       gauge(
           "holdfast.lock.waiting",
           "Waiting threads and futures in this process",
           tags,
-          snapshot,
+          statusCache,
           status ->
               status.waiting().stream()
-                  .filter(one -> one.kind() == kind)
+                  .filter(entry -> entry.kind() == kind)
                   .mapToInt(ClientStatus.Waiting::waiters)
                   .sum());
     }
     timeGauge(
         "holdfast.lock.held.oldest",
         "How long the oldest lease of this process has been held",
-        snapshot,
+        statusCache,
         status -> millis(status.held().stream().map(ClientStatus.Held::since), true));
     timeGauge(
         "holdfast.session.validity",
         "Shortest remaining session validity without renewal; NaN if there is no session",
-        snapshot,
+        statusCache,
         status ->
             status.sessions().isEmpty()
                 ? Double.NaN
                 : millis(status.sessions().stream().map(ClientStatus.Session::remaining), false));
   }
 
-  private static double millis(java.util.stream.Stream<Duration> some, boolean longest) {
-    var millis = some.mapToLong(Duration::toMillis);
+  private static double millis(java.util.stream.Stream<Duration> durations, boolean longest) {
+    var millis = durations.mapToLong(Duration::toMillis);
     return (longest ? millis.max() : millis.min()).orElse(0);
   }
 
@@ -137,17 +137,20 @@ public final class LockMetrics {
       String name,
       String description,
       Tags tags,
-      Snapshot snapshot,
+      StatusCache statusCache,
       ToDoubleFunction<ClientStatus> value) {
-    Gauge.builder(name, () -> value.applyAsDouble(snapshot.get()))
+    Gauge.builder(name, () -> value.applyAsDouble(statusCache.get()))
         .description(description)
         .tags(tags)
         .register(registry);
   }
 
   private void timeGauge(
-      String name, String description, Snapshot snapshot, ToDoubleFunction<ClientStatus> millis) {
-    TimeGauge.builder(name, () -> millis.applyAsDouble(snapshot.get()), TimeUnit.MILLISECONDS)
+      String name,
+      String description,
+      StatusCache statusCache,
+      ToDoubleFunction<ClientStatus> millis) {
+    TimeGauge.builder(name, () -> millis.applyAsDouble(statusCache.get()), TimeUnit.MILLISECONDS)
         .description(description)
         .tags(store)
         .register(registry);
@@ -158,15 +161,23 @@ public final class LockMetrics {
     return group.isBlank() ? NO_GROUP : group;
   }
 
-  private Timer acquire(LockKind kind, String group, AcquireOutcome outcome) {
+  private Timer acquireTimer(LockKind kind, String group, AcquireOutcome outcome) {
     return Timer.builder("holdfast.lock.acquire")
         .description("Time spent waiting to acquire")
         .tags(store)
-        .tags("kind", word(kind), "lock", group, "outcome", word(outcome), "via", via(outcome))
+        .tags(
+            "kind",
+            tagValue(kind),
+            "lock",
+            group,
+            "outcome",
+            tagValue(outcome),
+            "via",
+            via(outcome))
         .register(registry);
   }
 
-  private static String word(AcquireOutcome outcome) {
+  private static String tagValue(AcquireOutcome outcome) {
     return switch (outcome) {
       case STORE, LOCAL -> "acquired";
       case NOT_ACQUIRED -> "busy";
@@ -183,11 +194,11 @@ public final class LockMetrics {
     };
   }
 
-  private Timer hold(LockKind kind, String group, boolean lost) {
+  private Timer holdTimer(LockKind kind, String group, boolean lost) {
     return Timer.builder("holdfast.lock.hold")
         .description("How long leases were held")
         .tags(store)
-        .tags("kind", word(kind), "lock", group, "outcome", lost ? "lost" : "released")
+        .tags("kind", tagValue(kind), "lock", group, "outcome", lost ? "lost" : "released")
         .register(registry);
   }
 
@@ -211,36 +222,36 @@ public final class LockMetrics {
     return Counter.builder("holdfast.session.losses")
         .description("Lost sessions; each loses all its leases")
         .tags(store)
-        .tag("reason", word(reason))
+        .tag("reason", tagValue(reason))
         .register(registry);
   }
 
-  private static String word(Enum<?> constant) {
+  private static String tagValue(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  private final class Events implements LockListener {
+  private final class MeterListener implements LockListener {
 
     @Override
     public void onAcquire(LockKind kind, String name, AcquireOutcome outcome, Duration waited) {
-      acquire(kind, group(name), outcome).record(waited);
+      acquireTimer(kind, group(name), outcome).record(waited);
     }
 
     @Override
-    public void onRelease(LockKind kind, String name, Duration held, boolean handedOn) {
-      hold(kind, group(name), false).record(held);
-      handoffs(handedOn).increment();
+    public void onRelease(LockKind kind, String name, Duration held, boolean handedOff) {
+      holdTimer(kind, group(name), false).record(held);
+      handoffs(handedOff).increment();
     }
 
     @Override
     public void onLost(
         LockKind kind, String name, long fencingToken, Duration held, LossReason reason) {
-      hold(kind, group(name), true).record(held);
+      holdTimer(kind, group(name), true).record(held);
     }
 
     @Override
-    public void onRenewal(boolean success, Duration took) {
-      renewals(success).record(took);
+    public void onRenewal(boolean success, Duration elapsed) {
+      renewals(success).record(elapsed);
     }
 
     @Override

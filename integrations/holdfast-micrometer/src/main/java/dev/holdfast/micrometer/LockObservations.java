@@ -91,7 +91,7 @@ public final class LockObservations {
       observation.parentObservation(parent);
     }
     observation.start();
-    CompletableFuture<Lease> ended = new CompletableFuture<>();
+    CompletableFuture<Lease> result = new CompletableFuture<>();
     var unused =
         asked.whenComplete(
             (lease, failure) -> {
@@ -107,13 +107,13 @@ public final class LockObservations {
               } finally {
                 // Whatever those who observe have thrown.
                 if (failure == null) {
-                  ended.complete(lease);
+                  result.complete(lease);
                 } else {
-                  ended.completeExceptionally(failure);
+                  result.completeExceptionally(failure);
                 }
               }
             });
-    return ended;
+    return result;
   }
 
   private static void acquired(LockWaitContext context, Lease lease) {

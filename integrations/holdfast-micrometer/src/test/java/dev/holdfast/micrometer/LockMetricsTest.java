@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** What the meters say after all ways in which requests and leases end. */
 class LockMetricsTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
@@ -32,14 +32,14 @@ class LockMetricsTest {
     return client;
   }
 
-  private Timer acquire(String outcome, String via) {
+  private Timer acquireTimer(String outcome, String via) {
     return registry
         .get("holdfast.lock.acquire")
         .tags("store", "memory", "kind", "lock", "lock", "none", "outcome", outcome, "via", via)
         .timer();
   }
 
-  private Timer hold(String outcome) {
+  private Timer holdTimer(String outcome) {
     return registry.get("holdfast.lock.hold").tags("kind", "lock", "outcome", outcome).timer();
   }
 
@@ -47,34 +47,34 @@ class LockMetricsTest {
     return registry.get(name).gauges().stream().mapToDouble(it -> it.value()).sum();
   }
 
-  private double awaited(String name) {
+  private double lockGauge(String name) {
     return registry.get(name).tag("kind", "lock").gauge().value();
   }
 
   @Test
-  void manyNames_makeNoMoreMeters() throws Exception {
+  void manyLockNames_addNoMeters() throws Exception {
     try (LockClient client = client("names", name -> LockMetrics.NO_GROUP)) {
       final int before = registry.getMeters().size();
       for (int i = 1; i <= 20_000; i++) {
-        client.lock("order:" + i).acquire(LONG).close();
+        client.lock("order:" + i).acquire(TIMEOUT).close();
         if (i % 5_000 == 0) {
           // A listener that is too far behind misses events.
           int released = i;
-          await().atMost(LONG).until(() -> hold("released").count() == released);
+          await().atMost(TIMEOUT).until(() -> holdTimer("released").count() == released);
         }
       }
 
       assertThat(registry.getMeters()).hasSize(before);
-      assertThat(acquire("acquired", "store").count()).isEqualTo(20_000);
-      await().atMost(LONG).until(() -> gauge("holdfast.lock.held") == 0);
+      assertThat(acquireTimer("acquired", "store").count()).isEqualTo(20_000);
+      await().atMost(TIMEOUT).until(() -> gauge("holdfast.lock.held") == 0);
       assertThat(gauge("holdfast.lock.waiting")).isZero();
     }
   }
 
   @Test
-  void meters_existFromTheStart_andEachHasOneSetOfKeys() {
+  void meters_existFromTheStart_withConsistentTagKeys() {
     try (LockClient client = client("start", name -> "all")) {
-      assertThat(acquire("error", "none").count()).isZero();
+      assertThat(acquireTimer("error", "none").count()).isZero();
       assertThat(registry.get("holdfast.session.losses").tag("reason", "store-said").counter())
           .isNotNull();
       registry.getMeters().stream()
@@ -93,7 +93,7 @@ class LockMetricsTest {
   }
 
   @Test
-  void expiryInterruptAndReentry_areCountedAsWhatTheyAre() throws Exception {
+  void expiryCancellationAndReentry_areCountedByOutcome() throws Exception {
     try (LockClient client = client("ends", name -> LockMetrics.NO_GROUP)) {
       DistributedLock lock = client.lock("k");
       lock.lock();
@@ -103,32 +103,32 @@ class LockMetricsTest {
       } finally {
         lock.unlock();
       }
-      Lease expiring = client.lock("e").leaseTime(Duration.ofMillis(50)).acquire(LONG);
-      await().atMost(LONG).until(() -> hold("lost").count() == 1);
+      Lease expiring = client.lock("e").leaseTime(Duration.ofMillis(50)).acquire(TIMEOUT);
+      await().atMost(TIMEOUT).until(() -> holdTimer("lost").count() == 1);
       assertThat(expiring.isHeld()).isFalse();
-      Lease held = lock.acquire(LONG);
+      Lease held = lock.acquire(TIMEOUT);
       assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
-      CompletableFuture<Lease> waiting = lock.acquireAsync(LONG);
-      await().atMost(LONG).until(() -> awaited("holdfast.lock.waiting") == 1);
-      await().atMost(LONG).until(() -> awaited("holdfast.lock.held") == 1);
+      CompletableFuture<Lease> waiting = lock.acquireAsync(TIMEOUT);
+      await().atMost(TIMEOUT).until(() -> lockGauge("holdfast.lock.waiting") == 1);
+      await().atMost(TIMEOUT).until(() -> lockGauge("holdfast.lock.held") == 1);
       assertThat(registry.get("holdfast.lock.held.oldest").timeGauge().value()).isNotNegative();
       waiting.cancel(true);
-      CompletableFuture<Lease> next = lock.acquireAsync(LONG);
+      CompletableFuture<Lease> next = lock.acquireAsync(TIMEOUT);
       held.close();
       next.join().close();
 
       // One reentry, which is no request.
-      await().atMost(LONG).until(() -> acquire("acquired", "store").count() == 3);
-      await().atMost(LONG).until(() -> acquire("acquired", "local").count() == 1);
-      await().atMost(LONG).until(() -> acquire("cancelled", "none").count() == 1);
-      assertThat(acquire("busy", "none").count()).isEqualTo(1);
-      await().atMost(LONG).until(() -> hold("released").count() == 3);
-      assertThat(hold("lost").count()).isEqualTo(1);
+      await().atMost(TIMEOUT).until(() -> acquireTimer("acquired", "store").count() == 3);
+      await().atMost(TIMEOUT).until(() -> acquireTimer("acquired", "local").count() == 1);
+      await().atMost(TIMEOUT).until(() -> acquireTimer("cancelled", "none").count() == 1);
+      assertThat(acquireTimer("busy", "none").count()).isEqualTo(1);
+      await().atMost(TIMEOUT).until(() -> holdTimer("released").count() == 3);
+      assertThat(holdTimer("lost").count()).isEqualTo(1);
       assertThat(registry.get("holdfast.lock.handoffs").tag("via", "local").counter().count())
           .isEqualTo(1);
       assertThat(registry.get("holdfast.session.validity").timeGauge().value()).isPositive();
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .until(
               () ->
                   registry
@@ -137,8 +137,8 @@ class LockMetricsTest {
                           .timer()
                           .count()
                       > 0);
-      await().atMost(LONG).until(() -> gauge("holdfast.lock.held") == 0);
-      await().atMost(LONG).until(() -> gauge("holdfast.lock.waiting") == 0);
+      await().atMost(TIMEOUT).until(() -> gauge("holdfast.lock.held") == 0);
+      await().atMost(TIMEOUT).until(() -> gauge("holdfast.lock.waiting") == 0);
     }
     assertThat(gauge("holdfast.lock.held")).isZero();
   }
@@ -146,10 +146,10 @@ class LockMetricsTest {
   @Test
   void groups_becomeTags() throws Exception {
     try (LockClient client = client("groups", name -> name.substring(0, name.indexOf(':')))) {
-      client.lock("order:1").acquire(LONG).close();
-      client.lock("order:2").acquire(LONG).close();
+      client.lock("order:1").acquire(TIMEOUT).close();
+      client.lock("order:2").acquire(TIMEOUT).close();
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .until(
               () ->
                   registry.get("holdfast.lock.acquire").tags("lock", "order").timer().count() == 2);

@@ -46,7 +46,7 @@ class MonitoringFilesTest {
       new LockMetrics(registry, "memory").watch(client);
       Matcher samples = SAMPLE.matcher(registry.scrape());
       while (samples.find()) {
-        Set<String> keys = found(KEY, samples.group(2));
+        Set<String> keys = findAll(KEY, samples.group(2));
         // What Prometheus adds to whatever it reads.
         keys.add("instance");
         series.put(samples.group(1), keys);
@@ -55,7 +55,7 @@ class MonitoringFilesTest {
     return series;
   }
 
-  private static Set<String> found(Pattern pattern, String text) {
+  private static Set<String> findAll(Pattern pattern, String text) {
     Set<String> found = new TreeSet<>();
     pattern.matcher(text).results().forEach(result -> found.add(result.group(result.groupCount())));
     return found;
@@ -79,27 +79,27 @@ class MonitoringFilesTest {
   }
 
   @Test
-  void everyExpression_asksForSeriesAndKeysThatExist() throws IOException {
+  void everyExpression_usesExistingSeriesAndLabels() throws IOException {
     Map<String, Set<String>> series = series();
     List<String> expressions = new ArrayList<>(dashboardExpressions());
     expressions.addAll(ruleExpressions());
 
     assertThat(expressions).hasSizeGreaterThan(10);
     for (String expression : expressions) {
-      Set<String> names = found(NAME, expression);
+      Set<String> names = findAll(NAME, expression);
       assertThat(names).as(expression).isNotEmpty();
       assertThat(series.keySet()).as(expression).containsAll(names);
       for (String name : names) {
         assertThat(series.get(name))
             .as(expression)
-            .containsAll(found(KEY, expression))
-            .containsAll(found(BY, expression));
+            .containsAll(findAll(KEY, expression))
+            .containsAll(findAll(BY, expression));
       }
     }
   }
 
   @Test
-  void prometheus_understandsEveryExpressionOfTheDashboard() throws Exception {
+  void everyDashboardExpression_isValidPromQl() throws Exception {
     StringBuilder rules = new StringBuilder("groups:\n- name: dashboard\n  rules:\n");
     int number = 0;
     for (String expression : dashboardExpressions()) {
@@ -117,7 +117,7 @@ class MonitoringFilesTest {
   }
 
   @Test
-  void alerts_soundWhenTheyShould() throws Exception {
+  void alerts_fireAsExpected() throws Exception {
     Files.copy(RULES, folder.resolve("alerts.yml"));
     Path tests = folder.resolve("alerts-test.yml");
     Files.copy(Path.of("src/test/resources/alerts-test.yml"), tests);
@@ -126,15 +126,15 @@ class MonitoringFilesTest {
   }
 
   private void promtool(String... arguments) throws IOException, InterruptedException {
-    boolean there =
+    boolean installed =
         Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
-            .anyMatch(place -> Files.isExecutable(Path.of(place, "promtool")));
-    assumeTrue(there, "there is no promtool, which comes with Prometheus");
+            .anyMatch(directory -> Files.isExecutable(Path.of(directory, "promtool")));
+    assumeTrue(installed, "there is no promtool, which comes with Prometheus");
     List<String> command = new ArrayList<>(List.of("promtool"));
     command.addAll(List.of(arguments));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-    assertThat(process.waitFor()).as(said).isZero();
+    assertThat(process.waitFor()).as(output).isZero();
   }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Prometheus refuses a meter whose keys differ from those of the first with its name. */
 class PrometheusTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -37,15 +37,15 @@ class PrometheusTest {
     registry.config().onMeterRegistrationFailed((id, reason) -> refused.add(id + ": " + reason));
     try (LockClient one = client("one", name -> LockMetrics.NO_GROUP);
         LockClient two = client("two", name -> "orders")) {
-      one.lock("a").leaseTime(Duration.ofMillis(1)).acquire(LONG);
-      try (Lease lease = two.lock("b").acquire(LONG)) {
+      one.lock("a").leaseTime(Duration.ofMillis(1)).acquire(TIMEOUT);
+      try (Lease lease = two.lock("b").acquire(TIMEOUT)) {
         assertThat(two.lock("b").tryAcquire(Duration.ZERO)).isEmpty();
         assertThat(lease.isHeld()).isTrue();
       }
 
       String wait = "holdfast_lock_acquire_seconds_count{kind=\"lock\",lock=\"%s\",outcome=\"%s\"";
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(registry.scrape())
@@ -58,14 +58,14 @@ class PrometheusTest {
   }
 
   @Test
-  void waitThatGoesOn_isNoError() throws Exception {
+  void pendingWait_isNotReportedAsAnError() throws Exception {
     ObservationRegistry observed = ObservationRegistry.create();
     observed.observationConfig().observationHandler(new DefaultMeterObservationHandler(registry));
     LockObservations observations = new LockObservations(observed, "memory");
     try (LockClient client = LockClient.connect("memory://PrometheusTest-wait")) {
-      Lease busy = client.lock("k").acquire(LONG);
+      Lease busy = client.lock("k").acquire(TIMEOUT);
       CompletableFuture<Lease> waiting =
-          observations.observe("k", client.lock("k").acquireAsync(LONG), null);
+          observations.observe("k", client.lock("k").acquireAsync(TIMEOUT), null);
 
       assertThat(registry.scrape())
           .contains(
@@ -73,7 +73,7 @@ class PrometheusTest {
           .doesNotContain("outcome=\"error\"");
 
       busy.close();
-      waiting.get(LONG.toSeconds(), TimeUnit.SECONDS).close();
+      waiting.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).close();
       assertThat(registry.scrape())
           .contains(
               "holdfast_lock_wait_seconds_count"

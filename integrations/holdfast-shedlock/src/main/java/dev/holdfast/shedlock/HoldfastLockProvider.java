@@ -78,14 +78,14 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   }
 
   private static Optional<SimpleLock> acquire(
-      DistributedLock lock, LockConfiguration configuration, boolean stored) {
+      DistributedLock lock, LockConfiguration configuration, boolean minimumStored) {
     Optional<Lease> lease;
     try {
       lease = lock.tryAcquire(Duration.ZERO);
-    } catch (InterruptedException stopping) {
+    } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       return Optional.empty();
     }
-    return lease.flatMap(held -> JobLock.begin(configuration, held, stored));
+    return lease.flatMap(held -> JobLock.begin(configuration, held, minimumStored));
   }
 }

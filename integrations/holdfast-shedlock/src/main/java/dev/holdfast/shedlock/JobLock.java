@@ -24,18 +24,19 @@ final class JobLock extends AbstractSimpleLock {
 
   private final Lease lease;
   // Whether lockAtLeastFor is in the store; if not, the client's timer enforces it.
-  private final boolean stored;
-  private final long beganNanos = System.nanoTime();
+  private final boolean minimumStored;
+  private final long startNanos = System.nanoTime();
 
-  private JobLock(LockConfiguration configuration, Lease lease, boolean stored) {
+  private JobLock(LockConfiguration configuration, Lease lease, boolean minimumStored) {
     super(configuration);
     this.lease = lease;
-    this.stored = stored;
+    this.minimumStored = minimumStored;
   }
 
   /** The lock from now on; empty if the lease is over. */
-  static Optional<SimpleLock> begin(LockConfiguration configuration, Lease lease, boolean stored) {
-    JobLock lock = new JobLock(configuration, lease, stored);
+  static Optional<SimpleLock> begin(
+      LockConfiguration configuration, Lease lease, boolean minimumStored) {
+    JobLock lock = new JobLock(configuration, lease, minimumStored);
     return lease.closeAfter(configuration.getLockAtMostFor())
         ? Optional.of(lock)
         : Optional.empty();
@@ -70,18 +71,20 @@ final class JobLock extends AbstractSimpleLock {
   /** Tells of a loss in the log: thrown, it would hide what the job has thrown. */
   @Override
   protected void doUnlock() {
-    Duration ran = Duration.ofNanos(System.nanoTime() - beganNanos);
-    Duration stillToHold = remainingMinimum(lockConfiguration);
-    if (!stored && stillToHold.compareTo(Duration.ZERO) > 0 && lease.closeAfter(stillToHold)) {
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+    Duration remainingHold = remainingMinimum(lockConfiguration);
+    if (!minimumStored
+        && remainingHold.compareTo(Duration.ZERO) > 0
+        && lease.closeAfter(remainingHold)) {
       return;
     }
-    if (ran.compareTo(lockConfiguration.getLockAtMostFor()) >= 0) {
+    if (elapsed.compareTo(lockConfiguration.getLockAtMostFor()) >= 0) {
       LOGGER.log(
           Level.WARNING,
           "The job ''{0}'' ran for {1}, longer than its lockAtMostFor of {2}: it may have run"
               + " elsewhere meanwhile. Extend the lock, or set a longer time.",
           lockConfiguration.getName(),
-          DurationText.of(ran),
+          DurationText.of(elapsed),
           DurationText.of(lockConfiguration.getLockAtMostFor()));
     }
     try {

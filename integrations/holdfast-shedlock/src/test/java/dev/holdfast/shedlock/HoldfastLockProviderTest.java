@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class HoldfastLockProviderTest {
 
   private static final Duration SHORT = Duration.ofMillis(100);
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration LONG = Duration.ofMinutes(5);
 
   private final String uri = "memory://provider-" + UUID.randomUUID();
@@ -102,29 +102,29 @@ class HoldfastLockProviderTest {
   }
 
   @Test
-  void aJobThatHangs_losesItsLock_andIsToldByTheLogOnly() throws Exception {
+  void hungJob_losesItsLock_andUnlockDoesNotThrow() throws Exception {
     SimpleLock lock = provider.lock(job(SHORT, Duration.ZERO)).orElseThrow();
 
-    assertThat(other.lock("report").tryAcquire(SOON)).isPresent();
+    assertThat(other.lock("report").tryAcquire(TIMEOUT)).isPresent();
     lock.unlock();
     assertThat(provider.lock(job(SHORT, Duration.ZERO))).isEmpty();
   }
 
   @Test
-  void aJobOfAnExecutor_canChangeTheTimeOfItsLock() {
+  void jobInAnExecutor_canChangeItsLockDuration() {
     DefaultLockingTaskExecutor executor = new DefaultLockingTaskExecutor(provider);
     Runnable job =
         () -> {
           assertThat(other.lock("report").isLocked()).isTrue();
           LockExtender.extendActiveLock(SHORT, Duration.ZERO);
-          await().atMost(SOON).until(() -> !other.lock("report").isLocked());
+          await().atMost(TIMEOUT).until(() -> !other.lock("report").isLocked());
         };
 
     executor.executeWithLock(job, job(LONG, Duration.ZERO));
   }
 
   @Test
-  void aPrefix_tellsApplicationsApart() {
+  void prefix_separatesApplications() {
     LockProvider orders = new HoldfastLockProvider(client, "orders");
     SimpleLock lock = orders.lock(job(LONG, Duration.ZERO)).orElseThrow();
 
@@ -134,7 +134,7 @@ class HoldfastLockProviderTest {
   }
 
   @Test
-  void anInterruptedThread_beginsNothing() {
+  void interruptedThread_doesNotAcquire() {
     Thread.currentThread().interrupt();
 
     assertThat(provider.lock(job(LONG, LONG))).isEmpty();
@@ -143,7 +143,7 @@ class HoldfastLockProviderTest {
   }
 
   @Test
-  void aClosedClient_isToldToTheScheduler() {
+  void closedClient_throwsToTheScheduler() {
     client.close();
 
     assertThatThrownBy(() -> provider.lock(job(LONG, LONG)))

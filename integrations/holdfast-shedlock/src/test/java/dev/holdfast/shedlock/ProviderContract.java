@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  */
 abstract class ProviderContract extends AbstractExtensibleLockProviderIntegrationTest {
 
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final LockClient client;
   private final LockClient observer;
@@ -51,6 +51,6 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
   @Override
   protected void assertUnlocked(String name) {
     // A lock that ends by itself is given back without anybody who waits for it.
-    await().atMost(SOON).until(() -> !observer.lock("jobs:" + name).isLocked());
+    await().atMost(TIMEOUT).until(() -> !observer.lock("jobs:" + name).isLocked());
   }
 }

@@ -3,7 +3,7 @@ package dev.holdfast.spring;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.intercept.ClientShutdown;
 import dev.holdfast.spring.intercept.GuardedCalls;
-import dev.holdfast.spring.intercept.LockTaker;
+import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedChecks;
 import dev.holdfast.spring.intercept.LockedInterceptor;
@@ -53,14 +53,14 @@ public class LockedConfiguration {
       LockedMethods methods,
       GuardedCalls calls,
       ObjectProvider<LockedSettings> settings,
-      ObjectProvider<LockTaker> taker) {
+      ObjectProvider<LockAcquirer> acquirer) {
     return new LockedAdvisor(
         new LockedInterceptor(
             factory,
             methods,
             calls,
             () -> settings.getIfAvailable(LockedSettings::defaults),
-            () -> taker.getIfAvailable(() -> LockTaker.PLAIN)),
+            () -> acquirer.getIfAvailable(() -> LockAcquirer.PLAIN)),
         () -> settings.getIfAvailable(LockedSettings::defaults).order());
   }
 

@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
 /** Asynchronous methods release their locks without blocking a thread. */
 class AsyncReleaseTest {
 
-  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int CALLS = 500;
 
   static class Jobs {
@@ -28,7 +28,7 @@ class AsyncReleaseTest {
   }
 
   @Test
-  void stagesThatCompleteTogether_takeFewThreads() {
+  void stagesThatCompleteTogether_useFewThreads() {
     try (var context = TestApplication.start("memory://AsyncReleaseTest", Jobs.class)) {
       Jobs jobs = context.getBean(Jobs.class);
       Set<Thread> threads = ConcurrentHashMap.newKeySet();
@@ -40,7 +40,7 @@ class AsyncReleaseTest {
 
       work.complete("done");
 
-      assertThat(CompletableFuture.allOf(calls)).succeedsWithin(LONG);
+      assertThat(CompletableFuture.allOf(calls)).succeedsWithin(TIMEOUT);
       assertThat(threads.size()).isLessThan(CALLS / 5);
     }
   }
@@ -51,7 +51,7 @@ class AsyncReleaseTest {
       Mono<String> thread =
           context.getBean(Jobs.class).mono().map(done -> Thread.currentThread().getName());
 
-      assertThat(thread.block(LONG)).isNotNull().doesNotContain("boundedElastic");
+      assertThat(thread.block(TIMEOUT)).isNotNull().doesNotContain("boundedElastic");
     }
   }
 }

@@ -16,9 +16,9 @@ import reactor.core.publisher.Mono;
 class CancelledPublishersTest {
 
   private static final int CALLS = 3_000;
-  private static final Duration LONG = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  static class Guarded {
+  static class LockedService {
     @Locked("mono")
     public Mono<String> mono() {
       return Mono.never();
@@ -33,23 +33,23 @@ class CancelledPublishersTest {
   @ParameterizedTest
   @ValueSource(strings = {"mono", "flux"})
   @Tag("slow")
-  void cancellation_atTheMomentOfTheGrant_freesTheLock(String name) throws Exception {
+  void cancellationRacingWithTheGrant_releasesTheLock(String name) throws Exception {
     String store = "memory://CancelledPublishersTest";
-    try (var context = TestApplication.start(store, Guarded.class);
+    try (var context = TestApplication.start(store, LockedService.class);
         LockClient other = LockClient.connect(store)) {
-      Guarded guarded = context.getBean(Guarded.class);
-      Flux<String> calls = name.equals("mono") ? guarded.mono().flux() : guarded.flux();
+      LockedService service = context.getBean(LockedService.class);
+      Flux<String> calls = name.equals("mono") ? service.mono().flux() : service.flux();
       for (int call = 0; call < CALLS; call++) {
         // The grant comes with this release, from another thread than the cancellation.
-        Lease before = other.lock(name).acquire(LONG);
+        Lease previous = other.lock(name).acquire(TIMEOUT);
         Disposable subscription = calls.subscribe();
-        before.close();
+        previous.close();
         for (int spin = 0; spin < call % 100 * 20; spin++) {
           Thread.onSpinWait();
         }
         subscription.dispose();
       }
-      assertThat(other.lock(name).tryAcquire(LONG)).isPresent();
+      assertThat(other.lock(name).tryAcquire(TIMEOUT)).isPresent();
     }
   }
 }

@@ -17,17 +17,17 @@ class FaultyDeclarationsTest {
     public void pay(String orderId) {}
   }
 
-  static class Unreadable {
+  static class MalformedExpression {
     @Locked("order:#{#orderId")
     public void pay(String orderId) {}
   }
 
-  static class Forgotten {
+  static class MissingDelimiters {
     @Locked("#orderId")
     public void pay(String orderId) {}
   }
 
-  static class ForgottenInside {
+  static class MissingDelimitersAfterText {
     @Locked("order:#orderId")
     public void pay(String orderId) {}
   }
@@ -113,7 +113,7 @@ class FaultyDeclarationsTest {
         "TwoLeases | only one Lease parameter",
         "Uninterruptible | no thread to interrupt",
       })
-  void faultyDeclaration_stopsTheStart(String bean, String message) throws Exception {
+  void invalidDeclaration_failsStartup(String bean, String message) throws Exception {
     Class<?> type = Class.forName(FaultyDeclarationsTest.class.getName() + "$" + bean);
     assertThatThrownBy(() -> TestApplication.start("memory://faulty", type).close())
         .isInstanceOf(LockedDeclarationException.class)

@@ -8,7 +8,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.GuardedCalls;
-import dev.holdfast.spring.intercept.LockTaker;
+import dev.holdfast.spring.intercept.LockAcquirer;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,7 +42,7 @@ class JobsTest {
   }
 
   @Test
-  void minimum_outlivesTheApplication() {
+  void minimumHold_outlivesTheApplication() {
     try (LockClient other = LockClient.connect(store)) {
       try (var context = TestApplication.start(store, Jobs.class)) {
         Jobs jobs = context.getBean(Jobs.class);
@@ -58,7 +58,7 @@ class JobsTest {
 
   static class StopsAfterAcquiring {
     @Bean
-    LockTaker taker(GuardedCalls calls) {
+    LockAcquirer taker(GuardedCalls calls) {
       return (client, lock, wait) -> {
         Optional<Lease> lease = lock.tryAcquire(wait);
         calls.stop();
@@ -68,7 +68,7 @@ class JobsTest {
   }
 
   @Test
-  void jobThatShutdownKeptFromStarting_leavesNoMinimum() {
+  void jobPreventedByShutdown_leavesNoMinimumHold() {
     try (LockClient other = LockClient.connect(store);
         var context = TestApplication.start(store, Jobs.class, StopsAfterAcquiring.class)) {
       assertThatThrownBy(context.getBean(Jobs.class)::plain)
@@ -100,7 +100,7 @@ class JobsTest {
   }
 
   @Test
-  void customLockWithoutTheView_isHeldByTheClient() {
+  void customLockWithoutAtLeast_isHeldByTheClient() {
     try (var context = TestApplication.start(store, Jobs.class, Decorated.class);
         LockClient client = context.getBean(LockClient.class)) {
       context.getBean(Jobs.class).plain();

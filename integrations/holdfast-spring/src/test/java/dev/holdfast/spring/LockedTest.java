@@ -29,14 +29,14 @@ import reactor.core.publisher.Sinks;
 class LockedTest {
 
   private static final String ADDRESS = "memory://LockedTest";
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final LockClient other = LockClient.connect(ADDRESS);
   private AnnotationConfigApplicationContext context;
-  private Guarded guarded;
+  private LockedService service;
 
   /** Methods that run what the test wants. */
-  static class Guarded {
+  static class LockedService {
 
     @Locked("k:#{#id}")
     public <T> T call(String id, Callable<T> work) throws Exception {
@@ -61,12 +61,12 @@ class LockedTest {
     @Locked(name = "k:#{#id}", waitFor = "10ms")
     public void thrown(String id) {}
 
-    @Locked(name = "k:#{#id}", waitFor = "0", fallback = "instead")
+    @Locked(name = "k:#{#id}", waitFor = "0", fallback = "onBusy")
     public String withFallback(String id) {
       return "ran";
     }
 
-    String instead(String id, LockNotAcquiredException failure) {
+    String onBusy(String id, LockNotAcquiredException failure) {
       return id + " is busy: " + failure.lockName();
     }
 
@@ -80,7 +80,7 @@ class LockedTest {
     }
 
     @Locked(name = "k:#{#id}", lease = "50ms", onLost = Locked.OnLost.LOG)
-    public Lease outlived(String id, CompletableFuture<Void> lost, @Nullable Lease lease) {
+    public Lease outliveLease(String id, CompletableFuture<Void> lost, @Nullable Lease lease) {
       Objects.requireNonNull(lease).onLost(() -> lost.complete(null));
       lost.join();
       return lease;
@@ -93,7 +93,7 @@ class LockedTest {
 
     @Locked(name = "k:#{#id}", lease = "50ms", onLost = Locked.OnLost.INTERRUPT)
     public void interrupted(String id) throws InterruptedException {
-      Thread.sleep(LONG.toMillis());
+      Thread.sleep(TIMEOUT.toMillis());
     }
 
     @Locked("k:#{#id}")
@@ -114,8 +114,8 @@ class LockedTest {
 
   @BeforeEach
   void start() {
-    context = TestApplication.start(ADDRESS, Guarded.class);
-    guarded = context.getBean(Guarded.class);
+    context = TestApplication.start(ADDRESS, LockedService.class);
+    service = context.getBean(LockedService.class);
   }
 
   @AfterEach
@@ -124,7 +124,7 @@ class LockedTest {
     other.close();
   }
 
-  private boolean free(String id) throws InterruptedException {
+  private boolean isFree(String id) throws InterruptedException {
     Optional<Lease> lease = other.lock("k:" + id).tryAcquire(Duration.ZERO);
     lease.ifPresent(Lease::close);
     return lease.isPresent();
@@ -132,73 +132,73 @@ class LockedTest {
 
   @Test
   void lock_isHeldDuringTheCall_andFreeAfterIt() throws Exception {
-    assertThat(guarded.<Boolean>call("a", () -> free("a"))).isFalse();
-    assertThat(free("a")).isTrue();
+    assertThat(service.<Boolean>call("a", () -> isFree("a"))).isFalse();
+    assertThat(isFree("a")).isTrue();
     assertThatThrownBy(
             () ->
-                guarded.call(
+                service.call(
                     "a",
                     () -> {
                       throw new IllegalStateException("of the body");
                     }))
         .hasMessage("of the body");
-    assertThat(free("a")).isTrue();
+    assertThat(isFree("a")).isTrue();
   }
 
   @Test
-  void lease_isAtHand_asParameterAndInTheThread() throws Exception {
-    long first = guarded.token("b", null);
-    assertThat(guarded.token("b", null)).isGreaterThan(first);
-    assertThat(guarded.<String>call("b", () -> Locks.currentLease().orElseThrow().name()))
+  void lease_isAvailableAsParameterAndAsCurrentLease() throws Exception {
+    long first = service.token("b", null);
+    assertThat(service.token("b", null)).isGreaterThan(first);
+    assertThat(service.<String>call("b", () -> Locks.currentLease().orElseThrow().name()))
         .isEqualTo("k:b");
     assertThat(Locks.currentLease()).isEmpty();
   }
 
   @Test
-  void sameThread_takesItsLockAgain_butNotToWriteWhereItReads() throws Exception {
-    assertThat(guarded.<String>call("c", () -> guarded.call("c", () -> "inner")))
+  void nestedCalls_areReentrant_butCannotUpgradeAReadLock() throws Exception {
+    assertThat(service.<String>call("c", () -> service.call("c", () -> "inner")))
         .isEqualTo("inner");
-    assertThat(guarded.<String>call("c", () -> guarded.read("c", () -> "inner")))
+    assertThat(service.<String>call("c", () -> service.read("c", () -> "inner")))
         .isEqualTo("inner");
-    assertThatThrownBy(() -> guarded.read("c", () -> guarded.call("c", () -> "inner")))
+    assertThatThrownBy(() -> service.read("c", () -> service.call("c", () -> "inner")))
         .isInstanceOf(ReentrantWaitException.class);
-    assertThat(free("c")).isTrue();
+    assertThat(isFree("c")).isTrue();
   }
 
   @Test
-  void readers_runTogether() throws Exception {
-    try (Lease reading = other.readWriteLock("k:d").readLock().acquire(LONG)) {
-      assertThat(guarded.<Boolean>read("d", () -> free("d"))).isFalse();
+  void readers_runConcurrently() throws Exception {
+    try (Lease reading = other.readWriteLock("k:d").readLock().acquire(TIMEOUT)) {
+      assertThat(service.<Boolean>read("d", () -> isFree("d"))).isFalse();
       assertThat(reading.isHeld()).isTrue();
     }
   }
 
   @Test
-  void busyLock_isSkipped_thrown_orAnsweredByTheFallback() throws Exception {
-    try (Lease busy = other.lock("k:e").acquire(LONG)) {
-      assertThat(guarded.skipped("e")).isNull();
-      assertThat(guarded.skippedOptional("e")).isEmpty();
-      assertThat(guarded.withFallback("e")).isEqualTo("e is busy: k:e");
-      assertThatThrownBy(() -> guarded.thrown("e"))
+  void busyLock_skipsThrowsOrCallsTheFallback() throws Exception {
+    try (Lease busy = other.lock("k:e").acquire(TIMEOUT)) {
+      assertThat(service.skipped("e")).isNull();
+      assertThat(service.skippedOptional("e")).isEmpty();
+      assertThat(service.withFallback("e")).isEqualTo("e is busy: k:e");
+      assertThatThrownBy(() -> service.thrown("e"))
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining("Lock 'k:e' was not acquired within 10ms")
           .hasMessageContaining("held by holdfast");
       assertThat(busy.isHeld()).isTrue();
     }
-    assertThat(guarded.skipped("e")).isEqualTo("ran");
-    assertThat(guarded.skippedOptional("e")).contains("ran");
-    assertThat(guarded.withFallback("e")).isEqualTo("ran");
+    assertThat(service.skipped("e")).isEqualTo("ran");
+    assertThat(service.skippedOptional("e")).contains("ran");
+    assertThat(service.withFallback("e")).isEqualTo("ran");
   }
 
   @Test
-  void job_isSkippedWhenTaken_andHeldForItsLeastTime() throws Exception {
-    try (Lease busy = other.lock("job").acquire(LONG)) {
-      guarded.job();
+  void job_isSkippedWhenBusy_andHeldForItsMinimumTime() throws Exception {
+    try (Lease busy = other.lock("job").acquire(TIMEOUT)) {
+      service.job();
       assertThat(busy.isHeld()).isTrue();
     }
     long startNanos = System.nanoTime();
-    guarded.job();
-    try (Lease afterwards = other.lock("job").acquire(LONG)) {
+    service.job();
+    try (Lease afterwards = other.lock("job").acquire(TIMEOUT)) {
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isGreaterThanOrEqualTo(Duration.ofMillis(300));
       assertThat(afterwards.isHeld()).isTrue();
@@ -207,7 +207,7 @@ class LockedTest {
 
   @Test
   void lostLock_interruptsAndIsReported_andLeavesNoInterruptBehind() {
-    assertThatThrownBy(() -> guarded.interrupted("f"))
+    assertThatThrownBy(() -> service.interrupted("f"))
         .isInstanceOf(InterruptedException.class)
         .satisfies(
             failure ->
@@ -216,81 +216,81 @@ class LockedTest {
   }
 
   @Test
-  void lostLock_isOnlyLoggedWhereAGuardDecides() {
-    Lease lease = guarded.outlived("l", new CompletableFuture<>(), null);
+  void lostLock_withOnLostLog_doesNotThrow() {
+    Lease lease = service.outliveLease("l", new CompletableFuture<>(), null);
     assertThat(lease.lossReason()).isPresent();
   }
 
   @Test
-  void leastTime_countsFromTheBeginning() throws Exception {
-    guarded.longerThanAtLeast("m");
-    assertThat(free("m")).isTrue();
+  void minimumHold_countsFromTheAcquisition() throws Exception {
+    service.longerThanAtLeast("m");
+    assertThat(isFree("m")).isTrue();
   }
 
   @Test
   void future_holdsTheLockUntilItCompletes() throws Exception {
     CompletableFuture<String> work = new CompletableFuture<>();
-    CompletableFuture<String> result = guarded.future("g", work);
-    assertThat(free("g")).isFalse();
+    CompletableFuture<String> result = service.future("g", work);
+    assertThat(isFree("g")).isFalse();
     work.complete("done");
     assertThat(result.get()).isEqualTo("done");
-    assertThat(free("g")).isTrue();
+    assertThat(isFree("g")).isTrue();
 
     CompletableFuture<String> failing = new CompletableFuture<>();
-    CompletableFuture<String> failed = guarded.future("g", failing);
+    CompletableFuture<String> failed = service.future("g", failing);
     failing.completeExceptionally(new IllegalStateException("of the work"));
     assertThatThrownBy(failed::get).hasRootCauseMessage("of the work");
-    assertThat(free("g")).isTrue();
+    assertThat(isFree("g")).isTrue();
 
     CompletableFuture<String> endless = new CompletableFuture<>();
-    guarded.future("g", endless).cancel(true);
+    service.future("g", endless).cancel(true);
     assertThat(endless).isCancelled();
-    await().atMost(LONG).until(() -> free("g"));
-    assertThatThrownBy(() -> guarded.call("g", () -> guarded.future("g", endless)))
+    await().atMost(TIMEOUT).until(() -> isFree("g"));
+    assertThatThrownBy(() -> service.call("g", () -> service.future("g", endless)))
         .isInstanceOf(ReentrantWaitException.class);
   }
 
   @Test
   void publishers_holdTheLockWhileTheyAreSubscribedTo() throws Exception {
     Sinks.One<String> sink = Sinks.one();
-    Mono<String> mono = guarded.mono("h", sink.asMono(), null);
-    assertThat(free("h")).isTrue();
+    Mono<String> mono = service.mono("h", sink.asMono(), null);
+    assertThat(isFree("h")).isTrue();
     AtomicReference<String> seen = new AtomicReference<>();
     var subscription = mono.subscribe(seen::set);
-    await().atMost(LONG).until(() -> !free("h"));
-    assertThatThrownBy(() -> guarded.mono("h", Mono.just("x"), null).block())
+    await().atMost(TIMEOUT).until(() -> !isFree("h"));
+    assertThatThrownBy(() -> service.mono("h", Mono.just("x"), null).block())
         .isInstanceOf(LockNotAcquiredException.class);
-    assertThat(guarded.flux("h", Flux.just("x")).collectList().block()).isEmpty();
+    assertThat(service.flux("h", Flux.just("x")).collectList().block()).isEmpty();
     sink.tryEmitValue("held ").orThrow();
-    await().atMost(LONG).until(() -> "held true".equals(seen.get()));
-    await().atMost(LONG).until(() -> free("h"));
+    await().atMost(TIMEOUT).until(() -> "held true".equals(seen.get()));
+    await().atMost(TIMEOUT).until(() -> isFree("h"));
     assertThat(subscription.isDisposed()).isTrue();
-    assertThat(guarded.flux("h", Flux.just("x", "y")).collectList().block())
+    assertThat(service.flux("h", Flux.just("x", "y")).collectList().block())
         .containsExactly("x", "y");
 
-    var endless = guarded.flux("h", Flux.never()).subscribe();
-    await().atMost(LONG).until(() -> !free("h"));
+    var endless = service.flux("h", Flux.never()).subscribe();
+    await().atMost(TIMEOUT).until(() -> !isFree("h"));
     endless.dispose();
-    await().atMost(LONG).until(() -> free("h"));
+    await().atMost(TIMEOUT).until(() -> isFree("h"));
   }
 
   @Test
-  void end_waitsForTheCallsUnderWay_andLetsNoOtherIn() throws Exception {
+  void shutdown_waitsForCallsInFlight_andRejectsNewOnes() throws Exception {
     CompletableFuture<String> work = new CompletableFuture<>();
-    CompletableFuture<String> result = guarded.future("i", work);
+    CompletableFuture<String> result = service.future("i", work);
     Thread closing = new Thread(context::close);
     closing.start();
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
-                assertThatThrownBy(() -> guarded.token("j", null))
+                assertThatThrownBy(() -> service.token("j", null))
                     .hasMessageContaining("the application is shutting down"));
-    assertThat(free("i")).isFalse();
+    assertThat(isFree("i")).isFalse();
     work.complete("in order");
     assertThat(result.get()).isEqualTo("in order");
-    closing.join(LONG.toMillis());
+    closing.join(TIMEOUT.toMillis());
     assertThat(closing.isAlive()).isFalse();
-    assertThat(free("i")).isTrue();
+    assertThat(isFree("i")).isTrue();
   }
 }

@@ -19,13 +19,13 @@ class OpenTransactionsTest {
   @EnableTransactionManagement
   static class Transactions {
     @Bean
-    NoDatabase transactionManager() {
-      return new NoDatabase();
+    NoOpTransactionManager transactionManager() {
+      return new NoOpTransactionManager();
     }
   }
 
   /** Transactions of Spring, with nothing to commit. */
-  static class NoDatabase extends AbstractPlatformTransactionManager {
+  static class NoOpTransactionManager extends AbstractPlatformTransactionManager {
     private static final long serialVersionUID = 1L;
 
     @Override
@@ -51,10 +51,10 @@ class OpenTransactionsTest {
     }
 
     @Transactional
-    public void all() {
+    public void callInner() {
       inner.joins();
       inner.joins();
-      inner.apart();
+      inner.requiresNew();
     }
   }
 
@@ -65,21 +65,21 @@ class OpenTransactionsTest {
 
     @Locked("apart")
     @Transactional(propagation = Propagation.REQUIRES_NEW)
-    public void apart() {}
+    public void requiresNew() {}
 
     @Locked("alone")
     @Transactional
-    public void alone() {}
+    public void withoutOuterTransaction() {}
   }
 
   @Test
-  void lockWithinATransactionOfTheCaller_isWarnedOfOnce() {
+  void lockInsideTheCallersTransaction_logsOneWarning() {
     try (Warnings warnings = new Warnings("intercept.OpenTransactions");
         var context =
             TestApplication.start(
                 "memory://OpenTransactions", Transactions.class, Outer.class, Inner.class)) {
-      context.getBean(Inner.class).alone();
-      context.getBean(Outer.class).all();
+      context.getBean(Inner.class).withoutOuterTransaction();
+      context.getBean(Outer.class).callInner();
       assertThat(warnings.texts())
           .singleElement()
           .asString()

@@ -38,7 +38,7 @@ class RuntimeHintsTest {
   @Test
   // The line of Spring that has another way for it is not the lowest one.
   @SuppressWarnings({"deprecation", "removal"})
-  void fallbacks_partsOfNames_andScripts_areNamed() throws Exception {
+  void hints_coverFallbacksNamePropertiesAndScripts() throws Exception {
     DefaultGenerationContext generation =
         new DefaultGenerationContext(
             new ClassNameGenerator(ClassName.get(RuntimeHintsTest.class)),

@@ -37,16 +37,16 @@ public record EtcdEntry(String key, long createRevision) {
    */
   public static EtcdEntry of(Lease lease) {
     Objects.requireNonNull(lease, "lease");
-    if (!(lease instanceof StoreLease held)) {
+    if (!(lease instanceof StoreLease storeLease)) {
       throw new IllegalArgumentException(
           lease + " is not one of a single lock: ask for the entry of each of its members()");
     }
-    Optional<OwnRequest> own = held.ownRequest();
-    if (own.isEmpty()) {
+    Optional<OwnRequest> ownRequest = storeLease.ownRequest();
+    if (ownRequest.isEmpty()) {
       // Says what has become of it.
       lease.requireRemaining(Duration.ZERO);
     }
-    OwnRequest request = own.orElseThrow();
+    OwnRequest request = ownRequest.orElseThrow();
     if (!(request.session() instanceof EntrySession session)) {
       throw new IllegalArgumentException(lease + " is not one of a lock in etcd");
     }

@@ -101,13 +101,13 @@ final class EtcdStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    return explained("", () -> cluster.check(cluster.keys().session(0)));
+    return translateErrors("", () -> cluster.check(cluster.keys().session(0)));
   }
 
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return explained("", () -> sessions.open(ttl, listener));
+    return translateErrors("", () -> sessions.open(ttl, listener));
   }
 
   @Override
@@ -115,7 +115,7 @@ final class EtcdStore implements LockStore {
     if (options.sharedLayout() && resource.kind() != ResourceKind.LOCK) {
       return notInLayout(resource);
     }
-    return explained(
+    return translateErrors(
         resource.name(),
         () ->
             resource.kind() == ResourceKind.LATCH
@@ -130,7 +130,7 @@ final class EtcdStore implements LockStore {
     if (options.sharedLayout() && resource.kind() != ResourceKind.LOCK) {
       return notInLayout(resource);
     }
-    return explained(
+    return translateErrors(
         resource.name(),
         () -> releases.done(resource::equals).thenCompose(done -> inspector().head(resource)));
   }
@@ -139,7 +139,7 @@ final class EtcdStore implements LockStore {
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
     return options.sharedLayout()
         ? notInLayout(semaphore)
-        : explained(
+        : translateErrors(
             semaphore.name(),
             () ->
                 releases
@@ -149,7 +149,7 @@ final class EtcdStore implements LockStore {
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return explained(
+    return translateErrors(
         "",
         () ->
             options.sharedLayout()
@@ -160,24 +160,25 @@ final class EtcdStore implements LockStore {
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    return explained(
+    return translateErrors(
         resource.name(), () -> new RevokeOperation(cluster, resource).run(sequence, token, force));
   }
 
   private <T> CompletionStage<T> notInLayout(ResourceId resource) {
-    String what = resource.kind() == ResourceKind.LATCH ? "latches" : "semaphores";
-    return CompletableFuture.failedFuture(errors.notInLayout(what, resource.name()));
+    String feature = resource.kind() == ResourceKind.LATCH ? "latches" : "semaphores";
+    return CompletableFuture.failedFuture(errors.notInLayout(feature, resource.name()));
   }
 
-  private <T> CompletionStage<T> explained(String lockName, Supplier<CompletionStage<T>> call) {
-    if (cluster.closed()) {
+  private <T> CompletionStage<T> translateErrors(
+      String lockName, Supplier<CompletionStage<T>> call) {
+    if (cluster.isClosed()) {
       return CompletableFuture.failedFuture(errors.unavailable("was closed", lockName, null));
     }
     return Futures.mapFailure(call.get(), failure -> errors.of(failure, lockName));
   }
 
   private QueueInspector inspector() {
-    return new QueueInspector(cluster, cluster.calls().deadline());
+    return new QueueInspector(cluster, cluster.rpcClient().deadline());
   }
 
   @Override

@@ -33,7 +33,7 @@ class CredentialsTest {
   private static EtcdServer start(String tokens) {
     EtcdServer server = EtcdServer.startWith("--bcrypt-cost=4", "--auth-token=" + tokens);
     server.raw().addUser("locks", "first", "hf/");
-    server.raw().enableLogin("s3cret");
+    server.raw().enableAuth("s3cret");
     return server;
   }
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class DiagnosisTest {
 
-  private static final String PATIENT = "?timeout=10s&connectTimeout=30s";
+  private static final String LONG_TIMEOUTS = "?timeout=10s&connectTimeout=30s";
 
   private static String diagnose(LockClientBuilder builder) {
     try (LockClient client = builder.lazyConnect(true).connect()) {
@@ -38,7 +38,7 @@ class DiagnosisTest {
     try (EtcdCluster cluster = EtcdCluster.start()) {
       EtcdServer leader = cluster.leader();
       for (String layout : List.of("", "&layout=concurrency")) {
-        assertThat(diagnose(cluster.uri() + PATIENT + layout))
+        assertThat(diagnose(cluster.uri() + LONG_TIMEOUTS + layout))
             .contains("OK replication", "OK quota", "OK alarms", "OK notifications", "OK handoff")
             .doesNotContain("FAILED", "UNKNOWN");
       }
@@ -49,7 +49,7 @@ class DiagnosisTest {
 
       EtcdServer follower = cluster.members().get(cluster.members().indexOf(leader) == 0 ? 1 : 0);
       follower.kill();
-      assertThat(diagnose(cluster.uri() + PATIENT))
+      assertThat(diagnose(cluster.uri() + LONG_TIMEOUTS))
           .contains(
               "FAILED connection: etcd at " + follower.hostAndPort() + " can't", "OK handoff");
     }
@@ -59,7 +59,7 @@ class DiagnosisTest {
   void separateClustersInOneAddress_areUnsafe() {
     try (EtcdServer one = EtcdServer.start();
         EtcdServer other = EtcdServer.start()) {
-      assertThat(diagnose(one.uri() + "," + other.hostAndPort() + PATIENT))
+      assertThat(diagnose(one.uri() + "," + other.hostAndPort() + LONG_TIMEOUTS))
           .contains("UNSAFE replication");
     }
   }
@@ -67,8 +67,9 @@ class DiagnosisTest {
   @Test
   void exhaustedQuota_isReported() {
     try (EtcdServer server = EtcdServer.startWith("--quota-backend-bytes=1000")) {
-      assertThat(diagnose(server.uri() + PATIENT)).contains("WARNING quota", "FAILED handoff");
-      assertThat(diagnose(server.uri() + PATIENT)).contains("FAILED alarms", "NOSPACE");
+      assertThat(diagnose(server.uri() + LONG_TIMEOUTS))
+          .contains("WARNING quota", "FAILED handoff");
+      assertThat(diagnose(server.uri() + LONG_TIMEOUTS)).contains("FAILED alarms", "NOSPACE");
     }
   }
 
@@ -78,8 +79,9 @@ class DiagnosisTest {
     try (EtcdServer server = EtcdServer.start(tls)) {
       String files =
           "&ca=%s&cert=%s&key=%s"
-              .formatted(tls.authority(), tls.clientCertificate(), tls.clientKey());
-      assertThat(diagnose(server.uri() + PATIENT + files)).contains("of 2048.0 MiB", "OK handoff");
+              .formatted(tls.caCertificate(), tls.clientCertificate(), tls.clientKey());
+      assertThat(diagnose(server.uri() + LONG_TIMEOUTS + files))
+          .contains("of 2048.0 MiB", "OK handoff");
     }
   }
 
@@ -87,10 +89,10 @@ class DiagnosisTest {
   void documentedRoleSuffices_andADenialNamesUserAndPrefix() {
     try (EtcdServer server = EtcdServer.start()) {
       server.raw().addUser("locks", "s3cret", "hf/");
-      server.raw().enableLogin("root");
-      String uri = "etcd://locks:s3cret@" + server.hostAndPort() + PATIENT;
+      server.raw().enableAuth("root");
+      String uri = "etcd://locks:s3cret@" + server.hostAndPort() + LONG_TIMEOUTS;
       LockClientBuilder supplied =
-          LockClient.builder(server.uri() + PATIENT + "&prefix=other")
+          LockClient.builder(server.uri() + LONG_TIMEOUTS + "&prefix=other")
               .credentials(() -> new Credentials("locks", "s3cret"));
 
       assertThat(diagnose(uri))

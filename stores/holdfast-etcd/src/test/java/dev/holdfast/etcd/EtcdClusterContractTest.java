@@ -14,6 +14,6 @@ import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 @ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
-    value = "dev.holdfast.etcd.EtcdUnderTest$Three")
+    value = "dev.holdfast.etcd.EtcdUnderTest$ThreeMembers")
 @ExcludeClassNamePatterns(".*ModelContract")
 class EtcdClusterContractTest {}

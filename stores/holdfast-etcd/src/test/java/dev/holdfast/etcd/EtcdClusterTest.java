@@ -72,7 +72,7 @@ class EtcdClusterTest {
   }
 
   @Test
-  void leaderKilled_whatIsHeldStaysHeld_andAWaiterIsServed() throws Exception {
+  void leaderKilled_lockStaysHeld_andWaiterAcquiresAfterRelease() throws Exception {
     awaitLeader();
     EtcdServer leader = cluster.leader();
     try (LockClient a = client();
@@ -96,7 +96,7 @@ class EtcdClusterTest {
   }
 
   @Test
-  void wholeClusterDown_everyCallEnds_andItGoesOnAfterwards() throws Exception {
+  void wholeClusterDown_callsFail_andClientRecoversAfterRestart() throws Exception {
     awaitLeader();
     try (LockClient client = client()) {
       client.lock("n").acquire(WAIT).close();

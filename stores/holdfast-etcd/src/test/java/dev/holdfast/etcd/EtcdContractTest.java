@@ -9,5 +9,5 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 @ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
-    value = "dev.holdfast.etcd.EtcdUnderTest$Usual")
+    value = "dev.holdfast.etcd.EtcdUnderTest$DefaultLayout")
 class EtcdContractTest {}

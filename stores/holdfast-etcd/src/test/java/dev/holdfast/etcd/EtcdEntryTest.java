@@ -55,7 +55,7 @@ class EtcdEntryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "?layout=concurrency"})
-  void writePasses_whileTheLeaseIsHeld_andIsRefusedFromItsEndOn(String layout) throws Exception {
+  void write_succeedsWhileLeaseIsHeld_andIsRejectedAfterRelease(String layout) throws Exception {
     try (LockClient client = LockClient.connect(server.uri() + layout)) {
       Lease lease = client.lock("a b/ü").acquire(WAIT);
       EtcdEntry entry = EtcdEntry.of(lease);
@@ -74,7 +74,7 @@ class EtcdEntryTest {
   }
 
   @Test
-  void sessionEnded_orLeaseTakenAway_theHoldersWriteIsRefused() throws Exception {
+  void sessionExpiredOrLeaseRevoked_writeIsRejected() throws Exception {
     try (LockClient holder = LockClient.connect(server.uri());
         LockClient other = LockClient.connect(server.uri())) {
       EtcdEntry lost = EtcdEntry.of(holder.lock("n").acquire(WAIT));
@@ -82,10 +82,10 @@ class EtcdEntryTest {
       assertThat(write(lost, "late")).isFalse();
 
       Lease lease = holder.lock("n").acquire(WAIT);
-      EtcdEntry taken = EtcdEntry.of(lease);
-      assertThat(write(taken, "in time")).isTrue();
+      EtcdEntry revoked = EtcdEntry.of(lease);
+      assertThat(write(revoked, "in time")).isTrue();
       other.revoke("n", lease.fencingToken(), RevokeMode.FORCE, WAIT);
-      assertThat(write(taken, "late")).isFalse();
+      assertThat(write(revoked, "late")).isFalse();
       await().atMost(WAIT).until(() -> lease.lossReason().isPresent());
       assertThatThrownBy(() -> EtcdEntry.of(lease))
           .isInstanceOf(LockLostException.class)
@@ -96,19 +96,19 @@ class EtcdEntryTest {
   /** C021. */
   @Test
   @Tag("slow")
-  void processPausedPastItsLease_itsWriteIsRefused_andItKnowsThatItIsLate() throws Exception {
+  void processPausedPastItsLease_writeIsRejected_andLossIsDetected() throws Exception {
     String uri = server.uri() + "?ttl=5s";
     try (LineProcess paused = ChildJvm.of(WritingProcess.class, uri, "paused").start();
         LockClient other = LockClient.connect(server.uri())) {
       paused.await("ready", START);
       paused.send("in time");
-      assertThat(paused.await("believed", WAIT)).isEqualTo("believed true, written true");
+      assertThat(paused.await("held", WAIT)).isEqualTo("held true, written true");
       paused.pause();
       try (Lease next = other.lock("paused").acquire(WAIT)) {
         assertThat(write(EtcdEntry.of(next), "of the next")).isTrue();
         paused.resume();
         paused.send("late");
-        assertThat(paused.await("believed", WAIT)).isEqualTo("believed false, written false");
+        assertThat(paused.await("held", WAIT)).isEqualTo("held false, written false");
       }
       assertThat(server.raw().keys("report"))
           .singleElement()
@@ -119,7 +119,7 @@ class EtcdEntryTest {
 
   /** They pass the lock on among themselves, and still none has the entry of another. */
   @Test
-  void threadsOfOneClient_haveEntriesOfTheirOwn() throws Exception {
+  void threadsOfOneClient_getDistinctEntries() throws Exception {
     List<EtcdEntry> entries = new ArrayList<>();
     try (LockClient client = LockClient.connect(server.uri())) {
       Lease first = client.lock("local").acquire(WAIT);
@@ -141,7 +141,7 @@ class EtcdEntryTest {
   }
 
   @Test
-  void severalLocksTogether_haveAnEntryEach() throws Exception {
+  void multiLock_hasOneEntryPerMember() throws Exception {
     try (LockClient client = LockClient.connect(server.uri());
         Lease both = client.multiLock(List.of(client.lock("x"), client.lock("y"))).acquire(WAIT)) {
       for (Lease member : both.members()) {
@@ -165,11 +165,11 @@ class EtcdEntryTest {
 
   /** What the page of the guards shows is what these tests do. */
   @Test
-  void transactionOfThePage_isTheOneThatWasTried() throws Exception {
-    String page = Files.readString(Path.of("../../docs/guards.md"));
+  void documentedTransaction_matchesTheTestedOne() throws Exception {
+    String page = Files.readString(Path.of("..", "docs", "guards.md"));
     int begin = page.indexOf("TxnResponse answer =");
     String shown = page.substring(begin, page.indexOf("```", begin)).replaceAll("\\s+", " ");
-    Path tried = Path.of("src", "test", "java", "dev", "holdfast", "etcd", "GuardedWrite.java");
-    assertThat(Files.readString(tried).replaceAll("\\s+", " ")).contains(shown);
+    Path source = Path.of("src", "test", "java", "dev", "holdfast", "etcd", "GuardedWrite.java");
+    assertThat(Files.readString(source).replaceAll("\\s+", " ")).contains(shown);
   }
 }

@@ -16,29 +16,29 @@ import java.util.Set;
 public abstract sealed class EtcdUnderTest implements StoreUnderTest {
 
   /** One member; with {@code -Detcd.members=3} a cluster. */
-  public static final class Usual extends EtcdUnderTest {
+  public static final class DefaultLayout extends EtcdUnderTest {
 
     /** Called by the suite. */
-    public Usual() {
-      super(Integer.getInteger("etcd.members", 1) == 1 ? alone() : cluster());
+    public DefaultLayout() {
+      super(Integer.getInteger("etcd.members", 1) == 1 ? singleMember() : cluster());
     }
   }
 
   /** Three members. */
-  public static final class Three extends EtcdUnderTest {
+  public static final class ThreeMembers extends EtcdUnderTest {
 
     /** Called by the suite. */
-    public Three() {
+    public ThreeMembers() {
       super(cluster());
     }
   }
 
   /** One member, in which locks have the keys that other programs use. */
-  public static final class Shared extends EtcdUnderTest {
+  public static final class SharedLayout extends EtcdUnderTest {
 
     /** Called by the suite. */
-    public Shared() {
-      super(alone(), "hf:session:");
+    public SharedLayout() {
+      super(singleMember(), "hf:session:");
     }
 
     @Override
@@ -64,45 +64,45 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
   }
 
   /** Dozens of clients connect while other suites start their servers. */
-  private static final String PATIENCE = "?connectTimeout=1m";
+  private static final String CONNECT_TIMEOUT = "?connectTimeout=1m";
 
   /** What runs, how to reach it, and how to end it. */
-  private record Running(String uri, RawEtcd raw, Runnable end) {}
+  private record Deployment(String uri, RawEtcd raw, Runnable stop) {}
 
-  private static Running alone() {
+  private static Deployment singleMember() {
     EtcdServer server = EtcdServer.start();
-    return new Running(server.uri(), server.raw(), server::close);
+    return new Deployment(server.uri(), server.raw(), server::close);
   }
 
-  private static Running cluster() {
+  private static Deployment cluster() {
     EtcdCluster cluster = EtcdCluster.start();
-    return new Running(cluster.uri(), cluster.members().get(0).raw(), cluster::close);
+    return new Deployment(cluster.uri(), cluster.members().get(0).raw(), cluster::close);
   }
 
-  private final Running running;
+  private final Deployment deployment;
   private final RawEtcd raw;
   private final String sessions;
 
-  private EtcdUnderTest(Running running) {
-    this(running, "hf/session/");
+  private EtcdUnderTest(Deployment deployment) {
+    this(deployment, "hf/session/");
   }
 
   /** On a busy machine the first connection of a JVM takes longer than a call may. */
-  private EtcdUnderTest(Running running, String sessions) {
-    LockClient.builder(running.uri() + PATIENCE).connect().close();
-    this.running = running;
-    this.raw = running.raw();
+  private EtcdUnderTest(Deployment deployment, String sessions) {
+    LockClient.builder(deployment.uri() + CONNECT_TIMEOUT).connect().close();
+    this.deployment = deployment;
+    this.raw = deployment.raw();
     this.sessions = sessions;
   }
 
   @Override
   public String uri() {
-    return running.uri() + PATIENCE;
+    return deployment.uri() + CONNECT_TIMEOUT;
   }
 
   @Override
   public void close() {
-    running.end().run();
+    deployment.stop().run();
   }
 
   @Override
@@ -117,13 +117,13 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
 
   final List<String> leftovers(String prefix) {
     return raw.keys(prefix).stream()
-        .map(RawEtcd.Stored::key)
+        .map(RawEtcd.StoredKey::key)
         // The number of permits stays until it is deleted, and the end of a round for a day.
-        .filter(key -> !key.startsWith(sessions) && !isKept(key))
+        .filter(key -> !key.startsWith(sessions) && !isRetained(key))
         .toList();
   }
 
-  private static boolean isKept(String key) {
+  private static boolean isRetained(String key) {
     return (key.startsWith("hf/semaphore/") && key.endsWith("/"))
         || (key.startsWith("hf/latch/") && key.endsWith("/ended"));
   }

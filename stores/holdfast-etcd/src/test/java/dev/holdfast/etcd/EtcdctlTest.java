@@ -17,7 +17,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.EtcdServer;
-import dev.holdfast.testing.server.RawEtcd.Stored;
+import dev.holdfast.testing.server.RawEtcd.StoredKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +68,7 @@ class EtcdctlTest {
   }
 
   @Test
-  void etcdctlHolds_weWait_andAreServedAtItsEnd() throws Exception {
+  void etcdctlHolds_holdfastAcquiresAfterItExits() throws Exception {
     DistributedLock lock = client.lock("theirs");
     try (LineProcess holder = etcdctl("lock", "theirs")) {
       String key = holder.await("theirs/", WAIT);
@@ -83,17 +83,17 @@ class EtcdctlTest {
 
       holder.terminate();
       try (Lease lease = waiting.get(WAIT.toSeconds(), TimeUnit.SECONDS)) {
-        Stored ours = server.raw().keys("theirs/").get(0);
-        assertThat(ours.key())
+        StoredKey holdfastEntry = server.raw().keys("theirs/").get(0);
+        assertThat(holdfastEntry.key())
             .isNotEqualTo(key)
-            .isEqualTo("theirs/" + Long.toHexString(ours.lease()));
-        assertThat(lease.fencingToken()).isEqualTo(ours.createRevision() << 10);
+            .isEqualTo("theirs/" + Long.toHexString(holdfastEntry.lease()));
+        assertThat(lease.fencingToken()).isEqualTo(holdfastEntry.createRevision() << 10);
       }
     }
   }
 
   @Test
-  void weHold_etcdctlWaits_andIsServedAtOurRelease() throws Exception {
+  void holdfastHolds_etcdctlAcquiresAfterRelease() throws Exception {
     Lease lease = client.lock("ours").acquire(WAIT);
     try (LineProcess waiter = etcdctl("lock", "ours", "echo", "in")) {
       awaitRequests("ours", 2);
@@ -108,7 +108,7 @@ class EtcdctlTest {
   }
 
   @Test
-  void etcdctlKilled_weAreServedWithinItsTtl() throws Exception {
+  void etcdctlKilled_holdfastAcquiresWithinItsTtl() throws Exception {
     try (LineProcess holder = etcdctl("lock", "--ttl", "6", "killed")) {
       holder.await("killed/", WAIT);
       holder.kill();
@@ -118,7 +118,7 @@ class EtcdctlTest {
   }
 
   @Test
-  void ourProcessKilled_etcdctlIsServedWithinOurTtl() {
+  void holdfastProcessKilled_etcdctlAcquiresWithinItsTtl() {
     try (LineProcess holder =
         ChildJvm.of(HoldingProcess.class, uri() + "&ttl=5s", "dead", "lock").start()) {
       holder.await("ready", Duration.ofSeconds(60));
@@ -132,7 +132,7 @@ class EtcdctlTest {
 
   /** What jetcd's Lock calls. */
   @Test
-  void lockServiceOfTheServer_andWeExcludeEachOther() throws Exception {
+  void etcdLockServiceAndHoldfast_excludeEachOther() throws Exception {
     server.raw().call("lease/grant", "{\"ID\":\"4711\",\"TTL\":\"60\"}");
     String lock = "{\"name\":\"c2VydmljZQ==\",\"lease\":\"4711\"}";
     Lease lease = client.lock("service").acquire(WAIT);
@@ -148,22 +148,22 @@ class EtcdctlTest {
   }
 
   @Test
-  void candidatesOfEtcdctl_standInOneLineWithOurs() throws Exception {
+  void etcdctlCandidates_shareTheElectionQueue() throws Exception {
     LeaderElection election = client.election("boss", "ours");
-    try (LineProcess theirs = etcdctl("elect", "boss", "theirs")) {
-      theirs.await("theirs", WAIT);
+    try (LineProcess etcdctlCandidate = etcdctl("elect", "boss", "theirs")) {
+      etcdctlCandidate.await("theirs", WAIT);
       assertThat(election.leader().map(Leader::candidate)).contains("theirs");
       CompletableFuture<Lease> term = election.campaignAsync();
       awaitRequests("boss", 2);
       assertThat(term).isNotDone();
-      theirs.terminate();
+      etcdctlCandidate.terminate();
       assertThat(term.get(WAIT.toSeconds(), TimeUnit.SECONDS).isHeld()).isTrue();
     }
     election.close();
   }
 
   @Test
-  void foreignHolder_isNotAsked_butTakenByForce() throws Exception {
+  void foreignHolder_canOnlyBeRevokedByForce() throws Exception {
     try (LineProcess holder = etcdctl("lock", "stuck")) {
       holder.await("stuck/", WAIT);
       long token = client.lock("stuck").inspect().holders().get(0).fencingToken();
@@ -178,7 +178,7 @@ class EtcdctlTest {
   }
 
   @Test
-  void keysOfOthersBelowAName_areNotItsRequests() throws Exception {
+  void unrelatedKeysUnderALockName_areNotTreatedAsRequests() throws Exception {
     server.raw().put("jobs/settings", "data", 0);
     try (Lease inner = client.lock("jobs/1").acquire(WAIT);
         Lease outer = client.lock("jobs").acquire(WAIT)) {
@@ -193,7 +193,7 @@ class EtcdctlTest {
   }
 
   @Test
-  void whatTheLayoutCantCarry_isRefusedWithTheOneThatCan() {
+  void unsupportedPrimitives_areRejected_namingTheDefaultLayout() {
     List<ThrowingCallable> refused =
         List.of(
             () -> client.readWriteLock("n"),

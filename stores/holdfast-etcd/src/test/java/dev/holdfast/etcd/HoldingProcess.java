@@ -7,7 +7,7 @@ import java.time.Duration;
 public final class HoldingProcess {
 
   /** The lease time of a bounded lease. */
-  public static final Duration BOUND = Duration.ofSeconds(4);
+  public static final Duration LEASE_TIME = Duration.ofSeconds(4);
 
   private static final Duration WAIT = Duration.ofSeconds(30);
   private static final int WAITERS = 20;
@@ -26,7 +26,7 @@ public final class HoldingProcess {
     LockClient client = LockClient.connect(arguments[0] + "&connectTimeout=30s&timeout=10s");
     String name = arguments[1];
     switch (arguments[2]) {
-      case "bounded" -> client.lock(name).leaseTime(BOUND).acquire(WAIT);
+      case "bounded" -> client.lock(name).leaseTime(LEASE_TIME).acquire(WAIT);
       case "wait" -> {
         for (int i = 0; i < WAITERS; i++) {
           var unused = client.fairLock(name).acquireAsync(WAIT);

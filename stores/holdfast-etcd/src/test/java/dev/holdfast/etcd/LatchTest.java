@@ -1,13 +1,13 @@
 package dev.holdfast.etcd;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
-import dev.holdfast.testing.server.RawEtcd.Stored;
+import dev.holdfast.testing.server.RawEtcd.StoredKey;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,12 +28,12 @@ class LatchTest {
     server.close();
   }
 
-  private Stored ended(String name) {
+  private StoredKey completionRecord(String name) {
     return raw.keys("hf/latch/" + name + "/ended").get(0);
   }
 
   @Test
-  void whoCountedToZeroDied_beforeTheEndWasWritten_andWhoAwaitsWritesIt() throws Exception {
+  void clientDiesAfterLastCountDown_waiterCompletesTheRound() throws Exception {
     DistributedCountDownLatch latch = client.countDownLatch("left");
     latch.trySetCount(2);
     latch.countDown();
@@ -41,15 +41,15 @@ class LatchTest {
     raw.put("hf/latch/left/tally/of-a-dead-client", "", 0);
     awaited.get(10, TimeUnit.SECONDS);
     await("the end").until(() -> raw.keys("hf/latch/left/").size() == 1);
-    assertThat(ended("left").lease()).as("is forgotten some day").isNotZero();
+    assertThat(completionRecord("left").lease()).as("is forgotten some day").isNotZero();
   }
 
   @Test
-  void leaseOfTheEndsRevoked_anotherOneIsTaken_andNoSessionEnds() throws Exception {
+  void retentionLeaseRevoked_newOneIsGranted_andSessionSurvives() throws Exception {
     DistributedCountDownLatch latch = client.countDownLatch("first");
     latch.trySetCount(1);
     latch.countDown();
-    long lease = ended("first").lease();
+    long lease = completionRecord("first").lease();
     raw.revoke(lease);
     assertThat(raw.keys("hf/latch/")).isEmpty();
 
@@ -58,6 +58,6 @@ class LatchTest {
     CompletableFuture<Void> awaited = next.awaitAsync();
     next.countDown();
     awaited.get(10, TimeUnit.SECONDS);
-    assertThat(ended("next").lease()).isNotEqualTo(lease);
+    assertThat(completionRecord("next").lease()).isNotEqualTo(lease);
   }
 }

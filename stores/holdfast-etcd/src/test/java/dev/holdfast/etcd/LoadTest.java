@@ -6,7 +6,7 @@ import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
-import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdServer;
@@ -63,7 +63,7 @@ class LoadTest {
     return clients.getFirst();
   }
 
-  private LockClient patientClient(int port) {
+  private LockClient clientWithLongTimeouts(int port) {
     return client(port, "ttl=5m&timeout=10s");
   }
 
@@ -79,7 +79,7 @@ class LoadTest {
   private Cost costOfWaiting(int count, boolean cancelled) throws Exception {
     String name = "s" + count;
     Permits held = holdAll(name);
-    DistributedSemaphore semaphore = patientClient(proxy.port()).semaphore(name);
+    DistributedSemaphore semaphore = clientWithLongTimeouts(proxy.port()).semaphore(name);
     long requests = requests();
     bytes.set(0);
     List<CompletableFuture<Permits>> waits = times(count, i -> semaphore.acquireAsync(1, WAIT));
@@ -106,7 +106,7 @@ class LoadTest {
     bytes.set(0);
     proxy.blackHole(Direction.TO_CLIENT);
     List<CompletableFuture<Permits>> inDoubt = times(100, i -> semaphore.acquireAsync(1, WAIT));
-    Patience.await("a request in doubt").atMost(WAIT).until(() -> entries("s") > 1 + 1000);
+    Waits.await("a request in doubt").atMost(WAIT).until(() -> entries("s") > 1 + 1000);
     inDoubt.forEach(wait -> wait.cancel(false));
     Thread.sleep(1500);
     proxy.heal();
@@ -118,10 +118,10 @@ class LoadTest {
   @Test
   void deletedWaiters_areEnqueuedAgain() throws Exception {
     holdAll("s");
-    DistributedSemaphore semaphore = patientClient(server.port()).semaphore("s");
+    DistributedSemaphore semaphore = clientWithLongTimeouts(server.port()).semaphore("s");
     List<CompletableFuture<Permits>> waits = times(100, i -> semaphore.acquireAsync(1, WAIT));
     awaitEntries("s", 1 + 100);
-    List<RawEtcd.Stored> queue = raw.keys("hf/semaphore/s/");
+    List<RawEtcd.StoredKey> queue = raw.keys("hf/semaphore/s/");
     String session = queue.get(50).key().substring(0, queue.get(50).key().lastIndexOf('.'));
     raw.delete(session + ".1");
     awaitEntries("s", 1 + 100);
@@ -131,13 +131,13 @@ class LoadTest {
   /** Each holder's departure makes the client read a queue, and nobody else limits those reads. */
   @Test
   void manyHandoffsOverASlowLink_letRenewalsPass() throws Exception {
-    LockClient first = patientClient(server.port());
+    LockClient first = clientWithLongTimeouts(server.port());
     assertThat(all(times(1500, i -> first.lock("k" + i).acquireAsync(WAIT)))).succeedsWithin(WAIT);
     LockClient second = client(proxy.port(), "ttl=15s");
     Lease bystander = second.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits =
         times(1500, i -> second.lock("k" + i).acquireAsync(WAIT));
-    Patience.await("all watches")
+    Waits.await("all watches")
         .atMost(WAIT)
         .until(() -> raw.metric("etcd_debugging_mvcc_watcher_total") >= 1500);
     long requests = requests();
@@ -150,7 +150,7 @@ class LoadTest {
   }
 
   private Permits holdAll(String name) throws InterruptedException {
-    DistributedSemaphore semaphore = patientClient(server.port()).semaphore(name);
+    DistributedSemaphore semaphore = clientWithLongTimeouts(server.port()).semaphore(name);
     semaphore.trySetPermits(4);
     return semaphore.acquire(4, WAIT);
   }
@@ -160,7 +160,7 @@ class LoadTest {
   }
 
   private void awaitEntries(String semaphore, int count) {
-    Patience.await(count + " entries")
+    Waits.await(count + " entries")
         .atMost(WAIT)
         .pollInterval(Duration.ofMillis(200))
         .until(() -> entries(semaphore) == count);

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 /** Carries out the dialogue of the protocol's page and compares what is printed. */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../../docs/protocol/etcd.md");
-  private static final Pattern DIALOGUE = Pattern.compile("(?s)```console\n(.*?)```");
+  private static final Path PAGE = Path.of("../docs/protocol/etcd.md");
+  private static final Pattern TRANSCRIPT = Pattern.compile("(?s)```console\n(.*?)```");
   private static final Duration WAIT = Duration.ofSeconds(10);
 
   private static LockClient client(EtcdServer server, String name) {
@@ -28,7 +28,7 @@ class ProtocolPageTest {
   }
 
   /** What differs from run to run is one and the same. */
-  private static List<String> alike(String text) {
+  private static List<String> normalize(String text) {
     return text.lines()
         .filter(line -> !line.isBlank())
         .map(
@@ -40,9 +40,9 @@ class ProtocolPageTest {
   }
 
   private static String run(String command, EtcdServer server) throws Exception {
-    String here = command.replace("etcdctl", "etcdctl --endpoints " + server.hostAndPort());
+    String localCommand = command.replace("etcdctl", "etcdctl --endpoints " + server.hostAndPort());
     Process process =
-        new ProcessBuilder("bash", "-c", "export ETCDCTL_API=3; " + here)
+        new ProcessBuilder("bash", "-c", "export ETCDCTL_API=3; " + localCommand)
             .redirectErrorStream(true)
             .start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -51,7 +51,7 @@ class ProtocolPageTest {
   }
 
   @Test
-  void dialogue_printsWhatThePageShows() throws Exception {
+  void commands_printTheDocumentedOutput() throws Exception {
     try (EtcdServer server = EtcdServer.start();
         LockClient billing = client(server, "billing");
         LockClient reports = client(server, "reports");
@@ -65,13 +65,13 @@ class ProtocolPageTest {
                       .filter(stored -> stored.key().endsWith("/wait"))
                       .toList()
                       .isEmpty());
-      Matcher dialogue = DIALOGUE.matcher(Files.readString(PAGE));
-      assertThat(dialogue.find()).isTrue();
-      for (String step : dialogue.group(1).substring(2).split("(?m)^\\$ ", -1)) {
+      Matcher transcript = TRANSCRIPT.matcher(Files.readString(PAGE));
+      assertThat(transcript.find()).isTrue();
+      for (String step : transcript.group(1).substring(2).split("(?m)^\\$ ", -1)) {
         String command = step.substring(0, step.indexOf('\n'));
-        assertThat(alike(run(command, server)))
+        assertThat(normalize(run(command, server)))
             .as(command)
-            .isEqualTo(alike(step.substring(step.indexOf('\n'))));
+            .isEqualTo(normalize(step.substring(step.indexOf('\n'))));
       }
       held.close();
       waiting.get().close();

@@ -48,7 +48,7 @@ class QuotaTest {
     assertThat(raw.call("maintenance/alarm", "{}")).contains("NOSPACE");
   }
 
-  private List<RawEtcd.Stored> entries(String name) {
+  private List<RawEtcd.StoredKey> entries(String name) {
     return raw.keys("hf/lock/").stream().filter(stored -> stored.key().contains(name)).toList();
   }
 
@@ -111,7 +111,7 @@ class QuotaTest {
   }
 
   @Test
-  void release_worksAfterAnUnansweredAcquisition() throws Exception {
+  void release_worksAfterATimedOutAcquisition() throws Exception {
     try (LockClient client = connect(Duration.ofMinutes(10))) {
       Lease plain = client.lock("plain").acquire(WAIT);
       fill();

@@ -35,20 +35,21 @@ class TlsAndLoginTest {
 
   @Test
   @Tag("slow")
-  void certificatesOnBothSides() throws Exception {
+  void mutualTls() throws Exception {
     TestCertificates certificates = TestCertificates.create(folder);
     try (EtcdServer server = EtcdServer.start(certificates)) {
       String own = "&cert=" + certificates.clientCertificate() + "&key=" + certificates.clientKey();
-      assertWorks(server.uri() + "?ca=" + certificates.authority() + own);
-      assertWorks("etcds://localhost:" + server.port() + "?ca=" + certificates.authority() + own);
+      assertWorks(server.uri() + "?ca=" + certificates.caCertificate() + own);
+      assertWorks(
+          "etcds://localhost:" + server.port() + "?ca=" + certificates.caCertificate() + own);
       assertThatThrownBy(() -> LockClient.connect(server.uri()).close())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("failed the TLS handshake");
-      try (LockClient notInFiles =
+      try (LockClient withInMemoryCertificates =
           LockClient.builder(server.uri())
-              .tls(certificates.clientKeys(), certificates.issuers())
+              .tls(certificates.clientKeyManagers(), certificates.trustManagers())
               .connect()) {
-        assertThat(notInFiles.lock("n").tryLock()).isTrue();
+        assertThat(withInMemoryCertificates.lock("n").tryLock()).isTrue();
       }
     }
   }
@@ -56,29 +57,29 @@ class TlsAndLoginTest {
   @Test
   @Tag("slow")
   void certificatesRotate_refusalIsLogged_andTheLeaseSurvives(@TempDir Path own) throws Exception {
-    Duration patience = Duration.ofSeconds(30);
+    Duration timeout = Duration.ofSeconds(30);
     TestCertificates certificates = TestCertificates.create(folder);
-    Path ca = Files.copy(certificates.authority(), own.resolve("ca"));
+    Path ca = Files.copy(certificates.caCertificate(), own.resolve("ca"));
     Path cert = Files.copy(certificates.clientCertificate(), own.resolve("cert"));
     Path key = Files.copy(certificates.clientKey(), own.resolve("key"));
     String options = "?ttl=2m&connectTimeout=30s&ca=" + ca + "&cert=" + cert + "&key=" + key;
     try (EtcdServer server = EtcdServer.start(certificates);
         Warnings warnings = new Warnings(server.port());
         LockClient client = LockClient.connect(server.uri() + options);
-        Lease lease = client.lock("n").acquire(patience)) {
+        Lease lease = client.lock("n").acquire(timeout)) {
       server.kill();
       Files.writeString(key, "half written");
       warnings.awaitOne("previous certificates");
       Files.copy(certificates.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);
 
       TestCertificates renewed = TestCertificates.create(folder);
-      Files.copy(renewed.authority(), ca, StandardCopyOption.REPLACE_EXISTING);
+      Files.copy(renewed.caCertificate(), ca, StandardCopyOption.REPLACE_EXISTING);
       server.restart();
       warnings.awaitOne("TLS handshake");
 
       Files.copy(renewed.clientCertificate(), cert, StandardCopyOption.REPLACE_EXISTING);
       Files.copy(renewed.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);
-      await().atMost(patience).ignoreExceptions().until(() -> client.lock("n").inspect().inUse());
+      await().atMost(timeout).ignoreExceptions().until(() -> client.lock("n").inspect().inUse());
       assertThat(lease.isHeld()).isTrue();
     }
   }
@@ -86,7 +87,7 @@ class TlsAndLoginTest {
   @Test
   void userAndPassword() throws Exception {
     try (EtcdServer server = EtcdServer.start()) {
-      server.raw().enableLogin("s3cret");
+      server.raw().enableAuth("s3cret");
       assertWorks("etcd://root:s3cret@" + server.hostAndPort());
       assertThatThrownBy(
               () -> LockClient.connect("etcd://root:wrong@" + server.hostAndPort()).close())
@@ -102,9 +103,9 @@ class TlsAndLoginTest {
 
   /** Simple tokens are kept in memory. */
   @Test
-  void loginForgottenByARestart_isMadeAnew() throws Exception {
+  void tokenLostInARestart_clientLogsInAgain() throws Exception {
     try (EtcdServer server = EtcdServer.start()) {
-      server.raw().enableLogin("s3cret");
+      server.raw().enableAuth("s3cret");
       try (LockClient client = LockClient.connect("etcd://root:s3cret@" + server.hostAndPort());
           Lease lease = client.lock("n").acquire(WAIT)) {
         server.kill();
@@ -116,10 +117,10 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void rightsOfThePrefix_areEnough_andNoOthersAreUsed() throws Exception {
+  void permissionOnThePrefix_isSufficient_andRequired() throws Exception {
     try (EtcdServer server = EtcdServer.start()) {
       server.raw().addUser("locks", "pw", "hf/");
-      server.raw().enableLogin("s3cret");
+      server.raw().enableAuth("s3cret");
       String uri = "etcd://locks:pw@" + server.hostAndPort();
       assertWorks(uri);
       assertThatThrownBy(() -> assertWorks(uri + "?prefix=other"))

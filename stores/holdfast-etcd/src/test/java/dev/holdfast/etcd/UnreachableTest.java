@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class UnreachableTest {
 
   @Test
-  void nobodyListens_isSaidAtOnce() {
+  void closedPort_isReportedImmediately() {
     String uri = "etcd://127.0.0.1:" + Ports.free();
     assertThatThrownBy(
             () -> LockClient.builder(uri).connectWait(Duration.ofSeconds(20)).connect().close())
@@ -22,7 +22,7 @@ class UnreachableTest {
   }
 
   @Test
-  void serverThatHangs_isGivenTheTimeToConnect() {
+  void hangingServer_connectFailsAfterTheConnectTimeout() {
     try (EtcdServer server = EtcdServer.start()) {
       server.pause();
       String uri = server.uri() + "?timeout=50ms&connectTimeout=300ms";
@@ -34,7 +34,7 @@ class UnreachableTest {
   }
 
   @Test
-  void serverThatHangs_callsEndInTheirTime_andItGoesOnAfterwards() throws Exception {
+  void hangingServer_callsTimeOut_andClientRecovers() throws Exception {
     try (EtcdServer server = EtcdServer.start();
         LockClient client = LockClient.connect(server.uri() + "?timeout=2s&ttl=1m")) {
       client.lock("n").acquire(Duration.ofSeconds(5)).close();

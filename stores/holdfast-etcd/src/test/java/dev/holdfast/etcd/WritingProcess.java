@@ -30,9 +30,9 @@ public final class WritingProcess {
       EtcdEntry entry = EtcdEntry.of(lease);
       System.out.println("ready");
       for (String line = input.readLine(); line != null; line = input.readLine()) {
-        boolean believed = lease.isHeld();
+        boolean held = lease.isHeld();
         boolean written = GuardedWrite.to(jetcd, entry, "report", line);
-        System.out.println("believed " + believed + ", written " + written);
+        System.out.println("held " + held + ", written " + written);
       }
     }
   }

@@ -31,23 +31,23 @@ class WrongAddressTest {
 
   @ParameterizedTest
   @CsvSource({"http, etcd", "https, etcds", "ectd, etcd", "etdcs, etcds", "memry, memory"})
-  void schemeOfOtherTools_orMistyped_theRightOneIsNamed(String written, String meant) {
+  void httpOrMistypedScheme_suggestsTheRightOne(String written, String meant) {
     assertThatThrownBy(() -> connect(written + "://127.0.0.1:2379"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("did you mean " + meant + "://…?");
   }
 
   @Test
-  void schemeLikeNoOther_nothingIsGuessed() {
+  void unrelatedScheme_getsNoSuggestion() {
     assertThatThrownBy(() -> connect("consul://127.0.0.1:8500"))
         .hasMessageContaining("there are stores for etcd:")
         .hasMessageNotContaining("did you mean");
   }
 
   @Test
-  void webServer_speaksAnotherProtocol() throws Exception {
+  void webServer_isReportedAsAnotherProtocol() throws Exception {
     try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      Thread server = new Thread(() -> answerNotFound(port), "web-server");
+      Thread server = new Thread(() -> serveNotFound(port), "web-server");
       server.start();
       assertThatThrownBy(() -> connect("etcd://127.0.0.1:" + port.getLocalPort()))
           .isInstanceOf(StoreUnavailableException.class)
@@ -58,7 +58,7 @@ class WrongAddressTest {
   }
 
   /** HTTP/2 with nothing at any path, until the port is closed. */
-  private static void answerNotFound(ServerSocket port) {
+  private static void serveNotFound(ServerSocket port) {
     while (!port.isClosed()) {
       try (Socket client = port.accept()) {
         DataInputStream in = new DataInputStream(client.getInputStream());
@@ -76,14 +76,14 @@ class WrongAddressTest {
             out.write(NOT_FOUND);
           }
         }
-      } catch (IOException over) {
+      } catch (IOException closed) {
         // The client has gone, or the test.
       }
     }
   }
 
   @Test
-  void portWithoutTls_saysSo_andNothingOfTheDriver() {
+  void tlsToPlaintextPort_failsWithoutDriverInternals() {
     try (EtcdServer server = EtcdServer.start()) {
       assertThatThrownBy(() -> connect("etcds://" + server.hostAndPort()))
           .isInstanceOf(StoreUnavailableException.class)

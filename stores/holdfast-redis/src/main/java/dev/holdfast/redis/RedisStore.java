@@ -5,15 +5,17 @@ import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.redis.connection.Network;
-import dev.holdfast.redis.connection.RedisErrors;
-import dev.holdfast.redis.connection.RedisOptions;
-import dev.holdfast.redis.connection.RedisOptions.Topology;
+import dev.holdfast.redis.connection.ConnectionManager;
+import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
-import dev.holdfast.redis.redisson.Hashes;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Topology;
+import dev.holdfast.redis.redisson.HashCommands;
 import dev.holdfast.redis.redisson.RedissonSession;
 import dev.holdfast.redis.redisson.RedissonViews;
+import dev.holdfast.redis.session.OutOfMemoryRetry;
+import dev.holdfast.redis.shard.RedisShard;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -40,36 +42,39 @@ final class RedisStore implements LockStore {
   private static final Duration RECORD_TTL = Duration.ofDays(1);
 
   /** Shards far apart, which in a Cluster of three primaries or more others keep. */
-  private static final int CONNECT_TRIES = 3;
+  private static final int CONNECT_ATTEMPTS = 3;
 
   private final ShardCharset charset = ShardCharset.ofThisJvm();
   private final RedisOptions options;
   private final RedisErrors errors;
-  private final Network network;
-  private final List<Shard> shards;
+  private final ConnectionManager network;
+  private final List<RedisShard> shards;
   private final StoreContext context;
   // Null unless the address has layout=redisson.
-  private final @Nullable Hashes hashes;
+  private final @Nullable HashCommands hashes;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   RedisStore(RedisOptions options, StoreContext context) {
     this.options = options;
     this.errors = new RedisErrors(options);
-    this.network = new Network(options, context, errors);
-    var recovery = new MemoryRecovery(context, options.timeout(), this::reclaim);
+    this.network = new ConnectionManager(options, context, errors);
+    var outOfMemoryRetry = new OutOfMemoryRetry(context, options.timeout(), this::reclaimMemory);
     this.shards =
         IntStream.range(0, ShardKeys.count(options.topology() == Topology.CLUSTER))
-            .mapToObj(number -> new Shard(number, options, context, errors, network, recovery))
+            .mapToObj(
+                number ->
+                    new RedisShard(number, options, context, errors, network, outOfMemoryRetry))
             .toList();
     this.context = context;
-    this.hashes = options.redissonLayout() ? new Hashes(network.router(), options, errors) : null;
+    this.hashes =
+        options.redissonLayout() ? new HashCommands(network.router(), options, errors) : null;
   }
 
   /** The shards of a server share its memory, so any of them may hold the dead locks. */
-  private CompletionStage<Void> reclaim(String server) {
+  private CompletionStage<Void> reclaimMemory(String server) {
     return CompletableFuture.allOf(
         shards.stream()
-            .map(shard -> shard.reclaim(server).toCompletableFuture())
+            .map(shard -> shard.reclaimMemory(server).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new));
   }
 
@@ -117,7 +122,7 @@ final class RedisStore implements LockStore {
 
   @Override
   public boolean isMoving(HoldfastException failure) {
-    return RedisErrors.isHalfMoved(failure);
+    return RedisErrors.isSlotMigrating(failure);
   }
 
   @Override
@@ -160,14 +165,14 @@ final class RedisStore implements LockStore {
     return connect(0);
   }
 
-  private CompletionStage<Void> connect(int tried) {
+  private CompletionStage<Void> connect(int attempt) {
     return shards
-        .get(tried * shards.size() / CONNECT_TRIES)
+        .get(attempt * shards.size() / CONNECT_ATTEMPTS)
         .connect()
         .exceptionallyCompose(
             failure ->
-                shards.size() > 1 && tried + 1 < CONNECT_TRIES && !isRefused(failure)
-                    ? connect(tried + 1)
+                shards.size() > 1 && attempt + 1 < CONNECT_ATTEMPTS && !isRefused(failure)
+                    ? connect(attempt + 1)
                     : CompletableFuture.failedFuture(failure));
   }
 
@@ -223,13 +228,13 @@ final class RedisStore implements LockStore {
     return shards
         .get(shard)
         .list(pattern, cursor.substring(space + 1))
-        .thenApply(page -> new ListPage(page.found(), next(shard, page.next())));
+        .thenApply(page -> new ListPage(page.found(), nextCursor(shard, page.next())));
   }
 
   /** The shards are listed one after the other: the number of one, and where it goes on. */
-  private Optional<String> next(int shard, Optional<String> within) {
-    if (within.isPresent()) {
-      return Optional.of(shard + " " + within.get());
+  private Optional<String> nextCursor(int shard, Optional<String> shardCursor) {
+    if (shardCursor.isPresent()) {
+      return Optional.of(shard + " " + shardCursor.get());
     }
     return shard + 1 < shards.size() ? Optional.of(shard + 1 + " ") : Optional.empty();
   }
@@ -241,10 +246,10 @@ final class RedisStore implements LockStore {
         .get(shardOf(resource))
         .revoke(resource, sequence, token, force)
         .thenCompose(
-            answer ->
+            reply ->
                 hashes == null
-                    ? CompletableFuture.completedFuture(answer)
-                    : hashes.revoke(resource.name(), sequence, answer));
+                    ? CompletableFuture.completedFuture(reply)
+                    : hashes.revoke(resource.name(), sequence, reply));
   }
 
   @Override
@@ -252,8 +257,8 @@ final class RedisStore implements LockStore {
     network
         .close()
         .whenComplete(
-            (freed, failure) -> {
-              shards.forEach(Shard::forget);
+            (done, failure) -> {
+              shards.forEach(RedisShard::clearSessions);
               closed.complete(null);
             });
     return closed.copy();

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 /** Addresses that only a server can tell to be right or wrong. */
 class AddressMistakesTest {
 
-  private static final String PATIENT = "?connectTimeout=PT30S&timeout=0.5m";
+  private static final String LONG_TIMEOUTS = "?connectTimeout=PT30S&timeout=0.5m";
 
   @Test
   @Tag("slow")
-  void newlineInARefusedPassword_isNamed() {
+  void newlineInRejectedPassword_isReported() {
     try (RedisServer server = RedisServer.builder().password("s3cret").start()) {
-      assertThat(refusal("valkey://:s3cret\n@" + host(server)))
+      assertThat(refusalStackTrace("valkey://:s3cret\n@" + host(server)))
           .contains("the password ends with a newline")
           .doesNotContain("s3cret");
     }
@@ -37,7 +37,7 @@ class AddressMistakesTest {
             .config("rename-command HELLO \"\"")
             .start()) {
       for (String scheme : List.of("redis", "redis-cluster", "redis-plain")) {
-        assertThat(refusal(scheme + "://:s3cret@" + host(server)))
+        assertThat(refusalStackTrace(scheme + "://:s3cret@" + host(server)))
             .contains("unknown command")
             .doesNotContain("s3cret");
       }
@@ -46,19 +46,19 @@ class AddressMistakesTest {
 
   @Test
   @Tag("slow")
-  void sentinelForms_shareLocks_orShowWhatToWrite() throws InterruptedException {
+  void sentinelAddressVariants_shareLocks_orSuggestTheCorrectForm() throws InterruptedException {
     try (RedisSentinel group = RedisSentinel.builder().start()) {
       String base = "redis-sentinel://" + host(group.sentinels().get(0));
-      try (LockClient ours = LockClient.connect(base + "/main" + PATIENT + "&db=3");
-          Lease lease = ours.lock("job").acquire()) {
-        for (String end : List.of("#main", "&sentinelMasterId=main")) {
-          try (LockClient other = LockClient.connect(base + "/3" + PATIENT + end)) {
+      try (LockClient holder = LockClient.connect(base + "/main" + LONG_TIMEOUTS + "&db=3");
+          Lease lease = holder.lock("job").acquire()) {
+        for (String suffix : List.of("#main", "&sentinelMasterId=main")) {
+          try (LockClient other = LockClient.connect(base + "/3" + LONG_TIMEOUTS + suffix)) {
             assertThat(other.lock(lease.name()).tryAcquire(Duration.ZERO)).isEmpty();
           }
         }
       }
-      assertThat(refusal(base + "/main/3")).contains("you may mean /main?db=3");
-      assertThat(refusal(base + "/main/")).contains("you may mean /main");
+      assertThat(refusalStackTrace(base + "/main/3")).contains("you may mean /main?db=3");
+      assertThat(refusalStackTrace(base + "/main/")).contains("you may mean /main");
     }
   }
 
@@ -66,9 +66,10 @@ class AddressMistakesTest {
     return server.host() + ":" + server.port();
   }
 
-  private static String refusal(String address) {
+  private static String refusalStackTrace(String address) {
     return getStackTrace(
         catchThrowableOfType(
-            StoreRefusedException.class, () -> LockClient.connect(address + PATIENT).close()));
+            StoreRefusedException.class,
+            () -> LockClient.connect(address + LONG_TIMEOUTS).close()));
   }
 }

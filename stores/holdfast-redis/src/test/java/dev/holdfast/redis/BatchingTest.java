@@ -8,7 +8,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
@@ -32,7 +32,7 @@ class BatchingTest {
   void connect() throws Exception {
     server = RedisServer.start();
     raw = server.raw();
-    peer = Peer.connect(server.uri() + Peer.PATIENT, "a");
+    peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a");
   }
 
   @AfterEach
@@ -55,8 +55,8 @@ class BatchingTest {
   }
 
   @Test
-  void waitingCalls_areSentInBoundedBatches() throws Exception {
-    assertGranted(peer.together(raw, () -> acquire(peer, 640)));
+  void pendingCalls_areSentInBoundedBatches() throws Exception {
+    assertGranted(peer.callOnNetworkThread(raw, () -> acquire(peer, 640)));
     assertThat(raw.commandStats())
         .as("ten batches and the call before them")
         .containsEntry("evalsha", 11L);
@@ -65,7 +65,7 @@ class BatchingTest {
   @Test
   void otherScripts_doNotOvertakeABatch() throws Exception {
     assertGranted(
-        peer.together(
+        peer.callOnNetworkThread(
             raw,
             () -> {
               List<CompletionStage<RequestAnswer>> replies = acquire(peer, 10);
@@ -77,7 +77,7 @@ class BatchingTest {
   @Test
   void flushedScript_isSentAgain() throws Exception {
     raw.command("SCRIPT", "FLUSH");
-    assertGranted(peer.together(raw, () -> acquire(peer, 10)));
+    assertGranted(peer.callOnNetworkThread(raw, () -> acquire(peer, 10)));
     assertThat(raw.commandStats()).containsEntry("eval", 2L);
   }
 
@@ -85,7 +85,8 @@ class BatchingTest {
   @CsvSource({"LPUSH {hf:0}:l:n9 x, WRONGTYPE", "ACL SETUSER default resetkeys ~*[^9], NOPERM"})
   void error_reachesOnlyItsCaller(String command, String code) throws Exception {
     raw.command(command.split(" ", -1));
-    List<CompletionStage<RequestAnswer>> replies = peer.together(raw, () -> acquire(peer, 10));
+    List<CompletionStage<RequestAnswer>> replies =
+        peer.callOnNetworkThread(raw, () -> acquire(peer, 10));
     assertGranted(replies.subList(0, 9));
     assertThatThrownBy(() -> Peer.get(replies.get(9)))
         .isInstanceOf(StoreRefusedException.class)
@@ -95,8 +96,8 @@ class BatchingTest {
   @ParameterizedTest
   @CsvSource({"''", "&protocol=resp2"})
   @Tag("slow")
-  void closeHolding_freesAll_servesWaiters_andKeepsMinimumHolds(String option) throws Exception {
-    try (Peer closing = Peer.connect(server.uri() + Peer.PATIENT + option, "b")) {
+  void closeHolding_releasesAll_servesWaiters_andKeepsMinimumHolds(String option) throws Exception {
+    try (Peer closing = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + option, "b")) {
       assertGranted(acquire(closing, 500));
       Peer.get(
           closing.session().holdAtLeast(Peer.lock("n2"), new RequestId("r2"), Duration.ofHours(1)));
@@ -137,11 +138,12 @@ class BatchingTest {
     try (RedisServer replica = RedisServer.builder().replicaOf(server).start()) {
       server.awaitReplicas(1);
       try (Peer confirming =
-          Peer.connect(server.uri() + Peer.PATIENT + "&minReplicas=1&minReplicasTimeout=1m", "b")) {
+          Peer.connect(
+              server.uri() + Peer.LONG_TIMEOUT + "&minReplicas=1&minReplicasTimeout=1m", "b")) {
         List<CompletionStage<RequestAnswer>> replies;
         replica.pause();
         try {
-          replies = confirming.together(raw, () -> acquire(confirming, 10));
+          replies = confirming.callOnNetworkThread(raw, () -> acquire(confirming, 10));
           await().until(() -> raw.info("clients").get("blocked_clients").equals("1"));
           assertThat((List<?>) raw.command("KEYS", "{hf:0}:l:*")).hasSize(10);
           assertThat(raw.commandStats().get("time")).as("batched").isLessThan(10);

@@ -23,12 +23,12 @@ import dev.holdfast.spi.RequestAnswer.Queued;
 import dev.holdfast.spi.RequestAnswer.Refused;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
-import dev.holdfast.testing.server.SlotMove;
+import dev.holdfast.testing.server.SlotMigration;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,8 +53,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClusterTest {
 
   private static final ShardKeys KEYS = ShardKeys.inCluster("hf", 0);
-  private static final String TABLE = KEYS.sessions();
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final String SESSION_TABLE = KEYS.sessions();
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static RedisCluster cluster;
 
@@ -90,15 +90,15 @@ class ClusterTest {
     b.close();
     a.close();
     // A primary that was away may be about to become a replica, which moves no slots.
-    cluster.awaitWhole();
-    cluster.primaries().forEach(server -> SlotMove.abandon(server, TABLE));
+    cluster.awaitHealthy();
+    cluster.primaries().forEach(server -> SlotMigration.abandon(server, SESSION_TABLE));
   }
 
   /** A name in the shard in which the peers have their sessions. */
-  private static String name(String begin) {
+  private static String name(String prefix) {
     for (int i = 0; ; i++) {
-      if (ShardKeys.of(begin + i, ShardKeys.count(true)) == 0) {
-        return begin + i;
+      if (ShardKeys.of(prefix + i, ShardKeys.count(true)) == 0) {
+        return prefix + i;
       }
     }
   }
@@ -108,18 +108,24 @@ class ClusterTest {
   }
 
   private static RedisServer primary() {
-    return await().atMost(SOON).until(() -> cluster.primaryOf(TABLE), Optional::isPresent).get();
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> cluster.primaryOf(SESSION_TABLE), Optional::isPresent)
+        .get();
   }
 
-  private static RedisServer another(RedisServer than) {
-    return cluster.primaries().stream().filter(server -> server != than).findFirst().orElseThrow();
+  private static RedisServer otherPrimary(RedisServer excluded) {
+    return cluster.primaries().stream()
+        .filter(server -> server != excluded)
+        .findFirst()
+        .orElseThrow();
   }
 
   private static Known held(String id, String name) {
     return new Known(new RequestId(id), lock(name), true);
   }
 
-  private static Event.Attached attached(Peer peer) {
+  private static Event.Attached lastAttached(Peer peer) {
     return peer.log.events().stream()
         .filter(Event.Attached.class::isInstance)
         .map(Event.Attached.class::cast)
@@ -127,34 +133,34 @@ class ClusterTest {
         .orElseThrow();
   }
 
-  private static RenewAnswer renewUntilAnswered(Peer peer) {
+  private static RenewAnswer renewWithRetry(Peer peer) {
     return await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
-        .until(() -> get(peer.session().renew()), answer -> answer != null);
+        .until(() -> get(peer.session().renew()), reply -> reply != null);
   }
 
-  private static Outcome releaseUntilAnswered(Peer peer, String id, String name) {
+  private static Outcome releaseWithRetry(Peer peer, String id, String name) {
     return await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
-        .until(() -> peer.release(id, name), answer -> answer != null)
+        .until(() -> peer.release(id, name), reply -> reply != null)
         .outcome();
   }
 
   @Test
-  void movedSlot_isFollowed_andWhatIsHeldStaysHeld() throws Exception {
+  void migratedSlot_isFollowed_andLocksStayHeld() throws Exception {
     String name = name("moved");
     Granted granted = (Granted) a.request(waiting("r1", name));
-    a.log.claim(held("r1", name));
+    a.log.setKnown(held("r1", name));
     RedisServer from = primary();
-    RedisServer to = another(from);
-    cluster.move(TABLE, from, to).begin().end();
-    assertThat(a.requestUntilAnswered(waiting("r1", name))).isEqualTo(granted);
+    RedisServer to = otherPrimary(from);
+    cluster.slotMigration(SESSION_TABLE, from, to).begin().complete();
+    assertThat(a.requestWithRetry(waiting("r1", name))).isEqualTo(granted);
     a.awaitEvents(Event.Attached.class, 1);
-    assertThat(attached(a).processChanged()).isTrue();
-    assertThat(attached(a).missing()).isEmpty();
-    assertThat(b.requestUntilAnswered(once("r2", name))).isEqualTo(new Refused());
+    assertThat(lastAttached(a).processChanged()).isTrue();
+    assertThat(lastAttached(a).missing()).isEmpty();
+    assertThat(b.requestWithRetry(once("r2", name))).isEqualTo(new Refused());
     assertThat(a.release("r1", name).outcome()).isEqualTo(Outcome.RELEASED);
     Granted next = (Granted) b.request(waiting("r3", name));
     assertThat(next.grant().sequence()).isGreaterThan(granted.grant().sequence());
@@ -162,7 +168,7 @@ class ClusterTest {
   }
 
   /** What has moved when others look: nothing, the sessions only, the lock only, everything. */
-  enum Moved {
+  enum MigratedKeys {
     NOTHING,
     SESSIONS,
     LOCK,
@@ -170,47 +176,48 @@ class ClusterTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Moved.class)
-  void halfMovedSlot_neverLooksFree_andRenewalsGoOn(Moved moved) throws Exception {
-    String name = name("half-" + moved);
+  @EnumSource(MigratedKeys.class)
+  void partlyMigratedSlot_neverAppearsFree_andRenewalsContinue(MigratedKeys migrated)
+      throws Exception {
+    String name = name("half-" + migrated);
     a.request(waiting("r1", name));
-    a.log.claim(held("r1", name));
+    a.log.setKnown(held("r1", name));
     RedisServer from = primary();
-    RedisServer to = another(from);
-    SlotMove move = cluster.move(TABLE, from, to).begin();
-    switch (moved) {
+    RedisServer to = otherPrimary(from);
+    SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
+    switch (migrated) {
       case NOTHING -> {}
-      case SESSIONS -> move.keys(TABLE);
-      case LOCK -> move.keys(record(name));
-      case ALL -> move.keys(TABLE, KEYS.descriptions(), KEYS.layout(), record(name));
+      case SESSIONS -> move.migrateKeys(SESSION_TABLE);
+      case LOCK -> move.migrateKeys(record(name));
+      case ALL -> move.migrateKeys(SESSION_TABLE, KEYS.descriptions(), KEYS.layout(), record(name));
     }
     for (int i = 0; i < 20; i++) {
       assertThat(get(a.session().renew())).isEqualTo(RenewAnswer.RENEWED);
       assertThat(get(b.session().renew())).isEqualTo(RenewAnswer.RENEWED);
       assertNotGranted(once("once-" + i, name));
     }
-    move.end();
-    assertThat(renewUntilAnswered(a)).isEqualTo(RenewAnswer.RENEWED);
-    assertThat(b.requestUntilAnswered(once("late", name))).isEqualTo(new Refused());
-    assertThat(a.requestUntilAnswered(waiting("r1", name))).isInstanceOf(Granted.class);
-    assertThat(releaseUntilAnswered(a, "r1", name)).isEqualTo(Outcome.RELEASED);
-    assertThat(b.requestUntilAnswered(once("then", name))).isInstanceOf(Granted.class);
+    move.complete();
+    assertThat(renewWithRetry(a)).isEqualTo(RenewAnswer.RENEWED);
+    assertThat(b.requestWithRetry(once("late", name))).isEqualTo(new Refused());
+    assertThat(a.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
+    assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
+    assertThat(b.requestWithRetry(once("then", name))).isInstanceOf(Granted.class);
     b.release("then", name);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void migratingSlot_withMinReplicas_confirmsRenewalsWhereTheyWereWritten(boolean tableMoved)
+  void migratingSlot_withMinReplicas_confirmsRenewalsWhereTheyWereWritten(boolean tableMigrated)
       throws Exception {
     try (Peer peer = Peer.connect(cluster.uri() + "?minReplicas=1", "confirmed")) {
-      assertThat(renewUntilAnswered(peer)).isEqualTo(RenewAnswer.RENEWED);
+      assertThat(renewWithRetry(peer)).isEqualTo(RenewAnswer.RENEWED);
       RedisServer from = primary();
-      RedisServer to = another(from);
-      SlotMove move = cluster.move(TABLE, from, to).begin();
-      RedisServer replica = cluster.replicasOf(tableMoved ? to : from).get(0);
+      RedisServer to = otherPrimary(from);
+      SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
+      RedisServer replica = cluster.replicasOf(tableMigrated ? to : from).get(0);
       try {
-        if (tableMoved) {
-          move.keys(TABLE);
+        if (tableMigrated) {
+          move.migrateKeys(SESSION_TABLE);
         }
         assertThat(get(peer.session().renew())).isEqualTo(RenewAnswer.RENEWED);
         assertThat(get(peer.session().renew())).isEqualTo(RenewAnswer.RENEWED);
@@ -219,35 +226,36 @@ class ClusterTest {
         assertThatThrownBy(() -> get(peer.session().renew())).hasMessageContaining("minReplicas=1");
       } finally {
         replica.resume();
-        move.end();
+        move.complete();
       }
     }
   }
 
   @ParameterizedTest
-  @EnumSource(Moved.class)
-  void batch_inAMigratingSlot_changesNothing_andSucceedsAfterwards(Moved moved) throws Exception {
-    String name = name("batch-" + moved);
+  @EnumSource(MigratedKeys.class)
+  void batch_inAMigratingSlot_changesNothing_andSucceedsAfterwards(MigratedKeys migrated)
+      throws Exception {
+    String name = name("batch-" + migrated);
     a.request(waiting("r1", name));
-    a.log.claim(held("r1", name));
+    a.log.setKnown(held("r1", name));
     List<Request> requests =
         IntStream.range(0, 8)
             .mapToObj(i -> once("b" + i, i == 0 ? name : name(name + "-" + i)))
             .toList();
     RedisServer from = primary();
-    RedisServer to = another(from);
-    SlotMove move = cluster.move(TABLE, from, to).begin();
+    RedisServer to = otherPrimary(from);
+    SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     try (RawRedis raw = from.raw()) {
       // Blocks the network thread, so that the keys move after its last reply and before the batch.
       List<CompletionStage<RequestAnswer>> replies =
-          b.together(
+          b.callOnNetworkThread(
               raw,
               () -> {
-                switch (moved) {
+                switch (migrated) {
                   case NOTHING -> {}
-                  case SESSIONS -> move.keys(TABLE);
-                  case LOCK -> move.keys(record(name));
-                  case ALL -> move.end();
+                  case SESSIONS -> move.migrateKeys(SESSION_TABLE);
+                  case LOCK -> move.migrateKeys(record(name));
+                  case ALL -> move.complete();
                 }
                 return requests.stream().map(b.session()::request).toList();
               });
@@ -256,24 +264,25 @@ class ClusterTest {
             .isInstanceOf(StoreUnavailableException.class)
             .matches(
                 failure ->
-                    moved == Moved.ALL || b.store().isMoving((StoreUnavailableException) failure));
+                    migrated == MigratedKeys.ALL
+                        || b.store().isMoving((StoreUnavailableException) failure));
       }
-      if (moved != Moved.ALL) {
+      if (migrated != MigratedKeys.ALL) {
         assertThat(raw.info("commandstats").get("cmdstat_evalsha"))
             .as("the batch, then each call")
             .contains("rejected_calls=9,");
       }
     } finally {
-      if (moved != Moved.ALL) {
-        move.end();
+      if (migrated != MigratedKeys.ALL) {
+        move.complete();
       }
     }
-    assertThat(b.requestUntilAnswered(requests.get(0))).isEqualTo(new Refused());
-    assertThat(releaseUntilAnswered(a, "r1", name)).isEqualTo(Outcome.RELEASED);
+    assertThat(b.requestWithRetry(requests.get(0))).isEqualTo(new Refused());
+    assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
     try (RawRedis raw = to.raw()) {
       assertThat((List<?>) raw.command("KEYS", record(name) + "*")).isEmpty();
       for (CompletionStage<RequestAnswer> reply :
-          b.together(raw, () -> requests.stream().map(b.session()::request).toList())) {
+          b.callOnNetworkThread(raw, () -> requests.stream().map(b.session()::request).toList())) {
         assertThat(get(reply)).isInstanceOf(Granted.class);
       }
       assertThat(raw.commandStats().get("time")).as("batched").isLessThan(8);
@@ -281,19 +290,19 @@ class ClusterTest {
   }
 
   private void assertNotGranted(Request request) throws Exception {
-    RequestAnswer answer;
+    RequestAnswer reply;
     try {
-      answer = b.request(request);
-    } catch (StoreUnavailableException whileItMoves) {
-      assertThat(whileItMoves).hasMessageContaining("TRYAGAIN");
-      assertThat(b.store().isMoving(whileItMoves)).as("callers wait on").isTrue();
+      reply = b.request(request);
+    } catch (StoreUnavailableException unavailable) {
+      assertThat(unavailable).hasMessageContaining("TRYAGAIN");
+      assertThat(b.store().isMoving(unavailable)).as("callers wait on").isTrue();
       return;
     }
-    assertThat(answer).isEqualTo(new Refused());
+    assertThat(reply).isEqualTo(new Refused());
   }
 
   @Test
-  void list_whileASlotMoves_hasWhatOtherShardsHave() throws Exception {
+  void list_duringSlotMigration_includesOtherShards() throws Exception {
     String moving = name("listed");
     String elsewhere = "listed-elsewhere";
     assertThat(ShardKeys.of(elsewhere, ShardKeys.count(true))).isNotZero();
@@ -302,11 +311,11 @@ class ClusterTest {
         Lease one = client.lock(moving).acquire();
         Lease other = client.lock(elsewhere).acquire()) {
       assertThat(listed(client)).containsExactlyInAnyOrder(moving, elsewhere);
-      SlotMove move = cluster.move(TABLE, from, another(from)).begin();
+      SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, otherPrimary(from)).begin();
       assertThat(listed(client)).contains(elsewhere);
-      move.end();
+      move.complete();
       await()
-          .atMost(SOON)
+          .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() -> listed(client).containsAll(List.of(moving, elsewhere)));
       assertThat(List.of(one, other)).allMatch(Lease::isHeld);
@@ -318,49 +327,49 @@ class ClusterTest {
   }
 
   @Test
-  void contendedLockInAHalfMovedSlot_isHandedOnOnceAllOfItHasMoved() throws Exception {
+  void contendedLock_isHandedOffAfterSlotMigrationCompletes() throws Exception {
     String name = name("contended");
     a.request(waiting("r1", name));
-    a.log.claim(held("r1", name));
+    a.log.setKnown(held("r1", name));
     b.request(waiting("r2", name));
-    b.log.claim(new Known(new RequestId("r2"), lock(name), false));
+    b.log.setKnown(new Known(new RequestId("r2"), lock(name), false));
     RedisServer from = primary();
-    RedisServer to = another(from);
-    SlotMove move = cluster.move(TABLE, from, to).begin();
-    move.keys(KEYS.lock(lock(name)).forRequests());
+    RedisServer to = otherPrimary(from);
+    SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
+    move.migrateKeys(KEYS.lock(lock(name)).forRequests());
     // A key that is in none of the two places could be in either, as far as they know.
     assertThatThrownBy(() -> a.release("r1", name))
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("TRYAGAIN");
-    move.end();
-    assertThat(releaseUntilAnswered(a, "r1", name)).isEqualTo(Outcome.RELEASED);
-    assertThat(b.requestUntilAnswered(waiting("r2", name))).isInstanceOf(Granted.class);
-    assertThat(releaseUntilAnswered(b, "r2", name)).isEqualTo(Outcome.RELEASED);
+    move.complete();
+    assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
+    assertThat(b.requestWithRetry(waiting("r2", name))).isInstanceOf(Granted.class);
+    assertThat(releaseWithRetry(b, "r2", name)).isEqualTo(Outcome.RELEASED);
   }
 
   @Test
-  void failOverByAgreement_isFollowed() throws Exception {
-    String name = name("agreed");
+  void manualFailover_isFollowed() throws Exception {
+    String name = name("manual");
     Granted granted = (Granted) a.request(waiting("r1", name));
-    a.log.claim(held("r1", name));
+    a.log.setKnown(held("r1", name));
     RedisServer former = primary();
     cluster.failOverTo(cluster.replicasOf(former).get(0));
-    assertThat(a.requestUntilAnswered(waiting("r1", name))).isEqualTo(granted);
-    assertThat(attached(a).processChanged()).isTrue();
-    assertThat(releaseUntilAnswered(a, "r1", name)).isEqualTo(Outcome.RELEASED);
+    assertThat(a.requestWithRetry(waiting("r1", name))).isEqualTo(granted);
+    assertThat(lastAttached(a).processChanged()).isTrue();
+    assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
   }
 
   /** It is still connected to the former primary, through which messages can reach it. */
   @Test
-  void waiterThatDoesNotKnowOfTheFailOver_isNotToldOfAGrantThatNobodyGot() throws Exception {
+  void waiterUnawareOfFailover_receivesNoFalseGrant() throws Exception {
     String name = name("unaware");
     a.request(waiting("r1", name));
-    a.log.claim(held("r1", name));
+    a.log.setKnown(held("r1", name));
     b.request(waiting("r2", name));
-    b.log.claim(new Known(new RequestId("r2"), lock(name), false));
+    b.log.setKnown(new Known(new RequestId("r2"), lock(name), false));
     RedisServer former = primary();
     cluster.failOverTo(cluster.replicasOf(former).get(0));
-    assertThat(a.requestUntilAnswered(waiting("r1", name))).isInstanceOf(Granted.class);
+    assertThat(a.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
     assertThat(a.release("r1", name).outcome()).isEqualTo(Outcome.RELEASED);
     if (a.request(once("r3", name)) instanceof Granted) {
       assertThat(b.log.grants()).isEmpty();
@@ -369,16 +378,16 @@ class ClusterTest {
       // The former primary has told it to go by ending its subscription, and it was quick.
       b.awaitEvents(Event.Granted.class, 1);
     }
-    assertThat(renewUntilAnswered(b)).isEqualTo(RenewAnswer.RENEWED);
-    assertThat(b.requestUntilAnswered(waiting("r2", name))).isInstanceOf(Granted.class);
-    assertThat(releaseUntilAnswered(b, "r2", name)).isEqualTo(Outcome.RELEASED);
+    assertThat(renewWithRetry(b)).isEqualTo(RenewAnswer.RENEWED);
+    assertThat(b.requestWithRetry(waiting("r2", name))).isInstanceOf(Granted.class);
+    assertThat(releaseWithRetry(b, "r2", name)).isEqualTo(Outcome.RELEASED);
   }
 
   @Test
   void killedPrimary_isReplacedByItsReplica() throws Exception {
     String name = name("killed");
     Granted granted = (Granted) a.request(waiting("r1", name));
-    a.log.claim(held("r1", name));
+    a.log.setKnown(held("r1", name));
     RedisServer former = primary();
     try (RawRedis raw = former.raw()) {
       // What a connection has not seen yet is not waited for.
@@ -387,26 +396,26 @@ class ClusterTest {
     }
     former.kill();
     a.awaitEvents(Event.Attached.class, 1);
-    assertThat(attached(a).missing()).isEmpty();
-    assertThat(a.requestUntilAnswered(waiting("r1", name))).isEqualTo(granted);
-    assertThat(releaseUntilAnswered(a, "r1", name)).isEqualTo(Outcome.RELEASED);
-    Granted next = (Granted) b.requestUntilAnswered(waiting("r2", name));
+    assertThat(lastAttached(a).missing()).isEmpty();
+    assertThat(a.requestWithRetry(waiting("r1", name))).isEqualTo(granted);
+    assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
+    Granted next = (Granted) b.requestWithRetry(waiting("r2", name));
     assertThat(next.grant().sequence()).isGreaterThan(granted.grant().sequence());
-    releaseUntilAnswered(b, "r2", name);
+    releaseWithRetry(b, "r2", name);
     former.restartWithData();
   }
 
   @Test
-  void frozenPrimary_isLeftForTheOneThatTookOver() throws Exception {
+  void frozenPrimary_clientSwitchesToThePromotedReplica() throws Exception {
     String name = name("frozen");
     RedisServer former = primary();
-    try (Peer quick = Peer.connect(cluster.uri(), "quick")) {
+    try (Peer peer = Peer.connect(cluster.uri(), "quick")) {
       former.pause();
       try {
-        assertThatThrownBy(() -> quick.request(waiting("r1", name)))
+        assertThatThrownBy(() -> peer.request(waiting("r1", name)))
             .isInstanceOf(StoreUnavailableException.class);
-        assertThat(quick.requestUntilAnswered(waiting("r1", name))).isInstanceOf(Granted.class);
-        releaseUntilAnswered(quick, "r1", name);
+        assertThat(peer.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
+        releaseWithRetry(peer, "r1", name);
       } finally {
         former.resume();
       }
@@ -430,14 +439,14 @@ class ClusterTest {
   }
 
   @Test
-  void waiterIsToldByAMessage_afterAMove_too() throws Exception {
-    String name = name("told");
+  void afterSlotMigration_waiterIsStillNotified() throws Exception {
+    String name = name("notified");
     RedisServer from = primary();
-    RedisServer to = another(from);
-    cluster.move(TABLE, from, to).begin().end();
-    assertThat(renewUntilAnswered(b)).isEqualTo(RenewAnswer.RENEWED);
-    a.requestUntilAnswered(waiting("r1", name));
-    assertThat(b.requestUntilAnswered(waiting("r2", name))).isInstanceOf(Queued.class);
+    RedisServer to = otherPrimary(from);
+    cluster.slotMigration(SESSION_TABLE, from, to).begin().complete();
+    assertThat(renewWithRetry(b)).isEqualTo(RenewAnswer.RENEWED);
+    a.requestWithRetry(waiting("r1", name));
+    assertThat(b.requestWithRetry(waiting("r2", name))).isInstanceOf(Queued.class);
     long granted = b.log.count(Event.Granted.class);
     assertThat(a.release("r1", name).outcome()).isEqualTo(Outcome.RELEASED);
     b.awaitEvents(Event.Granted.class, granted + 1);
@@ -445,7 +454,7 @@ class ClusterTest {
   }
 
   @Test
-  void singleServer_isRefusedAsACluster_andTheOtherWayRound() {
+  void schemeThatDoesNotMatchTheServerMode_isRefused() {
     RedisServer member = cluster.servers().get(0);
     assertThatThrownBy(() -> Peer.connect(member.uri(), "a"))
         .isInstanceOf(StoreRefusedException.class)
@@ -460,7 +469,7 @@ class ClusterTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "resp2"})
-  void resp2_isForServersWhoseMessagesGoEverywhere(String protocol) throws Exception {
+  void resp2_isRefusedOnlyWithShardedPubSub(String protocol) throws Exception {
     String uri = cluster.uri() + "?protocol=" + protocol;
     if (version == RedisVersion.DISTRIBUTION && protocol.equals("resp2")) {
       assertThatThrownBy(() -> Peer.connect(uri, "a"))

@@ -11,7 +11,7 @@ import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestAnswer.Queued;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -65,7 +65,7 @@ class CommandCountTest {
   }
 
   /** Calls since the last time, without those of this test. */
-  private Map<String, Long> calls() {
+  private Map<String, Long> drainCommandCounts() {
     Map<String, Long> calls = new HashMap<>(raw.commandStats());
     raw.resetStats();
     calls.keySet().removeIf(name -> name.startsWith("config") || name.equals("info"));
@@ -73,10 +73,10 @@ class CommandCountTest {
   }
 
   @Test
-  void uncontended_twoCommands_andEightCallsOfScripts() throws Exception {
+  void uncontended_twoScriptCalls_andEightNestedCommands() throws Exception {
     a.request(waiting("r1", "n"));
     a.release("r1", "n");
-    assertThat(calls())
+    assertThat(drainCommandCounts())
         .isEqualTo(
             Map.of(
                 "evalsha", 2L, "time", 1L, "hdel", 1L, "hmget", 1L, "set", 1L, "hset", 1L, "hget",
@@ -84,18 +84,18 @@ class CommandCountTest {
   }
 
   @Test
-  void contended_oneCommandToQueue_oneMessageToHandOn() throws Exception {
+  void contended_oneCommandToQueue_oneMessageToHandOff() throws Exception {
     a.request(waiting("r1", "n"));
     b.request(waiting("r2", "n"));
-    assertThat(calls()).containsEntry("evalsha", 2L).containsEntry("publish", 1L);
+    assertThat(drainCommandCounts()).containsEntry("evalsha", 2L).containsEntry("publish", 1L);
     a.release("r1", "n");
     b.awaitEvents(Event.Granted.class, 1);
     b.release("r2", "n");
-    assertThat(calls()).containsEntry("evalsha", 2L).containsEntry("publish", 1L);
+    assertThat(drainCommandCounts()).containsEntry("evalsha", 2L).containsEntry("publish", 1L);
   }
 
   @Test
-  void renewal_oneCommand_whateverIsHeld() throws Exception {
+  void renewal_isOneCommand_regardlessOfHeldLocks() throws Exception {
     List<CompletableFuture<RequestAnswer>> requests = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       requests.add(a.session().request(waiting("r" + i, "n" + i)).toCompletableFuture());
@@ -103,14 +103,14 @@ class CommandCountTest {
     for (CompletableFuture<RequestAnswer> request : requests) {
       assertThat(Peer.get(request)).isInstanceOf(Granted.class);
     }
-    calls();
+    drainCommandCounts();
     Peer.get(a.session().renew());
-    assertThat(calls())
+    assertThat(drainCommandCounts())
         .isEqualTo(Map.of("evalsha", 1L, "time", 1L, "hmget", 1L, "hdel", 1L, "hset", 1L));
   }
 
   @Test
-  void renewalThatLooksAfterLocks_isOneCommandToo() throws Exception {
+  void renewalThatVerifiesLocks_isOneCommand() throws Exception {
     List<Known> held = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       a.request(waiting("r" + i, "n" + i));
@@ -118,9 +118,9 @@ class CommandCountTest {
     }
     raw.command("DEL", "{hf:0}:l:n42");
     raw.command("PEXPIRE", "{hf:0}:l:n7", "86400000");
-    calls();
+    drainCommandCounts();
     assertThat(Peer.get(a.session().renew(held))).isEqualTo(RenewAnswer.RENEWED);
-    assertThat(calls())
+    assertThat(drainCommandCounts())
         .isEqualTo(
             Map.of(
                 "evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "persist", 99L, "hdel", 1L,
@@ -130,14 +130,14 @@ class CommandCountTest {
   }
 
   @Test
-  void tenThousandAtOnce_areAllAnswered() throws Exception {
+  void tenThousandConcurrentRequests_allComplete() throws Exception {
     int count = 10_000;
-    List<CompletableFuture<RequestAnswer>> holding = new ArrayList<>();
+    List<CompletableFuture<RequestAnswer>> acquires = new ArrayList<>();
     List<CompletableFuture<RequestAnswer>> waiters = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      holding.add(a.session().request(waiting("h" + i, "n" + i)).toCompletableFuture());
+      acquires.add(a.session().request(waiting("h" + i, "n" + i)).toCompletableFuture());
     }
-    for (CompletableFuture<RequestAnswer> request : holding) {
+    for (CompletableFuture<RequestAnswer> request : acquires) {
       assertThat(Peer.get(request)).isInstanceOf(Granted.class);
     }
     for (int i = 0; i < count; i++) {
@@ -159,7 +159,7 @@ class CommandCountTest {
   }
 
   @Test
-  void aHundredThousandNames_leaveNothingBehind() throws Exception {
+  void hundredThousandNames_leaveNoKeys() throws Exception {
     Semaphore inFlight = new Semaphore(500);
     AtomicInteger released = new AtomicInteger();
     for (int i = 0; i < 100_000; i++) {
@@ -170,8 +170,8 @@ class CommandCountTest {
           .request(once(id, name))
           .thenCompose(granted -> a.session().release(Peer.lock(name), new RequestId(id)))
           .whenComplete(
-              (answer, failure) -> {
-                if (failure == null && answer.outcome() == ReleaseAnswer.Outcome.RELEASED) {
+              (reply, failure) -> {
+                if (failure == null && reply.outcome() == ReleaseAnswer.Outcome.RELEASED) {
                   released.incrementAndGet();
                 }
                 inFlight.release();
@@ -183,6 +183,6 @@ class CommandCountTest {
         .map(String::valueOf)
         .containsExactlyInAnyOrder("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
     assertThat(raw.command("HLEN", "{hf:0}:s")).isEqualTo(3L);
-    assertThat(calls()).containsEntry("set", 100_000L).containsEntry("del", 100_000L);
+    assertThat(drainCommandCounts()).containsEntry("set", 100_000L).containsEntry("del", 100_000L);
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DiagnosisTest {
 
   private static List<StoreFinding> diagnose(String uri) {
-    try (LockClient client = Clients.patient(uri).lazyConnect(true).connect()) {
+    try (LockClient client = TestClients.lenientBuilder(uri).lazyConnect(true).connect()) {
       List<StoreFinding> findings = client.diagnose();
       assertThat(findings)
           .filteredOn(it -> it.status() != Status.OK)
@@ -49,12 +49,12 @@ class DiagnosisTest {
     }
   }
 
-  private static void evict(RedisServer server, String policy) {
-    Clients.command(server, "CONFIG", "SET", "maxmemory", "1gb");
-    Clients.command(server, "CONFIG", "SET", "maxmemory-policy", policy);
+  private static void enableEviction(RedisServer server, String policy) {
+    TestClients.command(server, "CONFIG", "SET", "maxmemory", "1gb");
+    TestClients.command(server, "CONFIG", "SET", "maxmemory-policy", policy);
   }
 
-  private static RedisServer durable() {
+  private static RedisServer startDurableServer() {
     return RedisServer.builder().config("appendonly yes").config("appendfsync always").start();
   }
 
@@ -66,9 +66,9 @@ class DiagnosisTest {
         "redis-plain://%s",
         "redis://%s?layout=redisson"
       })
-  void safeServer_passesEverything_andIsLeftEmpty(String uri) {
-    try (RedisServer server = durable()) {
-      assertThat(diagnose(uri.formatted(Clients.at(server))))
+  void safeServer_passesAllChecks_andIsLeftEmpty(String uri) {
+    try (RedisServer server = startDurableServer()) {
+      assertThat(diagnose(uri.formatted(TestClients.hostAndPort(server))))
           .allMatch(it -> it.status() == Status.OK)
           .extracting(StoreFinding::check)
           .containsExactlyInAnyOrder(
@@ -85,10 +85,10 @@ class DiagnosisTest {
   }
 
   @Test
-  void usedStore_keepsItsCounter() throws Exception {
+  void storeInUse_keepsItsCounter() throws Exception {
     try (RedisServer server = RedisServer.start()) {
-      try (LockClient client = Clients.patient(server.uri()).connect()) {
-        Clients.assertLocks(client);
+      try (LockClient client = TestClients.lenientBuilder(server.uri()).connect()) {
+        TestClients.assertCanLock(client);
       }
       Set<?> before = Set.copyOf(keys(server));
 
@@ -101,11 +101,12 @@ class DiagnosisTest {
   @Test
   void eviction_dependsOnTheLayout_andCannotBeSilenced() {
     try (RedisServer server = RedisServer.start()) {
-      evict(server, "volatile-lru");
+      enableEviction(server, "volatile-lru");
       assertCheck(diagnose(server.uri()), "eviction", Status.OK);
       assertCheck(diagnose(server.uri() + "?layout=redisson"), "eviction", Status.UNSAFE);
-      assertCheck(diagnose("redis-plain://" + Clients.at(server)), "eviction", Status.UNSAFE);
-      evict(server, "allkeys-lru");
+      assertCheck(
+          diagnose("redis-plain://" + TestClients.hostAndPort(server)), "eviction", Status.UNSAFE);
+      enableEviction(server, "allkeys-lru");
       assertCheck(diagnose(server.uri() + "?eviction=ignore"), "eviction", Status.UNSAFE);
     }
   }
@@ -117,7 +118,7 @@ class DiagnosisTest {
     "connected_slaves,replication"
   })
   void hiddenSetting_isUnknown(String field, String check) throws IOException {
-    try (RedisServer server = durable();
+    try (RedisServer server = startDurableServer();
         RewritingProxy proxy = RewritingProxy.hiding(server, field)) {
       assertCheck(diagnose("redis://" + proxy.address()), check, Status.UNKNOWN);
     }
@@ -132,8 +133,8 @@ class DiagnosisTest {
     "-info,connection,FAILED"
   })
   void missingPermission_isReported(String rule, String check, Status expected) {
-    try (RedisServer server = durable()) {
-      Clients.command(
+    try (RedisServer server = startDurableServer()) {
+      TestClients.command(
           server,
           "ACL",
           "SETUSER",
@@ -146,7 +147,7 @@ class DiagnosisTest {
           "+@all",
           rule);
 
-      assertCheck(diagnose("redis://app:pw@" + Clients.at(server)), check, expected);
+      assertCheck(diagnose("redis://app:pw@" + TestClients.hostAndPort(server)), check, expected);
       assertThat(keys(server)).isEmpty();
     }
   }
@@ -176,7 +177,7 @@ class DiagnosisTest {
   @Tag("slow")
   void clockOffsetAndLatency_areWarnings() {
     SteppableClock.assumeAvailable();
-    try (RedisServer server = RedisServer.builder().ownClock().start();
+    try (RedisServer server = RedisServer.builder().steppableClock().start();
         TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
       server.stepClock(Duration.ofMinutes(5));
       for (Direction direction : Direction.values()) {
@@ -199,7 +200,7 @@ class DiagnosisTest {
                 server,
                 reply -> {
                   if (reply.contains("granted ")) {
-                    Clients.command(server, "FLUSHALL");
+                    TestClients.command(server, "FLUSHALL");
                   }
                   return reply;
                 })) {
@@ -209,10 +210,16 @@ class DiagnosisTest {
 
   @Test
   void redlock_checksEveryNode() {
-    try (RedisServer a = durable();
+    try (RedisServer a = startDurableServer();
         RedisServer b = RedisServer.builder().config("appendonly no").start();
         RedisServer c = RedisServer.start()) {
-      String uri = "redlock://" + Clients.at(a) + "," + Clients.at(b) + "," + Clients.at(c);
+      String uri =
+          "redlock://"
+              + TestClients.hostAndPort(a)
+              + ","
+              + TestClients.hostAndPort(b)
+              + ","
+              + TestClients.hostAndPort(c);
       c.kill();
 
       List<StoreFinding> findings = diagnose(uri);
@@ -235,7 +242,7 @@ class DiagnosisTest {
             .servers(each -> each.version(version.assumeAvailable()))
             .replicas(0)
             .start()) {
-      evict(cluster.primaries().get(2), "allkeys-lru");
+      enableEviction(cluster.primaries().get(2), "allkeys-lru");
 
       List<StoreFinding> findings = diagnose(cluster.uri() + "?layout=" + layout);
 
@@ -251,7 +258,7 @@ class DiagnosisTest {
   void sentinel_checksReplicasAndSentinels() {
     try (RedisSentinel group = RedisSentinel.builder().downAfter(Duration.ofSeconds(30)).start()) {
       RedisServer primary = group.primary();
-      evict(group.replicas().get(0), "allkeys-lru");
+      enableEviction(group.replicas().get(0), "allkeys-lru");
       group.sentinels().get(2).kill();
 
       List<StoreFinding> findings = diagnose(group.uri());

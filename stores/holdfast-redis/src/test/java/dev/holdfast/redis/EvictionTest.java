@@ -32,8 +32,8 @@ class EvictionTest {
                 .config("maxmemory-policy " + policy)
                 .start();
         RawRedis raw = server.raw();
-        LockClient a = LockClient.connect(server.uri() + Peer.PATIENT);
-        LockClient b = LockClient.connect(server.uri() + Peer.PATIENT)) {
+        LockClient a = LockClient.connect(server.uri() + Peer.LONG_TIMEOUT);
+        LockClient b = LockClient.connect(server.uri() + Peer.LONG_TIMEOUT)) {
       Lease mutex = a.lock("mutex").acquire();
       CompletableFuture<Lease> queued = b.lock("mutex").acquireAsync();
       Lease first = b.lock("handed-off").acquire();

@@ -1,10 +1,10 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Clients.PATIENCE;
-import static dev.holdfast.redis.Clients.assertLocks;
-import static dev.holdfast.redis.Clients.at;
-import static dev.holdfast.redis.Clients.command;
-import static dev.holdfast.redis.Clients.patient;
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static dev.holdfast.redis.TestClients.assertCanLock;
+import static dev.holdfast.redis.TestClients.command;
+import static dev.holdfast.redis.TestClients.hostAndPort;
+import static dev.holdfast.redis.TestClients.lenientBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -40,20 +40,20 @@ class EvictionWarningTest {
       String scheme, String limit, String policy, String hidden, String reason) throws Exception {
     try (RedisServer server = server(limit, policy);
         RewritingProxy proxy = RewritingProxy.hiding(server, hidden);
-        Logged log = Logged.by("dev.holdfast.redis.connection")) {
+        WarningCapture log = WarningCapture.of("dev.holdfast.redis.connection")) {
       String uri = scheme + "://" + proxy.address();
-      try (LockClient warned = patient(uri).connect();
-          LockClient ignoring = patient(uri + "?eviction=ignore").connect()) {
+      try (LockClient warned = lenientBuilder(uri).connect();
+          LockClient ignoring = lenientBuilder(uri + "?eviction=ignore").connect()) {
         assertThat(warned.storeWarnings())
             .singleElement()
             .asString()
             .contains(proxy.address(), reason, "noeviction");
         assertThat(ignoring.storeWarnings()).isEmpty();
         command(server, "CLIENT", "KILL", "USER", "default");
-        assertLocks(warned);
+        assertCanLock(warned);
         assertThat(log.warnings()).containsOnlyOnceElementsOf(warned.storeWarnings());
       }
-      assertThatThrownBy(() -> patient(uri + "?eviction=refuse").connect())
+      assertThatThrownBy(() -> lenientBuilder(uri + "?eviction=refuse").connect())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContainingAll(reason, "eviction=refuse");
     }
@@ -67,13 +67,14 @@ class EvictionWarningTest {
   })
   void safeServer_isAccepted(String scheme, String limit, String policy) {
     try (RedisServer server = server(limit, policy);
-        LockClient client = patient(scheme + "://" + at(server) + "?eviction=refuse").connect()) {
+        LockClient client =
+            lenientBuilder(scheme + "://" + hostAndPort(server) + "?eviction=refuse").connect()) {
       assertThat(client.storeWarnings()).isEmpty();
     }
   }
 
   @Test
-  void unknownChoice_isRejected() {
+  void unknownEvictionOption_isRejected() {
     try (RedisServer server = RedisServer.start()) {
       assertThatThrownBy(() -> LockClient.connect(server.uri() + "?eviction=yes"))
           .isInstanceOf(IllegalArgumentException.class)
@@ -90,30 +91,30 @@ class EvictionWarningTest {
       group
           .replicas()
           .forEach(replica -> command(replica, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru"));
-      try (LockClient warned = patient(group.uri()).connect();
-          LockClient strict = patient(group.uri() + "?eviction=refuse").connect()) {
+      try (LockClient warned = lenientBuilder(group.uri()).connect();
+          LockClient strict = lenientBuilder(group.uri() + "?eviction=refuse").connect()) {
         assertThat(warned.storeWarnings()).isEmpty();
 
         RedisServer promoted = group.failOver();
         await()
-            .atMost(PATIENCE)
+            .atMost(WAIT_TIMEOUT)
             .untilAsserted(
                 () -> {
                   assertThat(warned.storeWarnings())
                       .singleElement()
                       .asString()
-                      .contains(at(promoted));
+                      .contains(hostAndPort(promoted));
                   assertThatThrownBy(() -> strict.list("*").toList())
                       .hasMessageContaining("eviction=refuse");
                 });
 
         command(promoted, "CONFIG", "SET", "maxmemory-policy", "noeviction");
         command(promoted, "CLIENT", "KILL", "USER", "default");
-        await().atMost(PATIENCE).until(() -> warned.storeWarnings().isEmpty());
+        await().atMost(WAIT_TIMEOUT).until(() -> warned.storeWarnings().isEmpty());
         await()
-            .atMost(PATIENCE)
+            .atMost(WAIT_TIMEOUT)
             .ignoreExceptionsInstanceOf(StoreRefusedException.class)
-            .untilAsserted(() -> assertLocks(strict));
+            .untilAsserted(() -> assertCanLock(strict));
       }
     }
   }

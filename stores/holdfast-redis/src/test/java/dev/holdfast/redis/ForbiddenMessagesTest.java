@@ -9,7 +9,7 @@ import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestAnswer.Queued;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -26,8 +26,8 @@ class ForbiddenMessagesTest {
   void withoutPubsub_theWaiterIsGrantedAndNotified(RedisVersion version) throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         RawRedis raw = server.raw();
-        Peer a = Peer.connect(server.uri() + Peer.PATIENT, "a");
-        Peer b = Peer.connect(server.uri() + Peer.PATIENT, "b")) {
+        Peer a = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a");
+        Peer b = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "b")) {
       raw.command("ACL", "SETUSER", "default", "-pubsub");
       handOff(a, b);
       b.awaitEvents(Event.Granted.class, 1);
@@ -36,11 +36,12 @@ class ForbiddenMessagesTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void withoutPublish_pollsAndRenewalsCarryTheNews(RedisVersion version) throws Exception {
+  void withoutPublish_pollsAndRenewalsDeliverGrantsAndRevocations(RedisVersion version)
+      throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         RawRedis raw = server.raw();
-        Peer a = Peer.connect(server.uri() + Peer.PATIENT, "a");
-        Peer b = Peer.connect(server.uri() + Peer.PATIENT, "b")) {
+        Peer a = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a");
+        Peer b = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "b")) {
       raw.command("ACL", "SETUSER", "default", "-publish");
       handOff(a, b);
       Granted polled = (Granted) b.request(waiting("r2", "n"));
@@ -58,10 +59,10 @@ class ForbiddenMessagesTest {
   }
 
   @Test
-  void everyScript_toleratesTheErrors_alsoInItsShardedForm() {
-    for (Script script : Script.OWN) {
+  void everyScript_toleratesPubSubErrors_alsoInItsShardedVariant() {
+    for (Script script : Script.NATIVE) {
       assertThat(script.text()).as(script.file()).doesNotContain("redis.call('PUB");
-      assertThat(script.form(true).text())
+      assertThat(script.variant(true).text())
           .as(script.file())
           .doesNotContain("call('PUBLISH'", "'NUMSUB'");
     }

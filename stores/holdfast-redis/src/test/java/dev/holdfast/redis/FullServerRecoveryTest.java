@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Clients.PATIENCE;
-import static dev.holdfast.redis.Clients.patient;
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static dev.holdfast.redis.TestClients.lenientBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -44,11 +44,11 @@ class FullServerRecoveryTest {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         RawRedis raw = server.raw()) {
       long limit;
-      try (LockClient client = patient(server.uri()).connect()) {
+      try (LockClient client = lenientBuilder(server.uri()).connect()) {
         IntStream.range(0, LOCKS)
             .mapToObj(i -> client.lock(PADDING + i).acquireAsync())
             .toList()
-            .forEach(lease -> assertThat(lease).succeedsWithin(PATIENCE));
+            .forEach(lease -> assertThat(lease).succeedsWithin(WAIT_TIMEOUT));
         limit = lowerLimit(raw);
         assertFull(client);
       }
@@ -63,14 +63,15 @@ class FullServerRecoveryTest {
     try (RedisServer server =
             RedisServer.builder()
                 .version(version.assumeAvailable())
-                .user("holdfast", RefusalTest.leastRights())
+                .user("holdfast", RefusalTest.minimalAcl())
                 .start();
         RawRedis raw = server.raw()) {
-      crash(server.uri(), raw, "{hf:0}:s");
+      simulateCrashedClient(server.uri(), raw, "{hf:0}:s");
       long limit = lowerLimit(raw);
-      try (LockClient client = patient("redis://holdfast:s3cret@" + Clients.at(server)).connect()) {
+      try (LockClient client =
+          lenientBuilder("redis://holdfast:s3cret@" + TestClients.hostAndPort(server)).connect()) {
         awaitAcquired(() -> client.lock("new").tryLock());
-        await().atMost(PATIENCE).until(() -> keyCount(raw) == PERMANENT_KEYS + 1);
+        await().atMost(WAIT_TIMEOUT).until(() -> keyCount(raw) == PERMANENT_KEYS + 1);
         assertThat(usedMemory(raw)).isLessThan(limit);
       }
     }
@@ -81,10 +82,10 @@ class FullServerRecoveryTest {
   void refusedCall_isRetriedAfterTheSweep_whichKeepsLiveLocks(String kind) throws Exception {
     try (RedisServer server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
         RawRedis raw = server.raw();
-        LockClient client = patient(server.uri()).connect()) {
+        LockClient client = lenientBuilder(server.uri()).connect()) {
       client.lock("held").lock();
       // One step of the sweep frees this lock's large key, however slow the machine is.
-      try (Peer peer = Peer.connect(server.uri() + Peer.PATIENT, "killed")) {
+      try (Peer peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "killed")) {
         peer.request(Peer.once("r", "dead"));
         raw.command("SETRANGE", "{hf:0}:h:dead", Long.toString(4 * EXCESS_BYTES), "x");
         expire(peer, raw, "{hf:0}:s");
@@ -107,7 +108,8 @@ class FullServerRecoveryTest {
   void withoutDeadLocks_refusedCallsShareOneSweepPerSecond() throws Exception {
     try (RedisServer server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
         RawRedis raw = server.raw();
-        Peer peer = Peer.connect(server.uri() + Peer.PATIENT, "a", Peer.TTL, new VirtualTime())) {
+        Peer peer =
+            Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a", Peer.TTL, new VirtualTime())) {
       raw.command("CONFIG", "SET", "maxmemory", "1");
       raw.resetStats();
       for (int i = 0; i < 20; i++) {
@@ -120,10 +122,10 @@ class FullServerRecoveryTest {
   @Test
   @Tag("slow")
   void inACluster_deadLocksOfOtherShardsAreSwept() throws Exception {
-    String table = ShardKeys.inCluster("hf", 0).sessions();
+    String sessionTable = ShardKeys.inCluster("hf", 0).sessions();
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
-        RawRedis raw = cluster.primaryOf(table).orElseThrow().raw()) {
-      crash(cluster.uri(), raw, table);
+        RawRedis raw = cluster.primaryOf(sessionTable).orElseThrow().raw()) {
+      simulateCrashedClient(cluster.uri(), raw, sessionTable);
       long limit = lowerLimit(raw);
       String name =
           IntStream.range(0, 1_000)
@@ -132,10 +134,10 @@ class FullServerRecoveryTest {
               .findFirst()
               .orElseThrow();
       assertThat(cluster.primaryOf(ShardKeys.inCluster("hf", 1).sessions()))
-          .isEqualTo(cluster.primaryOf(table));
-      try (LockClient client = patient(cluster.uri()).connect()) {
+          .isEqualTo(cluster.primaryOf(sessionTable));
+      try (LockClient client = lenientBuilder(cluster.uri()).connect()) {
         awaitAcquired(() -> client.lock(name).tryLock());
-        await().atMost(PATIENCE).until(() -> keyCount(raw) <= 2 * PERMANENT_KEYS + 1);
+        await().atMost(WAIT_TIMEOUT).until(() -> keyCount(raw) <= 2 * PERMANENT_KEYS + 1);
         assertThat(usedMemory(raw)).isLessThan(limit);
       }
     }
@@ -143,26 +145,27 @@ class FullServerRecoveryTest {
 
   /** A call waits for the sweep only briefly, which may not be enough on a busy machine. */
   private static void awaitAcquired(Callable<Boolean> attempt) {
-    await().atMost(PATIENCE).ignoreException(StoreRefusedException.class).until(attempt);
+    await().atMost(WAIT_TIMEOUT).ignoreException(StoreRefusedException.class).until(attempt);
   }
 
   /** Leaves the locks of a client whose session has only just expired. */
-  private static void crash(String uri, RawRedis raw, String table) throws Exception {
-    try (Peer peer = Peer.connect(uri + Peer.PATIENT, "killed")) {
+  private static void simulateCrashedClient(String uri, RawRedis raw, String sessionTable)
+      throws Exception {
+    try (Peer peer = Peer.connect(uri + Peer.LONG_TIMEOUT, "killed")) {
       List<CompletableFuture<?>> calls =
           IntStream.range(0, LOCKS)
               .<CompletableFuture<?>>mapToObj(
                   i ->
                       peer.session().request(Peer.once("r" + i, PADDING + i)).toCompletableFuture())
               .toList();
-      calls.forEach(call -> assertThat(call).succeedsWithin(PATIENCE));
-      expire(peer, raw, table);
+      calls.forEach(call -> assertThat(call).succeedsWithin(WAIT_TIMEOUT));
+      expire(peer, raw, sessionTable);
     }
     assertThat(keyCount(raw)).isEqualTo(PERMANENT_KEYS + LOCKS);
   }
 
-  private static void expire(Peer peer, RawRedis raw, String table) {
-    raw.command("HSET", table, peer.session().id(), "1000000000000 0000030000 1");
+  private static void expire(Peer peer, RawRedis raw, String sessionTable) {
+    raw.command("HSET", sessionTable, peer.session().id(), "1000000000000 0000030000 1");
   }
 
   private static long lowerLimit(RawRedis raw) {

@@ -1,8 +1,8 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Clients.PATIENCE;
-import static dev.holdfast.redis.Clients.command;
-import static dev.holdfast.redis.Clients.patient;
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static dev.holdfast.redis.TestClients.command;
+import static dev.holdfast.redis.TestClients.lenientBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.RequestAnswer;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -51,7 +51,7 @@ class FullServerTest {
   }
 
   private static LockClient connect(String uri) {
-    return patient(uri + (uri.contains("?") ? "&" : "?") + "ttl=" + TTL.toSeconds() + "s")
+    return lenientBuilder(uri + (uri.contains("?") ? "&" : "?") + "ttl=" + TTL.toSeconds() + "s")
         .connect();
   }
 
@@ -65,10 +65,11 @@ class FullServerTest {
     "redis-plain, '', reconnect",
     "redis-plain, '', restart"
   })
-  void oneServer(String scheme, String options, String fault) throws Exception {
+  void standaloneServer_renewsAndReleases(String scheme, String options, String fault)
+      throws Exception {
     try (RedisServer server = start();
-        LockClient client = connect(scheme + "://" + Clients.at(server) + options)) {
-      Lease lease = client.lock(NAME).acquire(PATIENCE);
+        LockClient client = connect(scheme + "://" + TestClients.hostAndPort(server) + options)) {
+      Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
       fill(server);
       if (fault.equals("restart")) {
         server.restartWithData();
@@ -80,13 +81,19 @@ class FullServerTest {
   }
 
   @Test
-  void redlock_alsoWhereACounterIsMissing() throws Exception {
+  void redlock_renewsAndReleases_evenWithoutCounters() throws Exception {
     try (RedisServer a = start();
         RedisServer b = start();
         RedisServer c = start();
         LockClient client =
-            connect("redlock://" + Clients.at(a) + "," + Clients.at(b) + "," + Clients.at(c))) {
-      Lease lease = client.lock(NAME).acquire(PATIENCE);
+            connect(
+                "redlock://"
+                    + TestClients.hostAndPort(a)
+                    + ","
+                    + TestClients.hostAndPort(b)
+                    + ","
+                    + TestClients.hostAndPort(c))) {
+      Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
       for (RedisServer node : List.of(a, b, c)) {
         fill(node);
         for (String key : keys(node)) {
@@ -102,12 +109,12 @@ class FullServerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void sentinelFailover(int minReplicas) throws Exception {
+  void sentinelFailover_renewsAndReleases(int minReplicas) throws Exception {
     // Sentinels must not start another failover of their own.
     RedisSentinel.Builder builder = RedisSentinel.builder().downAfter(Duration.ofMinutes(1));
     try (RedisSentinel group = builder.servers(s -> s.config(LIMIT)).start();
         LockClient client = connect(group.uri() + "?minReplicas=" + minReplicas)) {
-      Lease lease = client.lock(NAME).acquire(PATIENCE);
+      Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
       fill(group.primary());
       group.replicas().forEach(FullServerTest::awaitFilled);
       assertRenewedAndReleased(lease, List.of(group.failOver()));
@@ -116,10 +123,10 @@ class FullServerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  void clusterFailover(int minReplicas) throws Exception {
+  void clusterFailover_renewsAndReleases(int minReplicas) throws Exception {
     try (RedisCluster cluster = RedisCluster.builder().servers(s -> s.config(LIMIT)).start();
         LockClient client = connect(cluster.uri() + "?minReplicas=" + minReplicas)) {
-      Lease lease = client.lock(NAME).acquire(PATIENCE);
+      Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
       RedisServer primary = cluster.primaryOf(CLUSTER_TAG).orElseThrow();
       RedisServer replica = cluster.replicasOf(primary).get(0);
       fill(primary);
@@ -131,11 +138,11 @@ class FullServerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "&protocol=resp2"})
-  void refusedSubscription_isCompensated_andRestored(String protocol) throws Exception {
+  void refusedSubscription_fallsBackToPolling_andIsRestored(String protocol) throws Exception {
     try (RedisServer server = start();
         RawRedis raw = server.raw();
-        Peer holder = Peer.connect(server.uri() + Peer.PATIENT + protocol, "holder");
-        Peer waiter = Peer.connect(server.uri() + Peer.PATIENT + protocol, "waiter")) {
+        Peer holder = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + protocol, "holder");
+        Peer waiter = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + protocol, "waiter")) {
       assumeSubscribeNeedsMemory(raw);
       holder.request(Peer.waiting("h", NAME));
       waiter.request(Peer.waiting("w", NAME));
@@ -171,21 +178,21 @@ class FullServerTest {
     String ttl = "?ttl=10m";
     try (RedisServer server = start();
         RawRedis raw = server.raw();
-        LockClient holder = patient(server.uri() + ttl).connect();
-        LockClient waiter = patient(server.uri() + ttl).connect()) {
-      Lease lease = holder.lock(NAME).acquire(PATIENCE);
+        LockClient holder = lenientBuilder(server.uri() + ttl).connect();
+        LockClient waiter = lenientBuilder(server.uri() + ttl).connect()) {
+      Lease lease = holder.lock(NAME).acquire(WAIT_TIMEOUT);
       var first = waiter.fairLock(NAME).acquireAsync();
-      await().atMost(PATIENCE).until(() -> Long.valueOf(1).equals(raw.command("ZCARD", QUEUE)));
+      await().atMost(WAIT_TIMEOUT).until(() -> Long.valueOf(1).equals(raw.command("ZCARD", QUEUE)));
       var second = waiter.fairLock(NAME).acquireAsync();
-      await().atMost(PATIENCE).until(() -> Long.valueOf(2).equals(raw.command("ZCARD", QUEUE)));
+      await().atMost(WAIT_TIMEOUT).until(() -> Long.valueOf(2).equals(raw.command("ZCARD", QUEUE)));
       fill(server);
       raw.resetStats();
       raw.command("CLIENT", "KILL", "USER", "default");
-      await().atMost(PATIENCE).until(() -> raw.commandStats().getOrDefault("zrank", 0L) >= 2);
+      await().atMost(WAIT_TIMEOUT).until(() -> raw.commandStats().getOrDefault("zrank", 0L) >= 2);
       lease.close();
-      assertThat(first).succeedsWithin(PATIENCE);
+      assertThat(first).succeedsWithin(WAIT_TIMEOUT);
       first.join().close();
-      assertThat(second).succeedsWithin(PATIENCE);
+      assertThat(second).succeedsWithin(WAIT_TIMEOUT);
       assertFull(server);
     }
   }
@@ -194,28 +201,30 @@ class FullServerTest {
   void plainWaiter_subscribesOnceThereIsMemory() throws Exception {
     try (RedisServer server = start();
         RawRedis raw = server.raw();
-        LockClient holder = patient("redis-plain://" + Clients.at(server)).connect();
-        LockClient waiter = patient("redis-plain://" + Clients.at(server)).connect()) {
+        LockClient holder =
+            lenientBuilder("redis-plain://" + TestClients.hostAndPort(server)).connect();
+        LockClient waiter =
+            lenientBuilder("redis-plain://" + TestClients.hostAndPort(server)).connect()) {
       assumeSubscribeNeedsMemory(raw);
-      Lease lease = holder.lock(NAME).acquire(PATIENCE);
+      Lease lease = holder.lock(NAME).acquire(WAIT_TIMEOUT);
       fill(server);
       var waiting = waiter.lock(NAME).acquireAsync();
-      await().atMost(PATIENCE).until(() -> raw.commandStats().containsKey("subscribe"));
+      await().atMost(WAIT_TIMEOUT).until(() -> raw.commandStats().containsKey("subscribe"));
       raw.command("DEL", FILLER);
       String channel = "holdfast:free:" + NAME;
       await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_TIMEOUT)
           .until(() -> List.of(channel, 1L).equals(raw.command("PUBSUB", "NUMSUB", channel)));
       lease.close();
-      assertThat(waiting).succeedsWithin(PATIENCE);
+      assertThat(waiting).succeedsWithin(WAIT_TIMEOUT);
     }
   }
 
   @Test
-  void doctor_blamesMemoryForARefusedSubscription() {
+  void diagnose_attributesARefusedSubscriptionToMemory() {
     try (RedisServer server = start();
         RawRedis raw = server.raw();
-        LockClient client = patient(server.uri()).connect()) {
+        LockClient client = lenientBuilder(server.uri()).connect()) {
       assumeSubscribeNeedsMemory(raw);
       fill(server);
       assertThat(client.diagnose())
@@ -239,7 +248,7 @@ class FullServerTest {
   private static void awaitFilled(RedisServer replica) {
     try (RawRedis raw = replica.raw()) {
       await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_TIMEOUT)
           .until(() -> String.valueOf(raw.command("KEYS", "*filler")).contains("filler"));
     }
   }
@@ -258,11 +267,13 @@ class FullServerTest {
 
   /** Waits until the lease lasts longer than any renewal before this call could promise. */
   private static void assertRenewedAndReleased(Lease lease, List<RedisServer> servers) {
-    long beforeNanos = System.nanoTime() + TTL.toNanos();
+    long oldDeadlineNanos = System.nanoTime() + TTL.toNanos();
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_TIMEOUT)
         .until(
-            () -> !lease.isHeld() || System.nanoTime() + lease.remaining().toNanos() > beforeNanos);
+            () ->
+                !lease.isHeld()
+                    || System.nanoTime() + lease.remaining().toNanos() > oldDeadlineNanos);
     assertThat(lease.lossReason()).isEmpty();
     assertThat(lease.isHeld()).isTrue();
     servers.forEach(FullServerTest::assertFull);

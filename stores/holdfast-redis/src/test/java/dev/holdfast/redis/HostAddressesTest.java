@@ -1,8 +1,8 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Clients.PATIENCE;
-import static dev.holdfast.redis.Clients.assertLocks;
-import static dev.holdfast.redis.Clients.patient;
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static dev.holdfast.redis.TestClients.assertCanLock;
+import static dev.holdfast.redis.TestClients.lenientBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.HoldfastException;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class HostAddressesTest {
 
-  private static final String FIRST = "127.0.0.2";
+  private static final String FIRST_ADDRESS = "127.0.0.2";
 
   private static LineProcess child;
 
@@ -48,8 +48,8 @@ class HostAddressesTest {
       BufferedReader in =
           new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       for (String uri = in.readLine(); uri != null; uri = in.readLine()) {
-        try (LockClient client = patient(uri).connect()) {
-          assertLocks(client);
+        try (LockClient client = lenientBuilder(uri).connect()) {
+          assertCanLock(client);
           System.out.println(uri + " locked");
         } catch (HoldfastException failure) {
           System.out.println(uri + " " + failure.getMessage());
@@ -62,7 +62,8 @@ class HostAddressesTest {
   static void start(@TempDir Path folder) throws IOException {
     Path hosts =
         Files.write(
-            folder.resolve("hosts"), List.of(FIRST + " cache.test", "127.0.0.1 cache.test"));
+            folder.resolve("hosts"),
+            List.of(FIRST_ADDRESS + " cache.test", "127.0.0.1 cache.test"));
     child = ChildJvm.of(Main.class).options("-Djdk.net.hosts.file=" + hosts).start();
   }
 
@@ -73,11 +74,11 @@ class HostAddressesTest {
 
   private static String outcome(String uri) {
     child.send(uri);
-    return child.await(uri + " ", PATIENCE.multipliedBy(3)).substring(uri.length() + 1);
+    return child.await(uri + " ", WAIT_TIMEOUT.multipliedBy(3)).substring(uri.length() + 1);
   }
 
-  private static ServerSocket silentBefore(RedisServer server) throws IOException {
-    return new ServerSocket(server.port(), 50, InetAddress.getAllByName(FIRST)[0]);
+  private static ServerSocket unresponsiveFirstAddress(RedisServer server) throws IOException {
+    return new ServerSocket(server.port(), 50, InetAddress.getAllByName(FIRST_ADDRESS)[0]);
   }
 
   @ParameterizedTest
@@ -89,39 +90,40 @@ class HostAddressesTest {
   }
 
   @Test
-  void silentAddress_isSkipped_andTlsVerifiesTheName(@TempDir Path folder) throws IOException {
+  void unresponsiveAddress_isSkipped_andTlsVerifiesTheName(@TempDir Path folder)
+      throws IOException {
     TestCertificates files = TestCertificates.create(folder, "DNS:cache.test");
     try (RedisServer server =
             RedisServer.builder()
                 .version(RedisVersion.DISTRIBUTION.assumeAvailable())
                 .tls(files)
                 .start();
-        ServerSocket silent = silentBefore(server)) {
+        ServerSocket unresponsive = unresponsiveFirstAddress(server)) {
       assertThat(
               outcome(
                   "rediss://cache.test:%d?protocol=resp2&ca=%s"
-                      .formatted(server.port(), files.authority())))
+                      .formatted(server.port(), files.caCertificate())))
           .isEqualTo("locked");
     }
   }
 
   @Test
-  void silentAddress_ofAClusterSeed_isSkipped() throws IOException {
+  void unresponsiveAddress_ofAClusterSeed_isSkipped() throws IOException {
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
-        ServerSocket silent = silentBefore(cluster.servers().get(0))) {
-      assertThat(outcome("redis-cluster://cache.test:" + silent.getLocalPort()))
+        ServerSocket unresponsive = unresponsiveFirstAddress(cluster.servers().get(0))) {
+      assertThat(outcome("redis-cluster://cache.test:" + unresponsive.getLocalPort()))
           .isEqualTo("locked");
     }
   }
 
   @Test
-  void silentAddress_ofASentinel_isSkipped() throws IOException {
+  void unresponsiveAddress_ofASentinel_isSkipped() throws IOException {
     try (RedisSentinel group = RedisSentinel.builder().start();
-        ServerSocket silent = silentBefore(group.sentinels().get(0))) {
+        ServerSocket unresponsive = unresponsiveFirstAddress(group.sentinels().get(0))) {
       assertThat(
               outcome(
                   "redis-sentinel://cache.test:"
-                      + silent.getLocalPort()
+                      + unresponsive.getLocalPort()
                       + "/"
                       + RedisSentinel.MASTER))
           .isEqualTo("locked");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Latches over a restart of the server, with all data or with none. */
 class LatchRestartTest {
 
-  private static final String AWAITING = "{hf:0}:dw:n";
+  private static final String WAITERS_KEY = "{hf:0}:dw:n";
 
   private RedisServer server;
   private LockClient client;
@@ -44,36 +44,36 @@ class LatchRestartTest {
     server.close();
   }
 
-  private void awaitAwaiting(long count) {
+  private void awaitWaiterCount(long count) {
     await()
         .until(
             () -> {
               try (RawRedis raw = server.raw()) {
-                return raw.command("HLEN", AWAITING).equals(count);
+                return raw.command("HLEN", WAITERS_KEY).equals(count);
               }
             });
   }
 
   @Test
-  void restartWithData_anAwaitGoesOn_andItsFormerSessionLeavesNothing() throws Exception {
+  void restartWithData_awaitContinues_andLeavesNoStaleWaiter() throws Exception {
     other.countDownLatch("n").trySetCount(2);
     CompletableFuture<Void> awaited = client.countDownLatch("n").awaitAsync();
-    awaitAwaiting(1);
+    awaitWaiterCount(1);
     server.restartWithData();
     other.countDownLatch("n").countDown();
     assertThat(awaited).isNotDone();
-    awaitAwaiting(1);
+    awaitWaiterCount(1);
     other.countDownLatch("n").countDown();
     awaited.get(10, TimeUnit.SECONDS);
-    awaitAwaiting(0);
+    awaitWaiterCount(0);
   }
 
   @Test
-  void restartWithoutData_anAwaitEndsByLatchLostException_thoughTheCountWasSetAgain()
+  void restartWithoutData_awaitThrowsLatchLostException_evenIfTheCountIsSetAgain()
       throws Exception {
     other.countDownLatch("n").trySetCount(1);
     CompletableFuture<Void> awaited = client.countDownLatch("n").awaitAsync();
-    awaitAwaiting(1);
+    awaitWaiterCount(1);
     server.restartWithoutData();
     DistributedCountDownLatch latch = other.countDownLatch("n");
     assertThat(latch.trySetCount(1)).isTrue();

@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestAnswer.Granted;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.proxy.HeldRequest;
-import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Commands of an old connection that the server carries out after a newer one is attached. */
 class LateCommandTest {
 
-  private static final Duration SOON = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private RedisServer server;
   private TcpProxy proxy;
@@ -34,7 +34,7 @@ class LateCommandTest {
   void connect() throws Exception {
     server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
     proxy = TcpProxy.to(server.host(), server.port());
-    peer = Peer.connect("redis://127.0.0.1:" + proxy.port() + Peer.PATIENT, "a");
+    peer = Peer.connect("redis://127.0.0.1:" + proxy.port() + Peer.LONG_TIMEOUT, "a");
   }
 
   @AfterEach
@@ -47,14 +47,14 @@ class LateCommandTest {
   }
 
   /** Sends a request that the network keeps back, and lets the client connect anew. */
-  private HeldRequest requestKeptBack(String id) {
-    HeldRequest held = proxy.hold(Match.containing(id));
+  private HeldRequest delayRequestAndReconnect(String id) {
+    HeldRequest delayed = proxy.hold(MessageMatcher.containing(id));
     CompletionStage<RequestAnswer> lost = peer.session().request(waiting(id, "n"));
-    held.awaitCaught(SOON);
+    delayed.awaitIntercepted(TIMEOUT);
     proxy.cut();
     await().until(() -> lost.toCompletableFuture().isCompletedExceptionally());
     peer.awaitEvents(Event.Attached.class, 1);
-    return held;
+    return delayed;
   }
 
   private long evalshaCalls() {
@@ -63,46 +63,46 @@ class LateCommandTest {
     }
   }
 
-  private void releaseAndAwaitExecution(HeldRequest held) {
+  private void releaseAndAwaitExecution(HeldRequest delayed) {
     long before = evalshaCalls();
-    held.release();
-    await().atMost(SOON).until(() -> evalshaCalls() > before);
+    delayed.release();
+    await().atMost(TIMEOUT).until(() -> evalshaCalls() > before);
   }
 
   @Test
   void lateAcquire_afterItsCancellation_grantsNothing() throws Exception {
-    HeldRequest held = requestKeptBack("req-1");
+    HeldRequest delayed = delayRequestAndReconnect("req-1");
     assertThat(peer.release("req-1", "n").outcome()).isEqualTo(Outcome.NOT_HOLDING);
-    releaseAndAwaitExecution(held);
+    releaseAndAwaitExecution(delayed);
     assertFree();
   }
 
   @Test
-  void lateAcquire_afterItWasAskedAgainAndReleased_grantsNothing() throws Exception {
-    HeldRequest held = requestKeptBack("req-1");
+  void lateAcquire_afterRetryAndRelease_grantsNothing() throws Exception {
+    HeldRequest delayed = delayRequestAndReconnect("req-1");
     assertThat(peer.request(waiting("req-1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.release("req-1", "n").outcome()).isEqualTo(Outcome.RELEASED);
-    releaseAndAwaitExecution(held);
+    releaseAndAwaitExecution(delayed);
     assertFree();
   }
 
   @Test
   void lateAcquire_afterTheSessionWasClosed_grantsNothing() throws Exception {
-    HeldRequest held = requestKeptBack("req-1");
+    HeldRequest delayed = delayRequestAndReconnect("req-1");
     Peer.get(peer.session().close());
-    releaseAndAwaitExecution(held);
+    releaseAndAwaitExecution(delayed);
     assertFree();
   }
 
   @Test
-  void lateRenewal_doesNotBringBackTheOlderConnection() throws Exception {
-    HeldRequest held = proxy.hold(Match.containing(peer.session().id()));
+  void lateRenewal_doesNotReattachTheOldConnection() throws Exception {
+    HeldRequest delayed = proxy.hold(MessageMatcher.containing(peer.session().id()));
     CompletionStage<?> lost = peer.session().renew();
-    held.awaitCaught(SOON);
+    delayed.awaitIntercepted(TIMEOUT);
     proxy.cut();
     await().until(() -> lost.toCompletableFuture().isCompletedExceptionally());
     peer.awaitEvents(Event.Attached.class, 1);
-    releaseAndAwaitExecution(held);
+    releaseAndAwaitExecution(delayed);
     assertThat(peer.request(waiting("req-1", "n"))).isInstanceOf(Granted.class);
   }
 

@@ -23,7 +23,7 @@ class LongListTest {
   private static final int KEYS_PER_STEP = 1_000;
 
   @Test
-  void tenThousandLocks_areListedInSteps_asTheReaderComesToThem() throws Exception {
+  void tenThousandLocks_areListedLazilyInPages() throws Exception {
     try (RedisServer server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
         RawRedis raw = server.raw();
         LockClient holding = LockClient.connect(server.uri() + "?timeout=1m");
@@ -36,8 +36,8 @@ class LongListTest {
         lease.get(1, TimeUnit.MINUTES);
       }
       raw.resetStats();
-      Iterator<LockSummary> some = operator.list("job:*").iterator();
-      assertThat(some.next().name()).startsWith("job:");
+      Iterator<LockSummary> iterator = operator.list("job:*").iterator();
+      assertThat(iterator.next().name()).startsWith("job:");
       assertThat(calls(raw, "scan")).isLessThan(LOCKS / KEYS_PER_STEP);
       assertThat(operator.list("job:*").map(LockSummary::name).distinct()).hasSize(LOCKS);
       assertThat(calls(raw, "scan")).isGreaterThan(LOCKS / KEYS_PER_STEP);

@@ -15,7 +15,7 @@ import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
-import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.server.RawRedis;
 import java.time.Duration;
 import java.util.Optional;
@@ -31,9 +31,9 @@ final class Peer implements AutoCloseable {
   static final Duration TTL = Duration.ofSeconds(30);
 
   /** Of an address: the server of a busy machine may take its time. */
-  static final String PATIENT = "?timeout=20s";
+  static final String LONG_TIMEOUT = "?timeout=20s";
 
-  private static final Duration ANSWER_WAIT_MAX = Duration.ofSeconds(20);
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
 
   final SessionLog log = new SessionLog();
   private final TimerThread timer;
@@ -112,37 +112,37 @@ final class Peer implements AutoCloseable {
   }
 
   /** Asks until something other than a missing connection is answered, as the engine does. */
-  RequestAnswer requestUntilAnswered(Request request) {
+  RequestAnswer requestWithRetry(Request request) {
     return await()
-        .atMost(ANSWER_WAIT_MAX)
+        .atMost(REPLY_TIMEOUT)
         .ignoreExceptions()
-        .until(() -> request(request), answer -> answer != null);
+        .until(() -> request(request), reply -> reply != null);
   }
 
   /** Makes calls from the network thread, so that all are waiting when it sends the first. */
-  <T> T together(RawRedis raw, Supplier<T> calls) throws Exception {
+  <T> T callOnNetworkThread(RawRedis raw, Supplier<T> calls) throws Exception {
     raw.resetStats();
     raw.command("CLIENT", "PAUSE", "20000", "WRITE");
-    CompletionStage<T> made =
+    CompletionStage<T> result =
         session.acknowledge(new RequestId("none")).thenApply(done -> calls.get());
     raw.command("CLIENT", "UNPAUSE");
-    return get(made);
+    return get(result);
   }
 
   void awaitEvents(Class<? extends SessionLog.Event> kind, long count) {
-    await().atMost(ANSWER_WAIT_MAX).until(() -> log.count(kind) >= count);
+    await().atMost(REPLY_TIMEOUT).until(() -> log.count(kind) >= count);
   }
 
   static <T> T get(CompletionStage<T> stage) throws Exception {
     try {
-      return stage.toCompletableFuture().get(ANSWER_WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException failed) {
-      if (failed.getCause() instanceof RuntimeException cause) {
+      return stage.toCompletableFuture().get(REPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException failure) {
+      if (failure.getCause() instanceof RuntimeException cause) {
         throw cause;
       }
-      throw failed;
-    } catch (TimeoutException never) {
-      throw new AssertionError("No answer within " + ANSWER_WAIT_MAX, never);
+      throw failure;
+    } catch (TimeoutException timeout) {
+      throw new AssertionError("No answer within " + REPLY_TIMEOUT, timeout);
     }
   }
 

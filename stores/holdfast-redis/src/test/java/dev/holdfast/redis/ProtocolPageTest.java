@@ -10,7 +10,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.nio.charset.StandardCharsets;
@@ -26,9 +26,9 @@ import org.junit.jupiter.api.TestFactory;
 /** Carries out every command of the protocol's page and compares what it prints. */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../../docs/protocol/redis.md");
-  private static final String FIRST = "A".repeat(22);
-  private static final String SECOND = "B".repeat(22);
+  private static final Path PAGE = Path.of("../docs/protocol/redis.md");
+  private static final String FIRST_SESSION = "A".repeat(22);
+  private static final String SECOND_SESSION = "B".repeat(22);
 
   private record Step(String command, List<String> output) {}
 
@@ -48,7 +48,7 @@ class ProtocolPageTest {
   }
 
   /** Numbers that differ from run to run are one and the same; so is the order of a set. */
-  private static List<String> alike(Stream<String> lines) {
+  private static List<String> normalize(Stream<String> lines) {
     return lines
         .map(line -> line.replaceAll("\\b[0-9]{10,16}\\b", "N").replaceAll("^[0-9]+$", "N"))
         .sorted()
@@ -56,7 +56,7 @@ class ProtocolPageTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> commands_printWhatThePageShows() throws Exception {
+  Stream<DynamicTest> commands_printTheDocumentedOutput() throws Exception {
     RedisServer server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
     Peer billing = Peer.connect(server.uri(), "billing", "host-1", 4711);
     Peer reports = Peer.connect(server.uri(), "reports", "host-2", 4712);
@@ -72,7 +72,7 @@ class ProtocolPageTest {
             .session()
             .changePermits(new PermitsChange(change, printers, PermitsChange.Action.SET, 5)));
     reports.request(units("Xy9zW2vU.5", printers, 3, "main"));
-    countDown(billing, reports);
+    prepareLatch(billing, reports);
     List<Step> steps = steps();
     assertThat(steps).hasSizeGreaterThan(10);
     return steps.stream()
@@ -89,16 +89,16 @@ class ProtocolPageTest {
   }
 
   /** A latch of 3 that was counted down once and is awaited. */
-  private static void countDown(Peer billing, Peer reports) throws Exception {
+  private static void prepareLatch(Peer billing, Peer reports) throws Exception {
     ResourceId latch = new ResourceId(ResourceKind.LATCH, "parts");
     RequestId setter = new RequestId("Ab3dE6gH.10");
-    LatchAnswer begun =
+    LatchAnswer started =
         Peer.get(billing.session().latch(new LatchRequest.SetCount(setter, latch, 0, 3)));
-    long round = ((LatchAnswer.Applied) begun).state().round();
+    long round = ((LatchAnswer.Applied) started).state().round();
     RequestId counter = new RequestId("Ab3dE6gH.11");
     Peer.get(billing.session().latch(new LatchRequest.CountDown(counter, latch, round)));
-    RequestId awaiting = new RequestId("Xy9zW2vU.6");
-    Peer.get(reports.session().latch(new LatchRequest.Await(awaiting, latch)));
+    RequestId waiter = new RequestId("Xy9zW2vU.6");
+    Peer.get(reports.session().latch(new LatchRequest.Await(waiter, latch)));
   }
 
   private static void closeQuietly(Peer peer) {
@@ -123,13 +123,16 @@ class ProtocolPageTest {
     String command =
         step.command()
             .replace("redis-cli", "redis-cli -p " + port)
-            .replace(FIRST, first.session().id())
-            .replace(SECOND, second.session().id());
+            .replace(FIRST_SESSION, first.session().id())
+            .replace(SECOND_SESSION, second.session().id());
     Process process = new ProcessBuilder("bash", "-c", command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();
     Stream<String> printed =
-        output.replace(first.session().id(), FIRST).replace(second.session().id(), SECOND).lines();
-    assertThat(alike(printed)).isEqualTo(alike(step.output().stream()));
+        output
+            .replace(first.session().id(), FIRST_SESSION)
+            .replace(second.session().id(), SECOND_SESSION)
+            .lines();
+    assertThat(normalize(printed)).isEqualTo(normalize(step.output().stream()));
   }
 }

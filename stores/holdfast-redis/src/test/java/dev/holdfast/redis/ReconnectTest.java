@@ -16,11 +16,11 @@ import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestAnswer.Queued;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.tck.arena.SessionLog.Event;
-import dev.holdfast.testing.proxy.After;
-import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.testing.proxy.AfterDrop;
+import dev.holdfast.testing.proxy.FaultTrap;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.proxy.Trap;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -47,10 +47,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReconnectTest {
 
   /** A busy machine may take its time, unless a test is about that. */
-  private static final String PATIENCE = "20s";
+  private static final String LONG_TIMEOUT = "20s";
 
   /** A renewal waits for a sixth of it. */
-  private static final Duration BRIEF = Duration.ofSeconds(12);
+  private static final Duration SHORT_TTL = Duration.ofSeconds(12);
 
   @Parameter String protocol;
 
@@ -62,7 +62,7 @@ class ReconnectTest {
   void connect() throws Exception {
     server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
     proxy = TcpProxy.to(server.host(), server.port());
-    peer = Peer.connect(uri(PATIENCE), "a");
+    peer = Peer.connect(uri(LONG_TIMEOUT), "a");
   }
 
   private String uri(String timeout) {
@@ -91,7 +91,7 @@ class ReconnectTest {
   }
 
   @Test
-  void callsWhileThereIsNoConnection_failAtOnce() throws Exception {
+  void callsWhileDisconnected_failImmediately() throws Exception {
     proxy.refuse();
     proxy.cut();
     peer.awaitEvents(Event.Detached.class, 1);
@@ -117,15 +117,15 @@ class ReconnectTest {
   }
 
   @Test
-  void answerThatIsLostInABreak_isFoundAgainByAskingAgain() throws Exception {
-    proxy.dropReply(Match.containing("req-1"), After.CUT);
+  void replyLostOnDisconnect_isRecoveredByRetrying() throws Exception {
+    proxy.dropReply(MessageMatcher.containing("req-1"), AfterDrop.CUT);
     assertThatThrownBy(() -> peer.request(waiting("req-1", "n")))
         .isInstanceOf(StoreUnavailableException.class);
     peer.awaitEvents(Event.Attached.class, 1);
     long held = holderSequence("n");
     Granted granted = (Granted) peer.request(waiting("req-1", "n"));
     assertThat(granted.grant().sequence()).isEqualTo(held);
-    proxy.dropReply(Match.containing("req-1"), After.CUT);
+    proxy.dropReply(MessageMatcher.containing("req-1"), AfterDrop.CUT);
     assertThatThrownBy(() -> peer.release("req-1", "n"))
         .isInstanceOf(StoreUnavailableException.class);
     peer.awaitEvents(Event.Attached.class, 2);
@@ -140,7 +140,7 @@ class ReconnectTest {
   }
 
   @Test
-  void messageThatIsLostInABreak_isFoundAgainByAskingAgain() throws Exception {
+  void grantMessageLostOnDisconnect_isRecoveredByPolling() throws Exception {
     try (Peer holder = Peer.connect(server.uri(), "b")) {
       holder.request(waiting("r0", "n"));
       assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Queued.class);
@@ -156,7 +156,7 @@ class ReconnectTest {
   }
 
   @Test
-  void revocationWhoseMessageIsLost_isToldWhenTheSessionIsVerified() throws Exception {
+  void lostRevocationMessage_isDeliveredOnReattach() throws Exception {
     Granted granted = (Granted) peer.request(waiting("r1", "n"));
     proxy.refuse();
     proxy.cut();
@@ -173,7 +173,7 @@ class ReconnectTest {
   }
 
   @Test
-  void messagesComeOverTheNewConnection() throws Exception {
+  void messagesArriveOnTheNewConnection() throws Exception {
     try (Peer holder = Peer.connect(server.uri(), "b")) {
       proxy.cut();
       peer.awaitEvents(Event.Attached.class, 1);
@@ -185,48 +185,48 @@ class ReconnectTest {
   }
 
   @Test
-  void silentServer_callsFailWithinTheTimeOut_andTheConnectionIsReplaced() throws Exception {
-    try (Peer hasty = Peer.connect(uri("900ms"), "hasty")) {
-      long connections = proxy.connectionsMade();
+  void unresponsiveServer_callsTimeOut_andTheConnectionIsReplaced() throws Exception {
+    try (Peer shortTimeout = Peer.connect(uri("900ms"), "short-timeout")) {
+      long connections = proxy.connectionsAccepted();
       proxy.blackHole();
       List<CompletableFuture<?>> calls = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
-        calls.add(hasty.session().request(waiting("r" + i, "n")).toCompletableFuture());
+        calls.add(shortTimeout.session().request(waiting("r" + i, "n")).toCompletableFuture());
       }
       for (CompletableFuture<?> call : calls) {
         assertThatThrownBy(() -> get(call))
             .isInstanceOf(StoreUnavailableException.class)
             .hasMessageContaining("no answer in 900ms");
       }
-      await().until(() -> proxy.connectionsMade() > connections);
+      await().until(() -> proxy.connectionsAccepted() > connections);
       proxy.restore();
-      hasty.awaitEvents(Event.Attached.class, 1);
-      assertThat(hasty.requestUntilAnswered(waiting("r0", "n"))).isInstanceOf(Granted.class);
+      shortTimeout.awaitEvents(Event.Attached.class, 1);
+      assertThat(shortTimeout.requestWithRetry(waiting("r0", "n"))).isInstanceOf(Granted.class);
     }
   }
 
   @Test
-  void renewalIntoABlackHole_failsEarly_soThatAnotherOneIsInTime() throws Exception {
-    try (Peer brief = Peer.connect(uri(PATIENCE), "brief", BRIEF)) {
+  void unansweredRenewal_timesOutEarlyEnoughForARetry() throws Exception {
+    try (Peer shortTtl = Peer.connect(uri(LONG_TIMEOUT), "short-ttl", SHORT_TTL)) {
       proxy.blackHole();
-      assertThatThrownBy(() -> get(brief.session().renew()))
+      assertThatThrownBy(() -> get(shortTtl.session().renew()))
           .isInstanceOf(StoreUnavailableException.class)
           .hasMessageContaining("a renewal timed out after 2s");
       proxy.restore();
-      brief.awaitEvents(Event.Attached.class, 1);
-      assertThat(get(brief.session().renew())).isEqualTo(RenewAnswer.RENEWED);
+      shortTtl.awaitEvents(Event.Attached.class, 1);
+      assertThat(get(shortTtl.session().renew())).isEqualTo(RenewAnswer.RENEWED);
     }
   }
 
   @Test
-  void waiterWithoutAConnection_isNotGranted_andGetsTheLockWhenItIsBack() throws Exception {
+  void disconnectedWaiter_isGrantedOnlyAfterReconnecting() throws Exception {
     try (Peer other = Peer.connect(server.uri(), "b");
         RawRedis raw = server.raw()) {
       other.request(waiting("r1", "n"));
       peer.request(waiting("r2", "n"));
       proxy.refuse();
       proxy.cut();
-      awaitListeners(raw, 1);
+      awaitSubscribers(raw, 1);
 
       assertThat(other.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
 
@@ -239,14 +239,14 @@ class ReconnectTest {
   }
 
   @Test
-  void waiterWithoutAConnection_isOvertakenByWhoeverAsks_andKeepsItsPlace() throws Exception {
+  void disconnectedWaiter_isOvertakenByANewRequest_andKeepsItsPosition() throws Exception {
     try (Peer other = Peer.connect(server.uri(), "b");
         RawRedis raw = server.raw()) {
       other.request(waiting("r1", "n"));
       peer.request(waiting("r2", "n"));
       proxy.refuse();
       proxy.cut();
-      awaitListeners(raw, 1);
+      awaitSubscribers(raw, 1);
       other.release("r1", "n");
 
       Granted next = (Granted) other.request(once("r3", "n"));
@@ -261,7 +261,7 @@ class ReconnectTest {
   }
 
   /** The server has noticed which connections have ended. */
-  private static void awaitListeners(RawRedis raw, int count) {
+  private static void awaitSubscribers(RawRedis raw, int count) {
     await()
         .until(
             () -> raw.command("PUBSUB", "CHANNELS", "{hf:0}:c:*"),
@@ -269,41 +269,42 @@ class ReconnectTest {
   }
 
   @Test
-  void pausedServer_isAttachedAgainWhenItGoesOn() throws Exception {
-    try (Peer brief = Peer.connect(uri(PATIENCE), "brief", BRIEF)) {
-      brief.request(waiting("r1", "n"));
+  void pausedServer_sessionReattachesAfterResume() throws Exception {
+    try (Peer shortTtl = Peer.connect(uri(LONG_TIMEOUT), "short-ttl", SHORT_TTL)) {
+      shortTtl.request(waiting("r1", "n"));
       server.pause();
       try {
-        assertThatThrownBy(() -> get(brief.session().renew()))
+        assertThatThrownBy(() -> get(shortTtl.session().renew()))
             .isInstanceOf(StoreUnavailableException.class);
       } finally {
         server.resume();
       }
-      brief.awaitEvents(Event.Attached.class, 1);
-      assertThat(brief.release("r1", "n").outcome()).isEqualTo(Outcome.RELEASED);
+      shortTtl.awaitEvents(Event.Attached.class, 1);
+      assertThat(shortTtl.release("r1", "n").outcome()).isEqualTo(Outcome.RELEASED);
     }
   }
 
   @Test
-  void attachmentWhoseAnswerIsLost_isRepeated() throws Exception {
+  void attachWithALostReply_isRetried() throws Exception {
     peer.request(waiting("r1", "n"));
     // The first request that names the session subscribes, the second one attaches.
-    Trap lost = proxy.dropReply(Match.containing(peer.session().id()).nth(2), After.CUT);
+    FaultTrap lost =
+        proxy.dropReply(MessageMatcher.containing(peer.session().id()).nth(2), AfterDrop.CUT);
     proxy.cut();
-    lost.awaitSprung(Duration.ofSeconds(10));
+    lost.awaitTriggered(Duration.ofSeconds(10));
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.log.count(Event.Attached.class)).isEqualTo(1);
   }
 
   @Test
-  void breaksInAQuickRow_endAttached() throws Exception {
+  void rapidDisconnects_leaveTheSessionAttached() throws Exception {
     peer.request(waiting("r1", "n"));
     for (int i = 0; i < 20; i++) {
       await().until(() -> proxy.connectionsOpen() > 0);
       proxy.cut();
     }
-    assertThat(peer.requestUntilAnswered(waiting("r1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.requestWithRetry(waiting("r1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.log.count(Event.Gone.class)).isZero();
     // It may ask before its listener has heard that it is attached.
     await()
@@ -311,7 +312,7 @@ class ReconnectTest {
   }
 
   @Test
-  void sessionThatEndedMeanwhile_isGone() throws Exception {
+  void sessionThatEndedWhileDisconnected_isReportedGone() throws Exception {
     proxy.refuse();
     proxy.cut();
     peer.awaitEvents(Event.Detached.class, 1);
@@ -325,7 +326,7 @@ class ReconnectTest {
   }
 
   @Test
-  void closingWithoutAConnection_ends() throws Exception {
+  void closeWhileDisconnected_completes() throws Exception {
     proxy.refuse();
     proxy.cut();
     peer.awaitEvents(Event.Detached.class, 1);

@@ -17,7 +17,7 @@ import dev.holdfast.spi.RequestAnswer.Queued;
 import dev.holdfast.spi.RequestAnswer.Refused;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SettleAnswer;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -44,8 +44,8 @@ class RedisStoreTest {
   @BeforeEach
   void connect() throws Exception {
     server = RedisServer.start(version.assumeAvailable());
-    a = Peer.connect(server.uri() + Peer.PATIENT, "a");
-    b = Peer.connect(server.uri() + Peer.PATIENT, "b");
+    a = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a");
+    b = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "b");
   }
 
   @AfterEach
@@ -60,7 +60,7 @@ class RedisStoreTest {
   }
 
   @Test
-  void request_free_isGrantedWithTheServersClock() throws Exception {
+  void request_free_isGrantedWithASequenceFromTheServerClock() throws Exception {
     Granted granted = (Granted) a.request(waiting("r1", "n"));
     assertThat(granted.grant().othersWait()).isFalse();
     assertThat(granted.grant().sequence())
@@ -69,7 +69,7 @@ class RedisStoreTest {
   }
 
   @Test
-  void request_held_isQueuedAndTheHolderIsTold() throws Exception {
+  void request_held_isQueuedAndTheHolderIsNotified() throws Exception {
     a.request(waiting("r1", "n"));
     Queued queued = (Queued) b.request(waiting("r2", "n"));
     assertThat(queued.place()).isEqualTo(1);
@@ -83,11 +83,11 @@ class RedisStoreTest {
     a.request(waiting("r1", "n"));
     assertThat(b.request(once("r2", "n"))).isEqualTo(new Refused());
     a.release("r1", "n");
-    assertOnlyConstantKeys();
+    assertOnlyPermanentKeys();
   }
 
   @Test
-  void release_withWaiters_handsOnInOrderByMessage() throws Exception {
+  void release_withWaiters_handsOffInFifoOrderByMessage() throws Exception {
     Granted first = (Granted) a.request(waiting("r1", "n"));
     b.request(waiting("r2", "n"));
     b.request(waiting("r3", "n"));
@@ -105,18 +105,18 @@ class RedisStoreTest {
     assertThat(third.grant().othersWait()).isFalse();
     assertThat(b.release("r3", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
     assertThat(b.release("r3", "n")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, false));
-    assertOnlyConstantKeys();
+    assertOnlyPermanentKeys();
   }
 
   @Test
-  void release_ofAWaiter_leavesNothingOfIt() throws Exception {
+  void release_ofAWaiter_leavesNoTrace() throws Exception {
     a.request(waiting("r1", "n"));
     b.request(waiting("r2", "n"));
     assertThat(b.release("r2", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
     assertThat(((Granted) a.request(waiting("r1", "n"))).grant().othersWait()).isFalse();
     assertThat(a.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
     assertThat(b.log.grants()).isEmpty();
-    assertOnlyConstantKeys();
+    assertOnlyPermanentKeys();
   }
 
   @Test
@@ -129,24 +129,25 @@ class RedisStoreTest {
   }
 
   @Test
-  void settle_grantedThroughTheQueue_boundsTheLeaseOnce() throws Exception {
+  void settle_grantedFromTheQueue_setsTheLeaseTimeOnce() throws Exception {
     a.request(waiting("r1", "n"));
     b.request(waiting("r2", "n"));
     a.release("r1", "n");
     RequestId second = new RequestId("r2");
-    Duration long_ = Duration.ofMinutes(1);
+    Duration longLease = Duration.ofMinutes(1);
     assertThat(get(b.session().settle(lock("n"), second, Duration.ofSeconds(3))))
         .isEqualTo(SettleAnswer.SETTLED);
-    assertThat(get(b.session().settle(lock("n"), second, long_))).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(get(b.session().settle(lock("n"), second, longLease)))
+        .isEqualTo(SettleAnswer.SETTLED);
     Queued queued = (Queued) a.request(waiting("r3", "n"));
     assertThat(queued.checkAgainIn()).isLessThanOrEqualTo(Duration.ofMillis(3_001));
     await().until(() -> a.request(waiting("r3", "n")), Granted.class::isInstance);
-    assertThat(get(b.session().settle(lock("n"), second, long_)))
+    assertThat(get(b.session().settle(lock("n"), second, longLease)))
         .isEqualTo(SettleAnswer.NOT_HOLDING);
   }
 
   @Test
-  void close_session_freesWhatItHolds() throws Exception {
+  void close_session_releasesItsLocks() throws Exception {
     a.request(waiting("r1", "n"));
     get(a.session().close());
     assertThat(b.request(once("r2", "n"))).isInstanceOf(Granted.class);
@@ -156,7 +157,7 @@ class RedisStoreTest {
   }
 
   @Test
-  void renew_sessionRemovedInTheStore_isGoneOnce() throws Exception {
+  void renew_sessionRemovedInTheStore_isReportedGoneOnce() throws Exception {
     try (RawRedis raw = server.raw()) {
       assertThat(get(a.session().renew())).isEqualTo(RenewAnswer.RENEWED);
       raw.command("HDEL", "{hf:0}:s", a.session().id());
@@ -185,7 +186,7 @@ class RedisStoreTest {
         .isEqualTo(new LockView("other", List.of(), List.of()));
   }
 
-  private void assertOnlyConstantKeys() {
+  private void assertOnlyPermanentKeys() {
     try (RawRedis raw = server.raw()) {
       assertThat((List<?>) raw.command("KEYS", "*"))
           .map(String::valueOf)

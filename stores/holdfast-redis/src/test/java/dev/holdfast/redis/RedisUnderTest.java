@@ -86,11 +86,11 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   /** A primary with replicas, found through sentinels. */
   public static final class Sentinel extends RedisUnderTest {
 
-    private static final Duration NEVER = Duration.ofMinutes(10);
+    private static final Duration NO_FAILOVER_TIMEOUT = Duration.ofMinutes(10);
 
     /** Called by the suite. */
     public Sentinel() {
-      this(RedisSentinel.builder().downAfter(NEVER).start());
+      this(RedisSentinel.builder().downAfter(NO_FAILOVER_TIMEOUT).start());
     }
 
     private Sentinel(RedisSentinel group) {
@@ -128,7 +128,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   }
 
   /** How many permits a semaphore has stays until it is deleted. */
-  private static final Pattern DOCUMENTED =
+  private static final Pattern PERMANENT_KEY =
       Pattern.compile("\\{hf:[\\d.]+}:([sivr]|m:.*)", Pattern.DOTALL);
 
   private static final Pattern KEY =
@@ -136,13 +136,13 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   private final String uri;
   private final List<RedisServer> primaries;
-  private final Runnable end;
+  private final Runnable shutdown;
 
-  private RedisUnderTest(String uri, List<RedisServer> primaries, Runnable end) {
+  private RedisUnderTest(String uri, List<RedisServer> primaries, Runnable shutdown) {
     // Patient: dozens of clients connect while other suites start their servers.
     this.uri = uri + (uri.contains("?") ? "&" : "?") + "connectTimeout=1m";
     this.primaries = primaries;
-    this.end = end;
+    this.shutdown = shutdown;
   }
 
   @Override
@@ -155,11 +155,11 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     return EnumSet.complementOf(EnumSet.of(Capability.SERVES_AT_END));
   }
 
-  private <T> List<T> onEach(Function<RawRedis, List<T>> look) {
+  private <T> List<T> onEachPrimary(Function<RawRedis, List<T>> query) {
     List<T> all = new ArrayList<>();
     for (RedisServer primary : primaries) {
       try (RawRedis raw = primary.raw()) {
-        all.addAll(look.apply(raw));
+        all.addAll(query.apply(raw));
       }
     }
     return all;
@@ -175,17 +175,21 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
    */
   @Override
   public List<String> leftovers() {
-    return onEach(
+    return onEachPrimary(
         raw -> {
           // A table also indexes the records, so reading it for each key would be quadratic.
           Map<String, List<String>> liveByTable = new HashMap<>();
           return keys(raw, "*").stream()
-              .filter(key -> !DOCUMENTED.matcher(key).matches() && !mayStay(raw, key, liveByTable))
+              .filter(
+                  key ->
+                      !PERMANENT_KEY.matcher(key).matches()
+                          && !isAllowedLeftover(raw, key, liveByTable))
               .toList();
         });
   }
 
-  private static boolean mayStay(RawRedis raw, String key, Map<String, List<String>> liveByTable) {
+  private static boolean isAllowedLeftover(
+      RawRedis raw, String key, Map<String, List<String>> liveByTable) {
     Matcher parts = KEY.matcher(key);
     if (!parts.matches()) {
       return false;
@@ -197,25 +201,25 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     if (raw.command("HEXISTS", tag + "s", record).equals(0L)) {
       return raw.command("EXISTS", key).equals(0L);
     }
-    List<String> live = liveByTable.computeIfAbsent(tag + "s", table -> live(raw, table));
+    List<String> live = liveByTable.computeIfAbsent(tag + "s", table -> liveSessions(raw, table));
     return switch (parts.group(2)) {
       case "l" -> {
         Object text = raw.command("GET", key);
         String holder = text == null ? "" : text.toString().split(" ", 6)[4];
         yield holder.isEmpty()
-            ? onlyDeadShare(raw, tag + "w:" + name, live)
+            ? hasOnlyDeadSharers(raw, tag + "w:" + name, live)
             : !live.contains(holder);
       }
-      case "w", "h" -> onlyDeadShare(raw, tag + "w:" + name, live);
-      case "mw", "mh" -> onlyDeadShare(raw, tag + "mw:" + name, live);
-      case "d" -> ended(raw, key);
+      case "w", "h" -> hasOnlyDeadSharers(raw, tag + "w:" + name, live);
+      case "mw", "mh" -> hasOnlyDeadSharers(raw, tag + "mw:" + name, live);
+      case "d" -> hasEnded(raw, key);
       case "dw" -> awaiting(raw, key, live) == 0;
       default -> false;
     };
   }
 
   /** What is kept of a latch whose round has ended has the count zero. */
-  private static boolean ended(RawRedis raw, String latch) {
+  private static boolean hasEnded(RawRedis raw, String latch) {
     Object text = raw.command("GET", latch);
     return text == null || text.toString().split(" ", 4)[2].equals("0".repeat(16));
   }
@@ -227,13 +231,15 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   @Override
   public int awaiting(ResourceId latch) {
-    return onEach(
+    return onEachPrimary(
             raw ->
                 keysOf(raw, "dw", latch).stream()
                     .map(
                         key ->
                             awaiting(
-                                raw, key, live(raw, key.substring(0, key.indexOf("}:") + 2) + "s")))
+                                raw,
+                                key,
+                                liveSessions(raw, key.substring(0, key.indexOf("}:") + 2) + "s")))
                     .toList())
         .stream()
         .mapToInt(Integer::intValue)
@@ -246,7 +252,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
         .toList();
   }
 
-  private static boolean onlyDeadShare(RawRedis raw, String waiters, List<String> live) {
+  private static boolean hasOnlyDeadSharers(RawRedis raw, String waiters, List<String> live) {
     List<?> table = (List<?>) raw.command("HGETALL", waiters);
     for (int i = 0; i < table.size(); i += 2) {
       String[] words = table.get(i + 1).toString().split(" ", 3);
@@ -257,7 +263,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     return true;
   }
 
-  private static List<String> live(RawRedis raw, String tableKey) {
+  private static List<String> liveSessions(RawRedis raw, String tableKey) {
     long now = Long.parseLong(((List<?>) raw.command("TIME")).get(0).toString()) * 1_000;
     List<?> table = (List<?>) raw.command("HGETALL", tableKey);
     List<String> live = new ArrayList<>();
@@ -273,13 +279,16 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   @Override
   public List<String> sessions() {
-    return onEach(
-        raw -> keys(raw, "{hf:*}:s").stream().flatMap(key -> live(raw, key).stream()).toList());
+    return onEachPrimary(
+        raw ->
+            keys(raw, "{hf:*}:s").stream()
+                .flatMap(key -> liveSessions(raw, key).stream())
+                .toList());
   }
 
   @Override
   public void endSession(String sessionId) {
-    onEach(
+    onEachPrimary(
         raw -> {
           keys(raw, "{hf:*}:s").forEach(key -> raw.command("HDEL", key, sessionId));
           return List.of();
@@ -294,7 +303,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
           case SEMAPHORE -> List.of("m", "mq", "mw", "mh");
           case LATCH -> List.of("d", "dc", "dw");
         };
-    onEach(
+    onEachPrimary(
         raw -> {
           kinds.stream()
               .flatMap(kind -> keysOf(raw, kind, resource).stream())
@@ -305,6 +314,6 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   @Override
   public void close() {
-    end.run();
+    shutdown.run();
   }
 }

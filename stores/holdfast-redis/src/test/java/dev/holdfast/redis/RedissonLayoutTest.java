@@ -22,9 +22,9 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.proxy.HeldRequest;
-import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 /** Faults and operations on {@code layout=redisson}. Redisson's hash is written by hand here. */
 class RedissonLayoutTest {
 
-  private static final Duration WAIT = Clients.PATIENCE;
+  private static final Duration WAIT = TestClients.WAIT_TIMEOUT;
   private static final String OWNER = "0f8fad5b-d9cb-469f-a165-70867728950e:7";
   private static final String OPTIONS = "?layout=redisson&timeout=20s&connectTimeout=30s";
 
@@ -149,7 +149,7 @@ class RedissonLayoutTest {
   @Test
   void nativeGrantLostDuringTheWait_isNotGranted() throws Exception {
     try (Peer peer = Peer.connect(uri, "a");
-        Peer other = Peer.connect(server.uri() + Peer.PATIENT, "b")) {
+        Peer other = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "b")) {
       redissonLocks();
       assertThat(peer.request(Peer.waiting("r1", "n"))).isInstanceOf(RequestAnswer.Queued.class);
       other.request(Peer.waiting("r2", "n"));
@@ -165,11 +165,11 @@ class RedissonLayoutTest {
     try (Peer peer = Peer.connect(uri, "a")) {
       // Loads the script.
       peer.request(Peer.once("r0", "other"));
-      HeldRequest delayed = proxy.hold(Match.containing("holdfast hf r1"));
+      HeldRequest delayed = proxy.hold(MessageMatcher.containing("holdfast hf r1"));
       peer.session().request(Peer.waiting("r1", "n"));
-      delayed.awaitCaught(WAIT);
+      delayed.awaitIntercepted(WAIT);
       proxy.cut();
-      peer.requestUntilAnswered(Peer.waiting("r1", "n"));
+      peer.requestWithRetry(Peer.waiting("r1", "n"));
       peer.release("r1", "n");
       peer.request(Peer.once("r2", "n"));
       long reads = raw.commandStats().get("pttl");
@@ -198,7 +198,7 @@ class RedissonLayoutTest {
   }
 
   @Test
-  void documentedRights_suffice_andForbiddenKeysAreNotListed() throws Exception {
+  void documentedAcl_suffices_andForbiddenKeysAreNotListed() throws Exception {
     for (String page : List.of("redis.md", "redisson.md")) {
       String text = Files.readString(Path.of("../../docs/protocol", page));
       int start = text.indexOf("ACL SETUSER holdfast ");

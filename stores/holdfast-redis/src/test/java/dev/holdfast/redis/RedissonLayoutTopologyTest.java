@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.RequestAnswer;
-import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -34,7 +34,7 @@ class RedissonLayoutTopologyTest {
   }
 
   private static void assertRenewsOn(RedisServer primary, Peer peer) {
-    Clients.command(primary, "PEXPIRE", NAME, "120000");
+    TestClients.command(primary, "PEXPIRE", NAME, "120000");
     await()
         .atMost(WAIT)
         .ignoreExceptions()
@@ -56,15 +56,15 @@ class RedissonLayoutTopologyTest {
   }
 
   @Test
-  void cluster_followsTheHash_andAsksTheReplicasOfItsPrimary() throws Exception {
+  void cluster_followsTheHash_andWaitsForTheReplicasOfItsPrimary() throws Exception {
     try (RedisCluster cluster = RedisCluster.builder().replicas(1).nodeTimeout(WAIT).start();
         Peer peer = Peer.connect(cluster.uri() + OPTIONS, "a", TTL)) {
       assertThat(peer.request(Peer.once("r1", NAME))).isInstanceOf(RequestAnswer.Granted.class);
       RedisServer source = cluster.primaryOf(NAME).orElseThrow();
       RedisServer target = cluster.primaryOf("{hf:15.2}").orElseThrow();
-      var move = cluster.move(NAME, source, target).begin();
+      var move = cluster.slotMigration(NAME, source, target).begin();
       assertRenewsOn(source, peer);
-      move.end();
+      move.complete();
       assertRenewsOn(target, peer);
 
       RedisServer promoted = cluster.replicasOf(target).get(0);

@@ -14,7 +14,7 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -39,7 +39,7 @@ class RefusalTest {
   @Parameter RedisVersion version;
 
   /** All that a person could get to see of a failure. */
-  private static String everything(Throwable failure) {
+  private static String stackTrace(Throwable failure) {
     StringWriter text = new StringWriter();
     failure.printStackTrace(new PrintWriter(text, true));
     return text.toString();
@@ -47,7 +47,7 @@ class RefusalTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"redis://:wrong-secret@%s", "redis://app:wrong-secret@%s", "redis://%s"})
-  void wrongPassword_isRefused_andNowhereRepeated(String uri) {
+  void wrongPassword_isRefused_andNotLeaked(String uri) {
     try (RedisServer server =
         RedisServer.builder()
             .version(version.assumeAvailable())
@@ -59,12 +59,12 @@ class RefusalTest {
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("Redis at " + address + " refused: ")
           .hasMessageContaining("check the user and password in the address")
-          .satisfies(failure -> assertThat(everything(failure)).doesNotContain("wrong-secret"));
+          .satisfies(failure -> assertThat(stackTrace(failure)).doesNotContain("wrong-secret"));
     }
   }
 
   @Test
-  void releaseWithoutTheRight_saysSo_andGoesOnUntilItIsThere() throws Exception {
+  void releaseWithoutPermission_isReported_andRetriedUntilPermitted() throws Exception {
     try (RedisServer server =
             RedisServer.builder()
                 .version(version.assumeAvailable())
@@ -110,10 +110,10 @@ class RefusalTest {
     }
   }
 
-  static String leastRights() throws Exception {
-    String page = Files.readString(Path.of("../../docs/protocol/redis.md"));
-    int begin = page.indexOf("ACL SETUSER holdfast ");
-    return page.substring(begin, page.indexOf("```", begin))
+  static String minimalAcl() throws Exception {
+    String page = Files.readString(Path.of("../docs/protocol/redis.md"));
+    int start = page.indexOf("ACL SETUSER holdfast ");
+    return page.substring(start, page.indexOf("```", start))
         .replace("ACL SETUSER holdfast ", "")
         .replace("SECRET", "s3cret")
         .replaceAll("\\s+", " ")
@@ -122,11 +122,11 @@ class RefusalTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "resp2"})
-  void leastRights_areEnoughForEverything(String protocol) throws Exception {
+  void minimalAcl_allowsAllOperations(String protocol) throws Exception {
     try (RedisServer server =
         RedisServer.builder()
             .version(version.assumeAvailable())
-            .user("holdfast", leastRights())
+            .user("holdfast", minimalAcl())
             .user("default", "off")
             .start()) {
       String uri =
@@ -152,11 +152,11 @@ class RefusalTest {
   }
 
   @Test
-  void rightsWithoutHelloAndScriptLoad_areEnoughToo() throws Exception {
+  void aclWithoutHelloAndScriptLoad_isSufficient() throws Exception {
     try (RedisServer server =
         RedisServer.builder()
             .version(version.assumeAvailable())
-            .user("holdfast", leastRights().replace("+hello ", "").replace("+script|load ", ""))
+            .user("holdfast", minimalAcl().replace("+hello ", "").replace("+script|load ", ""))
             .start()) {
       String uri = "redis://holdfast:s3cret@%s:%d".formatted(server.host(), server.port());
       try (Peer a = Peer.connect(uri, "a")) {
@@ -166,11 +166,11 @@ class RefusalTest {
   }
 
   @Test
-  void missingRight_isRefused_andNamed() throws Exception {
+  void missingPermission_isRefused_andNamesTheCommand() throws Exception {
     try (RedisServer server =
         RedisServer.builder()
             .version(version.assumeAvailable())
-            .user("holdfast", leastRights().replace("+setrange ", ""))
+            .user("holdfast", minimalAcl().replace("+setrange ", ""))
             .start()) {
       String uri = "redis://holdfast:s3cret@%s:%d".formatted(server.host(), server.port());
       try (Peer a = Peer.connect(uri, "a")) {
@@ -184,7 +184,7 @@ class RefusalTest {
   }
 
   @Test
-  void noMemory_isRefused_andWhatIsHeldIsReleased() throws Exception {
+  void outOfMemory_refusesAcquires_andAllowsReleases() throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         Peer a = Peer.connect(server.uri(), "a");
         RawRedis raw = server.raw()) {
@@ -201,7 +201,7 @@ class RefusalTest {
   }
 
   @Test
-  void otherDataUnderOurKeys_isRefused_withTheKeys_andLeftAlone() throws Exception {
+  void foreignDataUnderALockKey_isReported_andLeftUnchanged() throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         Peer a = Peer.connect(server.uri(), "a");
         RawRedis raw = server.raw()) {
@@ -259,7 +259,7 @@ class RefusalTest {
       raw.command("REPLICAOF", "NO", "ONE");
       try (Peer a = Peer.connect(replica.uri(), "a")) {
         Granted granted = (Granted) a.request(waiting("r1", "n"));
-        a.log.claim(new Known(new RequestId("r1"), Peer.lock("n"), true));
+        a.log.setKnown(new Known(new RequestId("r1"), Peer.lock("n"), true));
         raw.command("REPLICAOF", primary.host(), Integer.toString(primary.port()));
         assertThatThrownBy(() -> a.request(waiting("r2", "m")))
             .isInstanceOf(StoreUnavailableException.class);

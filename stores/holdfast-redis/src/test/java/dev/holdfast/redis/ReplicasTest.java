@@ -35,26 +35,26 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ReplicasTest {
 
   /** A call that waits this long fails the test by its timeout. */
-  private static final String BEYOND_THE_TEST = "4m";
+  private static final String LONGER_THAN_THE_TEST = "4m";
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @Parameter RedisVersion version;
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private RedisServer primary;
   private RedisServer replica;
 
   @BeforeEach
   void start() {
     primary =
-        opened(
+        register(
             RedisServer.builder()
                 .version(version.assumeAvailable())
                 .config("repl-diskless-sync-delay 0")
                 .start());
-    replica = opened(RedisServer.builder().version(version).replicaOf(primary).start());
+    replica = register(RedisServer.builder().version(version).replicaOf(primary).start());
     primary.awaitReplicas(1);
   }
 
@@ -64,22 +64,22 @@ class ReplicasTest {
     if (replica.isAlive()) {
       replica.resume();
     }
-    for (int i = opened.size() - 1; i >= 0; i--) {
-      opened.get(i).close();
+    for (int i = resources.size() - 1; i >= 0; i--) {
+      resources.get(i).close();
     }
   }
 
-  private <T extends AutoCloseable> T opened(T resource) {
-    opened.add(resource);
+  private <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 
-  private LockClient confirming(String timeout) {
+  private LockClient confirmingClient(String timeout) {
     return client("?minReplicas=1&minReplicasTimeout=" + timeout);
   }
 
   private LockClient client(String options) {
-    return opened(LockClient.connect(primary.uri() + options));
+    return register(LockClient.connect(primary.uri() + options));
   }
 
   private List<String> lockKeys() {
@@ -95,12 +95,12 @@ class ReplicasTest {
     }
   }
 
-  private static Duration since(long startNanos) {
+  private static Duration elapsedSince(long startNanos) {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
   /** When a lease ends at the latest unless it is renewed, and a second more. */
-  private static long endNanos(Lease lease) {
+  private static long deadlineNanos(Lease lease) {
     Duration left = lease.remaining();
     return System.nanoTime() + left.plusSeconds(1).toNanos();
   }
@@ -117,52 +117,52 @@ class ReplicasTest {
     assertThat(client("").lock(name).tryLock()).isTrue();
   }
 
-  private static void assertRefused(Future<?> asked, String why) {
-    assertThatThrownBy(() -> asked.get(LONG.toMillis(), TimeUnit.MILLISECONDS))
+  private static void assertRefused(Future<?> pending, String reason) {
+    assertThatThrownBy(() -> pending.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
         .isInstanceOf(ExecutionException.class)
         .cause()
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContaining(why);
+        .hasMessageContaining(reason);
   }
 
   @Test
-  void noneConnected_isRefusedAtOnce_andNothingIsLeft() throws Exception {
+  void noReplicaConnected_isRefusedImmediately_andLeavesNoKeys() throws Exception {
     replica.kill();
     primary.awaitReplicas(0);
-    LockClient client = confirming(BEYOND_THE_TEST);
+    LockClient client = confirmingClient(LONGER_THAN_THE_TEST);
     assertThatThrownBy(() -> client.lock("k").tryLock())
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageStartingWith("Lock 'k': Redis at " + primary.host() + ":" + primary.port())
         .hasMessageContaining("minReplicas=1, and 0 of its replicas are connected");
-    assertThatThrownBy(() -> client.lock("k").acquire(LONG))
+    assertThatThrownBy(() -> client.lock("k").acquire(TIMEOUT))
         .isInstanceOf(StoreRefusedException.class);
     assertFreeForOthers("k");
   }
 
   @Test
-  void lostReplica_isRefusedAtOnce_andWhenItIsBackItIsGranted() throws Exception {
-    LockClient client = confirming(BEYOND_THE_TEST);
+  void lostReplica_isRefusedImmediately_untilAReplicaConnects() throws Exception {
+    LockClient client = confirmingClient(LONGER_THAN_THE_TEST);
     client.lock("k").acquire().close();
     replica.kill();
     primary.awaitReplicas(0);
     assertThatThrownBy(() -> client.lock("k").tryLock())
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("0 of its replicas are connected");
-    opened(RedisServer.builder().version(version).replicaOf(primary).start());
+    register(RedisServer.builder().version(version).replicaOf(primary).start());
     primary.awaitReplicas(1);
     assertThat(client.lock("k").tryLock()).isTrue();
   }
 
   @Test
-  void frozenReplica_isRefusedInTime_andNothingIsLeft() throws Exception {
-    LockClient client = confirming("2s");
+  void frozenReplica_isRefusedAfterTheTimeout_andLeavesNoKeys() throws Exception {
+    LockClient client = confirmingClient("2s");
     client.lock("k").acquire().close();
     replica.pause();
     long start = System.nanoTime();
-    assertThatThrownBy(() -> client.lock("k").acquire(LONG))
+    assertThatThrownBy(() -> client.lock("k").acquire(TIMEOUT))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("0 of its replicas had the grant within 2s, of 1 connected");
-    assertThat(since(start)).isGreaterThan(Duration.ofMillis(1_950));
+    assertThat(elapsedSince(start)).isGreaterThan(Duration.ofMillis(1_950));
     assertFreeForOthers("k");
     replica.resume();
     assertThat(client.lock("other").tryLock()).isTrue();
@@ -171,7 +171,7 @@ class ReplicasTest {
   /** A pushed grant and the waiter's periodic check make two such calls. */
   @Test
   void grantReleasedForLackOfReplicas_isNotConfirmedByAConcurrentCall() throws Exception {
-    Peer peer = opened(Peer.connect(primary.uri() + "?minReplicas=1&minReplicasTimeout=3s", "a"));
+    Peer peer = register(Peer.connect(primary.uri() + "?minReplicas=1&minReplicasTimeout=3s", "a"));
     Peer.get(peer.session().renew());
     replica.pause();
     var first = peer.session().request(Peer.waiting("r1", "k")).toCompletableFuture();
@@ -190,8 +190,8 @@ class ReplicasTest {
   }
 
   @Test
-  void manyAtOnce_shareTheWaits() throws Exception {
-    LockClient client = confirming("10s");
+  void concurrentAcquires_shareWaitCommands() throws Exception {
+    LockClient client = confirmingClient("10s");
     client.lock("first").acquire().close();
     long before = calls("wait");
     List<Future<?>> rounds = new ArrayList<>();
@@ -207,81 +207,82 @@ class ReplicasTest {
               }));
     }
     for (Future<?> round : rounds) {
-      round.get(LONG.toMillis(), TimeUnit.MILLISECONDS);
+      round.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
     assertThat(calls("wait") - before).isLessThan(64 * 20 / 4);
   }
 
   @Test
-  void slowReplica_holdsUpNothingElse() throws Exception {
-    LockClient client = confirming(BEYOND_THE_TEST);
+  void slowReplica_doesNotBlockOtherCalls() throws Exception {
+    LockClient client = confirmingClient(LONGER_THAN_THE_TEST);
     Lease held = client.lock("held").acquire();
     replica.pause();
-    CompletableFuture<Lease> asked = client.lock("k").acquireAsync(LONG).toCompletableFuture();
-    await().atMost(LONG).until(() -> lockKeys().toString().contains(":l:k"));
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(TIMEOUT).toCompletableFuture();
+    await().atMost(TIMEOUT).until(() -> lockKeys().toString().contains(":l:k"));
     assertThat(client.lock("k").inspect().holders()).hasSize(1);
     held.close();
-    assertThat(asked).isNotDone();
+    assertThat(pending).isNotDone();
     replica.resume();
-    await().atMost(LONG).until(asked::isDone);
-    assertThat(asked.join().isHeld()).isTrue();
+    await().atMost(TIMEOUT).until(pending::isDone);
+    assertThat(pending.join().isHeld()).isTrue();
   }
 
   @Test
-  void grantAfterWaiting_isToldWhenConfirmed() throws Exception {
-    LockClient client = confirming("5s");
+  void grantFromTheQueue_isDeliveredOnlyWhenConfirmed() throws Exception {
+    LockClient client = confirmingClient("5s");
     for (String protocol : List.of("auto", "resp2")) {
       LockClient waiting = client("?minReplicas=1&minReplicasTimeout=5s&protocol=" + protocol);
       Lease held = client.lock("k").acquire();
-      CompletableFuture<Lease> asked = waiting.lock("k").acquireAsync(LONG).toCompletableFuture();
-      await().atMost(LONG).until(() -> client.lock("k").inspect().queue().size() == 1);
+      CompletableFuture<Lease> pending =
+          waiting.lock("k").acquireAsync(TIMEOUT).toCompletableFuture();
+      await().atMost(TIMEOUT).until(() -> client.lock("k").inspect().queue().size() == 1);
       replica.pause();
       held.close();
-      await().atMost(LONG).until(() -> client.lock("k").inspect().queue().isEmpty());
-      assertThat(asked).isNotDone();
+      await().atMost(TIMEOUT).until(() -> client.lock("k").inspect().queue().isEmpty());
+      assertThat(pending).isNotDone();
       replica.resume();
-      Lease got = asked.get(LONG.toMillis(), TimeUnit.MILLISECONDS);
-      assertThat(got.fencingToken()).isGreaterThan(held.fencingToken());
-      got.close();
+      Lease granted = pending.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      assertThat(granted.fencingToken()).isGreaterThan(held.fencingToken());
+      granted.close();
     }
   }
 
   @Test
-  void grantAfterWaiting_isRefusedLikeAnyOther() throws Exception {
+  void grantFromTheQueue_isRefusedIfUnconfirmed() throws Exception {
     Lease held = client("").lock("k").acquire();
-    LockClient client = confirming("2s");
-    CompletableFuture<Lease> asked = client.lock("k").acquireAsync(LONG).toCompletableFuture();
-    await().atMost(LONG).until(() -> client.lock("k").inspect().queue().size() == 1);
+    LockClient client = confirmingClient("2s");
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(TIMEOUT).toCompletableFuture();
+    await().atMost(TIMEOUT).until(() -> client.lock("k").inspect().queue().size() == 1);
     replica.pause();
     held.close();
-    assertRefused(asked, "0 of its replicas had the grant within 2s");
+    assertRefused(pending, "0 of its replicas had the grant within 2s");
     assertFreeForOthers("k");
   }
 
   @Test
-  void unconfirmedRenewals_doNotCount() throws Exception {
-    LockClient client = confirming("2s&ttl=6s");
+  void unconfirmedRenewals_doNotExtendTheLease() throws Exception {
+    LockClient client = confirmingClient("2s&ttl=6s");
     Lease lease = client.lock("k").acquire();
     replica.pause();
-    long end = endNanos(lease);
+    long deadline = deadlineNanos(lease);
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .until(
             () -> {
-              assertThat(outlasts(lease, end)).isFalse();
+              assertThat(outlasts(lease, deadline)).isFalse();
               return !lease.isHeld();
             });
   }
 
   @Test
-  void newConnection_doesNotCountUntilConfirmed() throws Exception {
-    LockClient client = confirming("2s&ttl=6s");
+  void unconfirmedReattach_doesNotExtendTheLease() throws Exception {
+    LockClient client = confirmingClient("2s&ttl=6s");
     Lease lease = client.lock("k").acquire();
     replica.pause();
-    long end = endNanos(lease);
+    long deadline = deadlineNanos(lease);
     try (RawRedis raw = primary.raw()) {
       while (lease.isHeld()) {
-        assertThat(outlasts(lease, end)).isFalse();
+        assertThat(outlasts(lease, deadline)).isFalse();
         raw.command("CLIENT", "KILL", "TYPE", "normal");
         raw.command("CLIENT", "KILL", "TYPE", "pubsub");
         await().pollDelay(Duration.ofMillis(200)).until(() -> true);
@@ -290,42 +291,42 @@ class ReplicasTest {
   }
 
   @Test
-  void shortFreeze_losesNothing() throws Exception {
-    LockClient client = confirming("2s&ttl=15s");
+  void shortReplicaFreeze_keepsTheLease() throws Exception {
+    LockClient client = confirmingClient("2s&ttl=15s");
     Lease lease = client.lock("k").acquire();
     replica.pause();
-    long end = endNanos(lease);
-    long refusedBefore = calls("wait");
-    await().atMost(LONG).until(() -> calls("wait") > refusedBefore + 1);
+    long deadline = deadlineNanos(lease);
+    long waitsBefore = calls("wait");
+    await().atMost(TIMEOUT).until(() -> calls("wait") > waitsBefore + 1);
     replica.resume();
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .until(
             () -> {
               assertThat(lease.isHeld()).isTrue();
-              return outlasts(lease, end);
+              return outlasts(lease, deadline);
             });
   }
 
   @Test
-  void userWithoutTheRight_isToldSo() throws Exception {
+  void userWithoutWaitPermission_isRefusedWithAdvice() throws Exception {
     try (RawRedis raw = primary.raw()) {
       raw.command("ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all", "-wait");
     }
     LockClient client =
-        opened(
+        register(
             LockClient.connect(
                 "redis://app:secret@%s:%d?minReplicas=1"
                     .formatted(primary.host(), primary.port())));
     assertThatThrownBy(() -> client.lock("k").tryLock())
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("grant the user the permissions");
-    await().atMost(LONG).untilAsserted(() -> assertThat(lockKeys()).isEmpty());
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(lockKeys()).isEmpty());
   }
 
   @Test
-  void somethingIsWrittenBeforeEachWait() throws Exception {
-    LockClient client = confirming("5s");
+  void eachWaitCommand_isPrecededByAWrite() throws Exception {
+    LockClient client = confirmingClient("5s");
     client.lock("k").acquire().close();
     try (RawRedis raw = primary.raw()) {
       Map<String, Long> stats = raw.commandStats();
@@ -335,10 +336,10 @@ class ReplicasTest {
   }
 
   @Test
-  void minimumHold_countsOnlyWhenReplicasHaveIt() throws Exception {
-    Lease lease = confirming("2s").lock("job").atLeast(LONG).acquire(LONG);
+  void minimumHold_requiresReplicaConfirmation() throws Exception {
+    Lease lease = confirmingClient("2s").lock("job").atLeast(TIMEOUT).acquire(TIMEOUT);
     replica.kill();
-    assertThatThrownBy(() -> lease.holdAtLeast(LONG)).isInstanceOf(StoreRefusedException.class);
+    assertThatThrownBy(() -> lease.holdAtLeast(TIMEOUT)).isInstanceOf(StoreRefusedException.class);
     assertThat(lease.holdAtLeast(Duration.ZERO)).isTrue();
   }
 }

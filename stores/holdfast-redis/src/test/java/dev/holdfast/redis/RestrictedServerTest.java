@@ -1,10 +1,10 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Clients.PATIENCE;
-import static dev.holdfast.redis.Clients.assertLocks;
-import static dev.holdfast.redis.Clients.at;
-import static dev.holdfast.redis.Clients.command;
-import static dev.holdfast.redis.Clients.patient;
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static dev.holdfast.redis.TestClients.assertCanLock;
+import static dev.holdfast.redis.TestClients.command;
+import static dev.holdfast.redis.TestClients.hostAndPort;
+import static dev.holdfast.redis.TestClients.lenientBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,7 +14,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Restrictions of managed services, imitated with ACLs, settings and a proxy. */
 class RestrictedServerTest {
 
-  private static RedisServer without(String command, RedisVersion version) {
+  private static RedisServer startServerWithout(String command, RedisVersion version) {
     return RedisServer.builder()
         .version(version.assumeAvailable())
         .user("default", "on nopass ~* &* +@all -" + command)
@@ -38,8 +38,8 @@ class RestrictedServerTest {
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
   void forbiddenTime_isRefusedAtConnect(RedisVersion version) {
-    try (RedisServer server = without("time", version)) {
-      assertThatThrownBy(() -> patient(server.uri()).connect())
+    try (RedisServer server = startServerWithout("time", version)) {
+      assertThatThrownBy(() -> lenientBuilder(server.uri()).connect())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("forbids TIME in scripts");
     }
@@ -49,16 +49,16 @@ class RestrictedServerTest {
   @CsvSource({"PUBSUB, EMBEDDED_6_2", "PUBSUB, DISTRIBUTION", "PUBLISH, DISTRIBUTION"})
   void forbiddenMessaging_isLoggedBeforeAnyContention(String command, RedisVersion version)
       throws Exception {
-    try (RedisServer server = without(command, version);
-        Logged log = Logged.by("dev.holdfast.redis.connection");
-        LockClient client = patient(server.uri()).connect()) {
-      assertLocks(client);
+    try (RedisServer server = startServerWithout(command, version);
+        WarningCapture log = WarningCapture.of("dev.holdfast.redis.connection");
+        LockClient client = lenientBuilder(server.uri()).connect()) {
+      assertCanLock(client);
       await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(log.warnings())
-                      .filteredOn(warning -> warning.contains(at(server)))
+                      .filteredOn(warning -> warning.contains(hostAndPort(server)))
                       .singleElement()
                       .asString()
                       .contains("forbids " + command));
@@ -67,9 +67,9 @@ class RestrictedServerTest {
 
   @Test
   void forbiddenProbe_doesNotPreventLocking() throws Exception {
-    try (RedisServer server = without("eval", RedisVersion.EMBEDDED_6_2);
-        LockClient client = patient(server.uri()).connect()) {
-      assertLocks(client);
+    try (RedisServer server = startServerWithout("eval", RedisVersion.EMBEDDED_6_2);
+        LockClient client = lenientBuilder(server.uri()).connect()) {
+      assertCanLock(client);
     }
   }
 
@@ -78,7 +78,7 @@ class RestrictedServerTest {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw()) {
       raw.command("CONFIG", "SET", "maxclients", "1");
-      assertThatThrownBy(() -> patient(server.uri()).connect())
+      assertThatThrownBy(() -> lenientBuilder(server.uri()).connect())
           .isInstanceOf(StoreUnavailableException.class);
     }
   }
@@ -96,8 +96,8 @@ class RestrictedServerTest {
                 server, reply -> reply.contains("\n" + replaced) ? "-" + error + "\r\n" : reply)) {
       assertThatThrownBy(
               () -> {
-                try (LockClient client = patient("redis://" + proxy.address()).connect()) {
-                  assertLocks(client);
+                try (LockClient client = lenientBuilder("redis://" + proxy.address()).connect()) {
+                  assertCanLock(client);
                 }
               })
           .isInstanceOf(StoreRefusedException.class)
@@ -113,7 +113,7 @@ class RestrictedServerTest {
         Peer peer = Peer.connect("redis://" + proxy.address(), "a")) {
       for (String name : List.of("kept", "lost")) {
         peer.request(Peer.waiting(name, name));
-        peer.log.claim(new Known(new RequestId(name), Peer.lock(name), true));
+        peer.log.setKnown(new Known(new RequestId(name), Peer.lock(name), true));
       }
       // What a failover to a lagging replica looks like behind a proxy.
       command(server, "DEL", "{hf:0}:l:lost");
@@ -138,11 +138,12 @@ class RestrictedServerTest {
         RewritingProxy proxy =
             new RewritingProxy(
                 server, reply -> reply.contains("redis_version:") ? constant : reply);
-        LockClient client = patient("redlock://" + proxy.address() + "?longestTtl=10m").connect()) {
-      assertLocks(client);
+        LockClient client =
+            lenientBuilder("redlock://" + proxy.address() + "?longestTtl=10m").connect()) {
+      assertCanLock(client);
       command(server, "CLIENT", "KILL", "USER", "default");
       await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_TIMEOUT)
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> client.lock("n").tryLock())

@@ -1,10 +1,10 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Clients.PATIENCE;
-import static dev.holdfast.redis.Clients.assertLocks;
-import static dev.holdfast.redis.Clients.at;
-import static dev.holdfast.redis.Clients.command;
-import static dev.holdfast.redis.Clients.patient;
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static dev.holdfast.redis.TestClients.assertCanLock;
+import static dev.holdfast.redis.TestClients.command;
+import static dev.holdfast.redis.TestClients.hostAndPort;
+import static dev.holdfast.redis.TestClients.lenientBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -37,25 +37,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Passwords and certificates change while a client holds a lock. */
 class RotationTest {
 
-  private static final String RIGHTS = "on >first-secret ~* &* +@all";
+  private static final String ACL_RULES = "on >first-secret ~* &* +@all";
 
   private final AtomicReference<String> password = new AtomicReference<>("first-secret");
 
   private static RedisServer server() {
-    return RedisServer.builder().user("app", RIGHTS).password("of-default").start();
+    return RedisServer.builder().user("app", ACL_RULES).password("of-default").start();
   }
 
   private void assertSurvivesRotation(String uri, List<RedisServer> servers) throws Exception {
     try (LockClient client =
-            patient(uri).credentials(() -> Credentials.ofPassword(password.get())).connect();
-        Lease lease = client.lock("n").acquire(PATIENCE)) {
+            lenientBuilder(uri)
+                .credentials(() -> Credentials.ofPassword(password.get()))
+                .connect();
+        Lease lease = client.lock("n").acquire(WAIT_TIMEOUT)) {
       servers.forEach(server -> command(server, "ACL", "SETUSER", "app", ">second-secret"));
       password.set("second-secret");
       for (RedisServer server : servers) {
         command(server, "ACL", "SETUSER", "app", "<first-secret");
         command(server, "CLIENT", "KILL", "USER", "app");
       }
-      assertLocks(client);
+      assertCanLock(client);
       assertThat(lease.isHeld()).isTrue();
     }
   }
@@ -70,7 +72,7 @@ class RotationTest {
       })
   void password_isFetchedForEachConnection(String uri) throws Exception {
     try (RedisServer server = server()) {
-      assertSurvivesRotation(uri.formatted(at(server)), List.of(server));
+      assertSurvivesRotation(uri.formatted(hostAndPort(server)), List.of(server));
     }
   }
 
@@ -80,7 +82,7 @@ class RotationTest {
     try (RedisCluster cluster =
         RedisCluster.builder()
             .replicas(0)
-            .servers(server -> server.user("app", RIGHTS).password("of-default"))
+            .servers(server -> server.user("app", ACL_RULES).password("of-default"))
             .start()) {
       assertSurvivesRotation(cluster.uri().replace(":of-default@", "app@"), cluster.servers());
     }
@@ -91,7 +93,7 @@ class RotationTest {
   void sentinels_keepTheirOwnPassword_andReplicaConfirmationUsesTheSupplier() throws Exception {
     try (RedisSentinel group =
         RedisSentinel.builder()
-            .servers(server -> server.user("app", RIGHTS).password("of-default"))
+            .servers(server -> server.user("app", ACL_RULES).password("of-default"))
             .sentinelPassword("of-sentinels")
             .downAfter(Duration.ofMinutes(10))
             .start()) {
@@ -107,7 +109,7 @@ class RotationTest {
     AtomicInteger calls = new AtomicInteger();
     try (RedisServer server = server();
         LockClient client =
-            patient("redis://other@" + at(server))
+            lenientBuilder("redis://other@" + hostAndPort(server))
                 .credentials(
                     () -> {
                       if (calls.incrementAndGet() == 2) {
@@ -117,7 +119,7 @@ class RotationTest {
                     })
                 .connect()) {
       command(server, "CLIENT", "KILL", "USER", "app");
-      assertLocks(client);
+      assertCanLock(client);
       assertThat(calls).hasValue(3);
     }
   }
@@ -125,8 +127,8 @@ class RotationTest {
   @Test
   void addressWithAnEmptyPassword_needsNoSupplier() throws Exception {
     try (RedisServer server = RedisServer.builder().user("app", "on nopass ~* &* +@all").start();
-        LockClient client = patient("redis://app:@" + at(server)).connect()) {
-      assertLocks(client);
+        LockClient client = lenientBuilder("redis://app:@" + hostAndPort(server)).connect()) {
+      assertCanLock(client);
     }
   }
 
@@ -135,7 +137,7 @@ class RotationTest {
     try (RedisServer server = server()) {
       assertThatThrownBy(
               () ->
-                  patient(server.uri())
+                  lenientBuilder(server.uri())
                       .credentials(() -> Credentials.ofPassword("wrong-secret"))
                       .connect())
           .isInstanceOf(StoreRefusedException.class)
@@ -148,17 +150,17 @@ class RotationTest {
   void refusalAfterAnOutage_isLogged() {
     try (RedisServer server = server();
         TcpProxy proxy = TcpProxy.to(server.host(), server.port());
-        Logged log = Logged.by("dev.holdfast.redis.connection.LinkKeeper");
+        WarningCapture log = WarningCapture.of("dev.holdfast.redis.connection.ShardReconnector");
         LockClient client =
-            patient("redis://app:first-secret@127.0.0.1:" + proxy.port()).connect()) {
+            lenientBuilder("redis://app:first-secret@127.0.0.1:" + proxy.port()).connect()) {
       proxy.refuse();
       command(server, "ACL", "DELUSER", "app");
       await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_TIMEOUT)
           .until(() -> log.warnings().toString().contains(proxy.port() + " can't be reached"));
       proxy.restore();
       await()
-          .atMost(PATIENCE)
+          .atMost(WAIT_TIMEOUT)
           .until(() -> log.warnings().toString().contains(proxy.port() + " refused: WRONGPASS"));
     }
   }
@@ -171,15 +173,16 @@ class RotationTest {
     TestCertificates.create(other);
     String options =
         "?ca=%s&cert=%s&key=%s"
-            .formatted(files.authority(), files.clientCertificate(), files.clientKey());
+            .formatted(files.caCertificate(), files.clientCertificate(), files.clientKey());
     try (RedisServer server =
             RedisServer.builder()
                 .version(RedisVersion.DISTRIBUTION.assumeAvailable())
                 .tlsWithClientCertificates(files)
                 .start();
-        LockClient client = patient(server.uri() + options).connect();
-        LockClient plain = patient("rediss-plain://" + at(server) + options).connect();
-        Lease lease = client.lock("n").acquire(PATIENCE)) {
+        LockClient client = lenientBuilder(server.uri() + options).connect();
+        LockClient plain =
+            lenientBuilder("rediss-plain://" + hostAndPort(server) + options).connect();
+        Lease lease = client.lock("n").acquire(WAIT_TIMEOUT)) {
       server.shutDown();
       try (Stream<Path> renewed = Files.list(other)) {
         for (Path file : renewed.toList()) {
@@ -187,8 +190,8 @@ class RotationTest {
         }
       }
       server.restartWithData();
-      assertLocks(client);
-      assertLocks(plain);
+      assertCanLock(client);
+      assertCanLock(plain);
       assertThat(lease.isHeld()).isTrue();
     }
   }

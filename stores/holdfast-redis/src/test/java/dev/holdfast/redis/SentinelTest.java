@@ -12,7 +12,7 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.Ports;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -51,8 +51,8 @@ class SentinelTest {
   }
 
   @BeforeEach
-  void heal() {
-    group.awaitWhole();
+  void awaitHealthy() {
+    group.awaitHealthy();
   }
 
   private static String uri() {
@@ -63,14 +63,14 @@ class SentinelTest {
     return "redis-sentinel://%s:%d/%s".formatted(sentinel.host(), sentinel.port(), "main");
   }
 
-  private static void awaitCopies(RedisServer primary) {
+  private static void awaitReplication(RedisServer primary) {
     try (RawRedis raw = primary.raw()) {
       raw.command("PING");
       assertThat(raw.command("WAIT", "2", "10000")).isEqualTo(2L);
     }
   }
 
-  private static Event.Attached attached(Peer peer) {
+  private static Event.Attached lastAttached(Peer peer) {
     return peer.log.events().stream()
         .filter(Event.Attached.class::isInstance)
         .map(Event.Attached.class::cast)
@@ -78,24 +78,24 @@ class SentinelTest {
         .orElseThrow();
   }
 
-  private static void assertKeptOn(RedisServer primary, String name) {
+  private static void assertStoredOn(RedisServer primary, String name) {
     try (RawRedis raw = primary.raw()) {
       assertThat(raw.command("EXISTS", "{hf:0}:l:" + name)).isEqualTo(1L);
     }
   }
 
   @Test
-  void failOver_isFollowed_andWhatIsHeldStaysHeld() throws Exception {
+  void failover_isFollowed_andLocksStayHeld() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {
       Granted granted = (Granted) peer.request(waiting("r1", "orderly"));
-      peer.log.claim(new Known(new RequestId("r1"), lock("orderly"), true));
-      awaitCopies(group.primary());
+      peer.log.setKnown(new Known(new RequestId("r1"), lock("orderly"), true));
+      awaitReplication(group.primary());
       RedisServer next = group.failOver();
       peer.awaitEvents(Event.Attached.class, 1);
-      assertThat(attached(peer).processChanged()).isTrue();
-      assertThat(attached(peer).missing()).isEmpty();
-      assertThat(peer.requestUntilAnswered(waiting("r1", "orderly"))).isEqualTo(granted);
-      assertKeptOn(next, "orderly");
+      assertThat(lastAttached(peer).processChanged()).isTrue();
+      assertThat(lastAttached(peer).missing()).isEmpty();
+      assertThat(peer.requestWithRetry(waiting("r1", "orderly"))).isEqualTo(granted);
+      assertStoredOn(next, "orderly");
       assertThat(peer.release("r1", "orderly").outcome()).isEqualTo(Outcome.RELEASED);
     }
   }
@@ -104,16 +104,16 @@ class SentinelTest {
   void killedPrimary_isReplacedByAReplica() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {
       Granted granted = (Granted) peer.request(waiting("r1", "killed"));
-      peer.log.claim(new Known(new RequestId("r1"), lock("killed"), true));
+      peer.log.setKnown(new Known(new RequestId("r1"), lock("killed"), true));
       RedisServer primary = group.primary();
-      awaitCopies(primary);
+      awaitReplication(primary);
       primary.kill();
-      RedisServer next = group.awaitOtherThan(primary);
+      RedisServer next = group.awaitNewPrimary(primary);
       peer.awaitEvents(Event.Attached.class, 1);
-      assertThat(attached(peer).missing()).isEmpty();
-      assertKeptOn(next, "killed");
+      assertThat(lastAttached(peer).missing()).isEmpty();
+      assertStoredOn(next, "killed");
       peer.release("r1", "killed");
-      Granted later = (Granted) peer.requestUntilAnswered(waiting("r2", "killed"));
+      Granted later = (Granted) peer.requestWithRetry(waiting("r2", "killed"));
       assertThat(later.grant().sequence()).isGreaterThan(granted.grant().sequence());
       peer.release("r2", "killed");
       primary.restartWithData();
@@ -122,12 +122,12 @@ class SentinelTest {
 
   /** Nothing but the news of the sentinels tells of it: the connection lives on. */
   @Test
-  void primaryThatOnlySentinelsHaveLost_isLeft() throws Exception {
+  void primaryUnreachableOnlyForSentinels_isAbandoned() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {
       peer.request(waiting("r1", "cut-off"));
-      peer.log.claim(new Known(new RequestId("r1"), lock("cut-off"), true));
+      peer.log.setKnown(new Known(new RequestId("r1"), lock("cut-off"), true));
       RedisServer former = group.primary();
-      awaitCopies(former);
+      awaitReplication(former);
       try (RawRedis raw = former.raw()) {
         raw.command("CONFIG", "SET", "requirepass", "not-for-sentinels");
         String clients = String.valueOf(raw.command("CLIENT", "LIST"));
@@ -136,10 +136,10 @@ class SentinelTest {
             .filter(line -> line.contains("name=sentinel-"))
             .map(line -> line.replaceAll("^id=(\\d+) .*$", "$1"))
             .forEach(id -> raw.command("CLIENT", "KILL", "ID", id));
-        RedisServer next = group.awaitOtherThan(former);
+        RedisServer next = group.awaitNewPrimary(former);
         peer.awaitEvents(Event.Attached.class, 1);
         await().until(() -> !String.valueOf(raw.command("CLIENT", "LIST")).contains("holdfast:a"));
-        assertKeptOn(next, "cut-off");
+        assertStoredOn(next, "cut-off");
         assertThat(peer.release("r1", "cut-off").outcome()).isEqualTo(Outcome.RELEASED);
         raw.command("CONFIG", "SET", "requirepass", "");
       }
@@ -147,15 +147,15 @@ class SentinelTest {
   }
 
   @Test
-  void frozenPrimary_isLeftForTheOneThatTookOver() throws Exception {
+  void frozenPrimary_clientSwitchesToThePromotedReplica() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {
       RedisServer primary = group.primary();
       primary.pause();
       try {
         assertThatThrownBy(() -> peer.request(waiting("r1", "frozen")))
             .isInstanceOf(StoreUnavailableException.class);
-        group.awaitOtherThan(primary);
-        assertThat(peer.requestUntilAnswered(waiting("r1", "frozen"))).isInstanceOf(Granted.class);
+        group.awaitNewPrimary(primary);
+        assertThat(peer.requestWithRetry(waiting("r1", "frozen"))).isInstanceOf(Granted.class);
       } finally {
         primary.resume();
       }
@@ -163,7 +163,7 @@ class SentinelTest {
   }
 
   @Test
-  void sentinelsThatAreAwayOrFrozen_areDoneWithout() throws Exception {
+  void unreachableOrFrozenSentinels_areSkipped() throws Exception {
     List<RedisServer> sentinels = group.sentinels();
     sentinels.get(0).pause();
     try (Peer peer = Peer.connect(uri(), "a")) {
@@ -172,10 +172,10 @@ class SentinelTest {
     } finally {
       sentinels.get(0).resume();
     }
-    String withStranger = uri().replace("/main", ",127.0.0.1:" + Ports.free() + "/main");
-    try (Peer peer = Peer.connect(withStranger, "a")) {
-      assertThat(peer.request(waiting("r1", "stranger"))).isInstanceOf(Granted.class);
-      peer.release("r1", "stranger");
+    String withDeadSentinel = uri().replace("/main", ",127.0.0.1:" + Ports.free() + "/main");
+    try (Peer peer = Peer.connect(withDeadSentinel, "a")) {
+      assertThat(peer.request(waiting("r1", "dead-sentinel"))).isInstanceOf(Granted.class);
+      peer.release("r1", "dead-sentinel");
     }
   }
 
@@ -195,7 +195,7 @@ class SentinelTest {
   }
 
   @Test
-  void sentinelsWantAPasswordOfTheirOwn() {
+  void missingOrWrongSentinelPassword_isRefused() {
     for (String login :
         List.of("", "?sentinelPassword=wrong", "?sentinelUser=x&sentinelPassword=y")) {
       assertThatThrownBy(() -> Peer.connect(uri(group.sentinels().get(0)) + login, "a"))
@@ -207,7 +207,7 @@ class SentinelTest {
   }
 
   @Test
-  void serverInPlaceOfASentinel_isRefused_andSentinelInPlaceOfAServer() {
+  void schemeThatDoesNotMatchTheServerMode_isRefused() {
     RedisServer server = group.servers().get(0);
     assertThatThrownBy(() -> Peer.connect(uri(server), "a"))
         .isInstanceOf(StoreRefusedException.class)
@@ -250,7 +250,7 @@ class SentinelTest {
   void lostConnections_areClosedOnce_andMessagesNameTheirServer() throws Exception {
     RedisServer primary = group.primary();
     String server = "Redis at " + primary.host() + ":" + primary.port();
-    try (Logged driver = Logged.by("io.lettuce")) {
+    try (WarningCapture driverLog = WarningCapture.of("io.lettuce")) {
       try (Peer a = Peer.connect(uri(), "a")) {
         a.request(waiting("r1", "closed-once"));
         for (RedisServer each : group.sentinels()) {
@@ -266,11 +266,10 @@ class SentinelTest {
         } finally {
           primary.resume();
         }
-        assertThat(a.requestUntilAnswered(waiting("r1", "closed-once")))
-            .isInstanceOf(Granted.class);
+        assertThat(a.requestWithRetry(waiting("r1", "closed-once"))).isInstanceOf(Granted.class);
         a.release("r1", "closed-once");
       }
-      assertThat(driver.warnings()).isEmpty();
+      assertThat(driverLog.warnings()).isEmpty();
     }
   }
 }

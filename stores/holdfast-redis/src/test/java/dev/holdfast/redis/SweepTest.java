@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.redis.admin.ShardSweeper;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsChange;
@@ -28,47 +29,48 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Clients remove the keys of dead sessions without using their names. */
 class SweepTest {
 
-  private static final String TABLE = "{hf:0}:s";
-  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final String SESSION_TABLE = "{hf:0}:s";
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /** A permit count and an open round. */
   private static final List<String> PERMANENT = List.of("d:open", "m:permits");
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void shortLivedClients_withTheDocumentedAcl_eachCompleteAStep(RedisVersion version)
+  void shortLivedClients_withTheDocumentedAcl_eachCompleteASweepStep(RedisVersion version)
       throws Exception {
     try (RedisServer server =
             RedisServer.builder()
                 .version(version.assumeAvailable())
-                .user("holdfast", RefusalTest.leastRights())
+                .user("holdfast", RefusalTest.minimalAcl())
                 .start();
         RawRedis raw = server.raw()) {
-      String uri = "redis://holdfast:s3cret@" + server.host() + ":" + server.port() + Peer.PATIENT;
-      crash(uri, raw, TABLE, 80);
+      String uri =
+          "redis://holdfast:s3cret@" + server.host() + ":" + server.port() + Peer.LONG_TIMEOUT;
+      simulateCrashedClient(uri, raw, SESSION_TABLE, 80);
       for (int run = 0; run < 2; run++) {
         try (LockClient client = LockClient.connect(uri)) {
-          client.lock("job").run(LONG, lease -> {});
+          client.lock("job").run(TIMEOUT, lease -> {});
         }
       }
       assertThat(keys(raw)).isEqualTo(PERMANENT);
-      assertThat(raw.command("HKEYS", TABLE)).isEqualTo(List.of("#"));
+      assertThat(raw.command("HKEYS", SESSION_TABLE)).isEqualTo(List.of("#"));
       assertThat((List<?>) raw.command("ACL", "LOG")).isEmpty();
     }
   }
 
   @Test
-  void longLivedClient_sweepsAfterAMinute_andKeepsWhatIsHeld() throws Exception {
+  void longLivedClient_sweepsAfterAMinute_andKeepsHeldLocks() throws Exception {
     VirtualTime time = new VirtualTime();
     try (RedisServer server = RedisServer.start(RedisVersion.EMBEDDED_6_2.assumeAvailable());
         RawRedis raw = server.raw();
         Peer peer = Peer.connect(server.uri() + "?timeout=5m", "a", Duration.ofHours(1), time)) {
       peer.request(Peer.once("mine", "held"));
-      crash(server.uri() + Peer.PATIENT, raw, TABLE, 200);
+      simulateCrashedClient(server.uri() + Peer.LONG_TIMEOUT, raw, SESSION_TABLE, 200);
       time.advance(Duration.ofMinutes(1));
       Peer.get(peer.session().renew());
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () -> assertThat(keys(raw)).containsExactly("d:open", "l:held", "m:permits"));
     }
@@ -77,12 +79,12 @@ class SweepTest {
   @Test
   @Tag("slow")
   void shardOfACluster_isSwept() throws Exception {
-    String table = ShardKeys.inCluster("hf", 0).sessions();
+    String sessionTable = ShardKeys.inCluster("hf", 0).sessions();
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
-        RawRedis raw = cluster.primaryOf(table).orElseThrow().raw()) {
-      crash(cluster.uri() + Peer.PATIENT, raw, table, 80);
-      try (Peer peer = Peer.connect(cluster.uri() + Peer.PATIENT, "a")) {
-        await().atMost(LONG).untilAsserted(() -> assertThat(keys(raw)).isEqualTo(PERMANENT));
+        RawRedis raw = cluster.primaryOf(sessionTable).orElseThrow().raw()) {
+      simulateCrashedClient(cluster.uri() + Peer.LONG_TIMEOUT, raw, sessionTable, 80);
+      try (Peer peer = Peer.connect(cluster.uri() + Peer.LONG_TIMEOUT, "a")) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(keys(raw)).isEqualTo(PERMANENT));
         assertThat(peer.log.events()).isEmpty();
       }
     }
@@ -90,13 +92,13 @@ class SweepTest {
 
   @Test
   void foreignDataUnderOneName_isLogged_andTheOtherNamesAreSwept() throws Exception {
-    try (Logged log = Logged.by(Sweep.class.getName());
+    try (WarningCapture log = WarningCapture.of(ShardSweeper.class.getName());
         RedisServer server = RedisServer.start(RedisVersion.EMBEDDED_6_2.assumeAvailable());
         RawRedis raw = server.raw()) {
-      crash(server.uri() + Peer.PATIENT, raw, TABLE, 1);
+      simulateCrashedClient(server.uri() + Peer.LONG_TIMEOUT, raw, SESSION_TABLE, 1);
       raw.command("LPUSH", "{hf:0}:w:one", "foreign");
-      try (Peer peer = Peer.connect(server.uri() + Peer.PATIENT, "a")) {
-        await().atMost(LONG).until(() -> !log.warnings().isEmpty());
+      try (Peer peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a")) {
+        await().atMost(TIMEOUT).until(() -> !log.warnings().isEmpty());
         assertThat(log.warnings()).singleElement().asString().contains("WRONGTYPE", "w:one");
         assertThat(keys(raw)).containsExactly("d:open", "l:one", "m:permits", "w:one");
         assertThat(peer.log.events()).isEmpty();
@@ -105,7 +107,8 @@ class SweepTest {
   }
 
   /** Leaves every kind of key behind, as a client does that was killed long ago. */
-  private static void crash(String uri, RawRedis raw, String table, int mutexes) throws Exception {
+  private static void simulateCrashedClient(
+      String uri, RawRedis raw, String sessionTable, int mutexes) throws Exception {
     try (Peer peer = Peer.connect(uri, "killed")) {
       StoreSession session = peer.session();
       RequestId id = new RequestId("r");
@@ -128,13 +131,13 @@ class SweepTest {
       Peer.get(
           session.latch(
               new LatchRequest.SetCount(id, new ResourceId(ResourceKind.LATCH, "ended"), 0, 0)));
-      raw.command("HSET", table, session.id(), "1000000000000 0000030000 1");
+      raw.command("HSET", sessionTable, session.id(), "1000000000000 0000030000 1");
     }
-    List<?> fields = (List<?>) raw.command("HGETALL", table);
+    List<?> fields = (List<?>) raw.command("HGETALL", sessionTable);
     for (int i = 0; i < fields.size(); i += 2) {
       String field = fields.get(i).toString();
       if (field.startsWith("{")) {
-        raw.command("HSET", table, field, "910" + fields.get(i + 1).toString().substring(3));
+        raw.command("HSET", sessionTable, field, "910" + fields.get(i + 1).toString().substring(3));
       }
     }
   }

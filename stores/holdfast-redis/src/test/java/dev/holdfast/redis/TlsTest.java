@@ -9,7 +9,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.RequestAnswer.Granted;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -28,7 +28,7 @@ class TlsTest {
 
   private RedisServer server;
 
-  private TestCertificates serve(String names, boolean clientCertificates) throws Exception {
+  private TestCertificates startServer(String names, boolean clientCertificates) throws Exception {
     TestCertificates certificates = TestCertificates.create(folder, names);
     var builder = RedisServer.builder().version(RedisVersion.DISTRIBUTION.assumeAvailable());
     server =
@@ -56,40 +56,40 @@ class TlsTest {
     }
   }
 
-  private static void assertRefused(String uri, String why) {
+  private static void assertRefused(String uri, String reason) {
     assertThatThrownBy(() -> Peer.connect(uri, "a"))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("failed the TLS handshake")
-        .hasMessageContaining(why)
+        .hasMessageContaining(reason)
         .hasMessageContaining("?ca=FILE");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "resp2"})
-  void trustedIssuerAndName(String protocol) throws Exception {
-    TestCertificates certificates = serve("IP:127.0.0.1", false);
-    assertWorks(server.uri() + "?ca=" + certificates.authority() + "&protocol=" + protocol);
+  void trustedIssuerAndName_areAccepted(String protocol) throws Exception {
+    TestCertificates certificates = startServer("IP:127.0.0.1", false);
+    assertWorks(server.uri() + "?ca=" + certificates.caCertificate() + "&protocol=" + protocol);
   }
 
   @Test
-  void unknownIssuer_isRefused_unlessNothingIsChecked() throws Exception {
-    serve("IP:127.0.0.1", false);
+  void unknownIssuer_isRefused_unlessVerificationIsOff() throws Exception {
+    startServer("IP:127.0.0.1", false);
     assertRefused(server.uri(), "certification path");
     assertRefused(server.uri() + "?verify=ca", "certification path");
     assertWorks(server.uri() + "?verify=none");
   }
 
   @Test
-  void anotherName_isRefused_unlessOnlyTheIssuerIsChecked() throws Exception {
-    TestCertificates certificates = serve("DNS:other.example", false);
-    assertRefused(server.uri() + "?ca=" + certificates.authority(), "No subject alternative");
-    assertWorks(server.uri() + "?verify=ca&ca=" + certificates.authority());
+  void wrongHostName_isRefused_unlessOnlyTheIssuerIsVerified() throws Exception {
+    TestCertificates certificates = startServer("DNS:other.example", false);
+    assertRefused(server.uri() + "?ca=" + certificates.caCertificate(), "No subject alternative");
+    assertWorks(server.uri() + "?verify=ca&ca=" + certificates.caCertificate());
   }
 
   @Test
-  void clientCertificate_isShown_andWithoutOneItIsRefused() throws Exception {
-    TestCertificates certificates = serve("IP:127.0.0.1", true);
-    String uri = server.uri() + "?ca=" + certificates.authority();
+  void clientCertificate_isPresented_andRequired() throws Exception {
+    TestCertificates certificates = startServer("IP:127.0.0.1", true);
+    String uri = server.uri() + "?ca=" + certificates.caCertificate();
     assertWorks(
         uri + "&cert=" + certificates.clientCertificate() + "&key=" + certificates.clientKey());
     assertThatThrownBy(() -> Peer.connect(uri, "a"))
@@ -99,7 +99,7 @@ class TlsTest {
 
   @Test
   void clientKey_isNotEncryptedForEachConnection() throws Exception {
-    TestCertificates files = serve("IP:127.0.0.1", true);
+    TestCertificates files = startServer("IP:127.0.0.1", true);
     // Makes that slow step of a PKCS12 key store fail.
     String algorithm = "keystore.pkcs12.keyProtectionAlgorithm";
     System.setProperty(algorithm, "unknown");
@@ -107,18 +107,21 @@ class TlsTest {
       assertWorks(
           "%s?ca=%s&cert=%s&key=%s"
               .formatted(
-                  server.uri(), files.authority(), files.clientCertificate(), files.clientKey()));
+                  server.uri(),
+                  files.caCertificate(),
+                  files.clientCertificate(),
+                  files.clientKey()));
     } finally {
       System.clearProperty(algorithm);
     }
   }
 
   @Test
-  void certificatesThatAreNotInFiles_areUsed() throws Exception {
-    TestCertificates certificates = serve("IP:127.0.0.1", true);
+  void inMemoryCertificates_areUsed() throws Exception {
+    TestCertificates certificates = startServer("IP:127.0.0.1", true);
     try (LockClient client =
             LockClient.builder(server.uri())
-                .tls(certificates.clientKeys(), certificates.issuers())
+                .tls(certificates.clientKeyManagers(), certificates.trustManagers())
                 .connect();
         Lease lease = client.lock("n").acquire(Duration.ofSeconds(10))) {
       assertThat(lease.isHeld()).isTrue();
@@ -130,7 +133,7 @@ class TlsTest {
 
   @Test
   void plainConnectionToATlsPort_failsInsteadOfHanging() throws Exception {
-    serve("IP:127.0.0.1", false);
+    startServer("IP:127.0.0.1", false);
     assertThatThrownBy(
             () -> Peer.connect("redis://127.0.0.1:" + server.port() + "?connectTimeout=2s", "a"))
         .isInstanceOf(StoreUnavailableException.class);
@@ -145,13 +148,13 @@ class TlsTest {
   }
 
   @Test
-  void blackHole_isNoticedAndOvercome() throws Exception {
-    TestCertificates certificates = serve("IP:127.0.0.1", false);
+  void blackHole_isDetected_andTheClientReconnects() throws Exception {
+    TestCertificates certificates = startServer("IP:127.0.0.1", false);
     try (TcpProxy proxy = TcpProxy.ofBytes(server.host(), server.port());
         Peer peer =
             Peer.connect(
                 "rediss://127.0.0.1:%d?timeout=3s&ca=%s"
-                    .formatted(proxy.port(), certificates.authority()),
+                    .formatted(proxy.port(), certificates.caCertificate()),
                 "a")) {
       peer.request(waiting("r1", "n"));
       proxy.blackHole();

@@ -12,7 +12,7 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -39,20 +39,20 @@ class TlsTopologiesTest {
   private TestCertificates certificates;
 
   @BeforeEach
-  void make() throws Exception {
+  void createCertificates() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     certificates = TestCertificates.create(folder, NAME_ONLY);
   }
 
-  private String trust() {
-    return "?timeout=10s&connectTimeout=20s&ca=" + certificates.authority();
+  private String trustOptions() {
+    return "?timeout=10s&connectTimeout=20s&ca=" + certificates.caCertificate();
   }
 
-  private String identity() {
+  private String identityOptions() {
     return "&cert=%s&key=%s".formatted(certificates.clientCertificate(), certificates.clientKey());
   }
 
-  private static void awaitCopies(RedisServer primary, long replicas) {
+  private static void awaitReplication(RedisServer primary, long replicas) {
     try (RawRedis raw = primary.raw()) {
       raw.command("PING");
       assertThat(raw.command("WAIT", Long.toString(replicas), "10000")).isEqualTo(replicas);
@@ -61,7 +61,7 @@ class TlsTopologiesTest {
 
   private static void hold(Peer peer, String name) throws Exception {
     assertThat(peer.request(waiting("r1", name))).isInstanceOf(Granted.class);
-    peer.log.claim(new Known(new RequestId("r1"), lock(name), true));
+    peer.log.setKnown(new Known(new RequestId("r1"), lock(name), true));
   }
 
   private static void assertNothingLostAndRelease(Peer peer, String name) throws Exception {
@@ -78,48 +78,54 @@ class TlsTopologiesTest {
   }
 
   @Test
-  void sentinels_andEveryPrimary_areChecked_alsoAfterAFailOver() throws Exception {
+  void sentinelsAndPrimaries_areVerified_alsoAfterAFailover() throws Exception {
     try (RedisSentinel group =
         RedisSentinel.builder()
             .servers(server -> server.tlsWithClientCertificates(certificates).password("of-data"))
-            .named()
+            .announceHostnames()
             .sentinelPassword("of-sentinels")
             .start()) {
       String login = "&sentinelPassword=of-sentinels";
-      try (Peer peer = Peer.connect(group.uri() + trust() + identity() + login, "a")) {
+      try (Peer peer =
+          Peer.connect(group.uri() + trustOptions() + identityOptions() + login, "a")) {
         hold(peer, "n");
-        awaitCopies(group.primary(), 2);
+        awaitReplication(group.primary(), 2);
         group.failOver();
         peer.awaitEvents(Event.Attached.class, 1);
         assertNothingLostAndRelease(peer, "n");
       }
       assertRefused(group.uri() + "?verify=full" + login);
-      assertRefused(group.uri().replace("localhost", "127.0.0.1") + trust() + identity() + login);
-      assertThatThrownBy(() -> Peer.connect(group.uri() + trust() + login, "a"))
+      assertRefused(
+          group.uri().replace("localhost", "127.0.0.1")
+              + trustOptions()
+              + identityOptions()
+              + login);
+      assertThatThrownBy(() -> Peer.connect(group.uri() + trustOptions() + login, "a"))
           .isInstanceOfAny(StoreRefusedException.class, StoreUnavailableException.class);
     }
   }
 
   @Test
-  void everyServerOfACluster_isChecked_alsoThoseFoundLater() throws Exception {
-    String table = ShardKeys.inCluster("hf", 0).sessions();
+  void clusterNodes_areVerified_includingDiscoveredOnes() throws Exception {
+    String sessionTable = ShardKeys.inCluster("hf", 0).sessions();
     String name = nameInShardZero();
     try (RedisCluster cluster =
         RedisCluster.builder()
             .servers(server -> server.tlsWithClientCertificates(certificates).password("of-data"))
-            .named()
+            .announceHostnames()
             .start()) {
-      try (Peer peer = Peer.connect(cluster.uri() + trust() + identity(), "a")) {
+      try (Peer peer = Peer.connect(cluster.uri() + trustOptions() + identityOptions(), "a")) {
         hold(peer, name);
-        RedisServer primary = cluster.primaryOf(table).orElseThrow();
-        awaitCopies(primary, 1);
+        RedisServer primary = cluster.primaryOf(sessionTable).orElseThrow();
+        awaitReplication(primary, 1);
         cluster.failOverTo(cluster.replicasOf(primary).get(0));
-        assertThat(peer.requestUntilAnswered(waiting("r1", name))).isInstanceOf(Granted.class);
+        assertThat(peer.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
         assertNothingLostAndRelease(peer, name);
       }
       assertRefused(cluster.uri() + "?verify=full");
-      assertRefused(cluster.uri().replace("localhost", "127.0.0.1") + trust() + identity());
-      assertThatThrownBy(() -> Peer.connect(cluster.uri() + trust(), "a"))
+      assertRefused(
+          cluster.uri().replace("localhost", "127.0.0.1") + trustOptions() + identityOptions());
+      assertThatThrownBy(() -> Peer.connect(cluster.uri() + trustOptions(), "a"))
           .isInstanceOfAny(StoreRefusedException.class, StoreUnavailableException.class);
     }
   }

@@ -34,7 +34,7 @@ class UnreachableServerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"redis", "rediss"})
-  void nothingListens(String scheme) {
+  void closedPort_isReported(String scheme) {
     int port = Ports.free();
     assertUnreachable(
         scheme + "://127.0.0.1:" + port,
@@ -45,7 +45,7 @@ class UnreachableServerTest {
   }
 
   @Test
-  void serverThatComesLate_isFound() {
+  void serverThatStartsLater_isConnectedTo() {
     try (RedisServer server = RedisServer.start()) {
       server.kill();
       try (LockClient client = LockClient.builder(server.uri()).lazyConnect(true).connect()) {
@@ -66,7 +66,7 @@ class UnreachableServerTest {
   }
 
   @Test
-  void unknownHost() {
+  void unknownHost_isReported() {
     assertUnreachable(
         "redis://no-such-host.invalid",
         "Redis at no-such-host.invalid:6379 can't be reached: host name unknown; check the"
@@ -75,37 +75,37 @@ class UnreachableServerTest {
 
   @ParameterizedTest
   @CsvSource({"redis,", "rediss,and that TLS is enabled on that port"})
-  void noAnswer(String scheme, @Nullable String hint) throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 50, LOOPBACK)) {
-      String at = "127.0.0.1:" + silent.getLocalPort();
+  void unresponsiveServer_isReported(String scheme, @Nullable String hint) throws IOException {
+    try (ServerSocket unresponsive = new ServerSocket(0, 50, LOOPBACK)) {
+      String address = "127.0.0.1:" + unresponsive.getLocalPort();
       assertUnreachable(
-          scheme + "://" + at + "?connectTimeout=300ms",
+          scheme + "://" + address + "?connectTimeout=300ms",
           "Redis at %s can't be reached: no answer in 300ms; check the address%s"
-              .formatted(at, hint == null ? " and the network" : ", the network, " + hint));
+              .formatted(address, hint == null ? " and the network" : ", the network, " + hint));
     }
   }
 
   @Test
-  void noAnswer_withinTheWaitOfTheClient() throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 50, LOOPBACK)) {
-      String uri = "redis://127.0.0.1:" + silent.getLocalPort() + "?connectTimeout=5m";
+  void unresponsiveServer_isReportedWithinTheConnectWait() throws IOException {
+    try (ServerSocket unresponsive = new ServerSocket(0, 50, LOOPBACK)) {
+      String uri = "redis://127.0.0.1:" + unresponsive.getLocalPort() + "?connectTimeout=5m";
       assertThatThrownBy(
               () -> LockClient.builder(uri).connectWait(Duration.ofMillis(300)).connect())
           .isInstanceOf(StoreUnavailableException.class)
           .hasMessageStartingWith(
               "Redis at 127.0.0.1:%d can't be reached: no answer in 300ms;"
-                  .formatted(silent.getLocalPort()));
+                  .formatted(unresponsive.getLocalPort()));
     }
   }
 
   @Test
-  void tlsExpected_whereThereIsNone() {
+  void tlsToAPlainPort_isReported() {
     try (RedisServer server = RedisServer.builder().start()) {
-      String at = "127.0.0.1:" + server.port();
+      String address = "127.0.0.1:" + server.port();
       assertUnreachable(
-          "rediss://" + at + "?connectTimeout=1s",
+          "rediss://" + address + "?connectTimeout=1s",
           "Redis at "
-              + at
+              + address
               + " can't be reached: no answer in 1s;"
               + " check the address, the network, and that TLS is enabled on that port");
     }
@@ -113,9 +113,9 @@ class UnreachableServerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"HTTP/1.1 400 Bad Request\r\n\r\n", "SSH-2.0-x\r\n", ""})
-  void anotherProtocol(String says) throws Exception {
+  void otherProtocol_isReported(String response) throws Exception {
     try (ServerSocket other = new ServerSocket(0, 50, LOOPBACK)) {
-      Thread server = new Thread(() -> answerEveryone(other, says));
+      Thread server = new Thread(() -> respondToAll(other, response));
       server.start();
       assertThatThrownBy(
               () ->
@@ -125,25 +125,25 @@ class UnreachableServerTest {
           .hasMessageStartingWith(
               "Redis at 127.0.0.1:" + other.getLocalPort() + " can't be reached: ")
           .hasMessageContaining("check the port")
-          .satisfies(failure -> assertPlain(failure.getMessage()));
+          .satisfies(failure -> assertNoInternalDetails(failure.getMessage()));
       other.close();
       server.join();
     }
   }
 
   /** Until the socket is closed. */
-  private static void answerEveryone(ServerSocket listener, String text) {
+  private static void respondToAll(ServerSocket listener, String text) {
     while (!listener.isClosed()) {
-      try (Socket visitor = listener.accept()) {
-        int unused = visitor.getInputStream().read();
-        visitor.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
+      try (Socket connection = listener.accept()) {
+        int unused = connection.getInputStream().read();
+        connection.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
       } catch (IOException e) {
         // The visitor has gone, or the test is over.
       }
     }
   }
 
-  private static void assertPlain(String message) {
+  private static void assertNoInternalDetails(String message) {
     assertThat(message).doesNotContain("<unresolved>", "Exception", "io.", "java.");
   }
 }

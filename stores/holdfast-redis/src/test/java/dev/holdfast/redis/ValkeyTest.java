@@ -1,8 +1,8 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Clients.PATIENCE;
-import static dev.holdfast.redis.Clients.at;
-import static dev.holdfast.redis.Clients.patient;
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static dev.holdfast.redis.TestClients.hostAndPort;
+import static dev.holdfast.redis.TestClients.lenientBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,20 +21,20 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class ValkeyTest {
 
-  private static void assertExcludes(String uri) throws Exception {
-    try (LockClient a = patient(uri).connect();
-        LockClient b = patient(uri).connect()) {
-      try (Lease lease = a.lock("n").acquire(PATIENCE)) {
+  private static void assertMutualExclusion(String uri) throws Exception {
+    try (LockClient a = lenientBuilder(uri).connect();
+        LockClient b = lenientBuilder(uri).connect()) {
+      try (Lease lease = a.lock("n").acquire(WAIT_TIMEOUT)) {
         assertThat(b.lock("n").tryLock()).isFalse();
       }
-      try (Lease lease = b.lock("n").acquire(PATIENCE)) {
+      try (Lease lease = b.lock("n").acquire(WAIT_TIMEOUT)) {
         assertThat(lease.isHeld()).isTrue();
       }
     }
   }
 
   private static void assertRefused(String uri, String advice) {
-    assertThatThrownBy(() -> patient(uri).connect())
+    assertThatThrownBy(() -> lenientBuilder(uri).connect())
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining(advice);
   }
@@ -44,10 +44,10 @@ class ValkeyTest {
     Path valkey = Valkey.assumeAvailable();
     try (RedisCluster cluster =
         RedisCluster.builder().replicas(0).servers(server -> server.executable(valkey)).start()) {
-      assertExcludes(cluster.uri());
+      assertMutualExclusion(cluster.uri());
       for (RedisServer node : cluster.servers()) {
         assertRefused(node.uri(), "redis-cluster://");
-        assertRefused("redis-plain://" + at(node), "need standalone servers");
+        assertRefused("redis-plain://" + hostAndPort(node), "need standalone servers");
       }
     }
   }
@@ -57,7 +57,7 @@ class ValkeyTest {
     Path valkey = Valkey.assumeAvailable();
     try (RedisSentinel group =
         RedisSentinel.builder().servers(server -> server.executable(valkey)).start()) {
-      assertExcludes(group.uri() + "?minReplicas=1&minReplicasTimeout=10s");
+      assertMutualExclusion(group.uri() + "?minReplicas=1&minReplicasTimeout=10s");
       assertRefused(group.sentinels().get(0).uri(), "redis-sentinel://");
     }
   }

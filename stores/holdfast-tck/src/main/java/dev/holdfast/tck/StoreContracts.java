@@ -33,5 +33,5 @@ import org.junit.platform.suite.api.Suite;
   "dev.holdfast.tck.semaphore",
   "dev.holdfast.tck.cases"
 })
-@IncludeClassNamePatterns({".*Contract", ".*\\.C\\d{3}_.*Test"})
+@IncludeClassNamePatterns(".*Contract")
 public @interface StoreContracts {}

@@ -8,7 +8,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,11 +39,11 @@ public final class VirtualSession {
   /** Lets the stage complete without time passing. */
   public <T> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
-    time.settle();
+    time.runDueTasks();
     return future.join();
   }
 
-  public RequestAnswer ask(String id) {
+  public RequestAnswer send(String id) {
     return await(session.request(request(id)));
   }
 

@@ -21,7 +21,7 @@ class BurstTest extends ServerFixture {
   private static final Duration LONG = Duration.ofMinutes(2);
 
   @Test
-  void stall_losesNothing_andItsCostDoesNotDependOnWhatIsHeld() throws Exception {
+  void stall_losesNoLease_andCostIsIndependentOfHeldLeases() throws Exception {
     long few = bytesToRecover(50);
     long many = bytesToRecover(5000);
     assertThat(many).isLessThan(3 * few).isLessThan(500 * 5_000);

@@ -42,7 +42,7 @@ class CleanupTest extends ServerFixture {
 
   @Test
   @Tag("slow")
-  void parentsRemovedAtAnyTime_disturbNobody() throws Exception {
+  void parentsRemovedConcurrently_doNotBreakExclusion() throws Exception {
     ZooKeeper raw = raw();
     AtomicInteger inside = new AtomicInteger();
     List<CompletableFuture<Void>> workers = new ArrayList<>();

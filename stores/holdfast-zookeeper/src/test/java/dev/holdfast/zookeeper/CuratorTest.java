@@ -34,7 +34,7 @@ class CuratorTest extends ServerFixture {
   }
 
   @Test
-  void eachExcludesTheOther_andHandsOverInOrder() throws Exception {
+  void bothLibraries_excludeEachOther_andHandOffInOrder() throws Exception {
     mutex.acquire();
     curator.setData().forPath(PATH, new byte[] {7});
     assertThat(lock.tryLock()).isFalse();
@@ -45,12 +45,13 @@ class CuratorTest extends ServerFixture {
     Lease lease = waiting.get();
     assertThat(mutex.acquire(0, TimeUnit.SECONDS)).isFalse();
 
-    var theirs = new java.util.concurrent.FutureTask<>(() -> mutex.acquire(30, TimeUnit.SECONDS));
-    new Thread(theirs).start();
+    var curatorAcquire =
+        new java.util.concurrent.FutureTask<>(() -> mutex.acquire(30, TimeUnit.SECONDS));
+    new Thread(curatorAcquire).start();
     awaitChildren(PATH, 2);
-    assertThat(theirs).isNotDone();
+    assertThat(curatorAcquire).isNotDone();
     lease.close();
-    assertThat(theirs.get()).isTrue();
+    assertThat(curatorAcquire.get()).isTrue();
     assertThat(curator.getData().forPath(PATH)).containsExactly(7);
   }
 
@@ -82,7 +83,7 @@ class CuratorTest extends ServerFixture {
   }
 
   @Test
-  void whatCuratorCannotShare_isRejected() throws Exception {
+  void invalidPathsAndCounterOverflow_areRejected() throws Exception {
     for (String name :
         List.of(
             "/",

@@ -15,24 +15,24 @@ class IsolatedFollowerTest {
   private static final Duration WAIT = Duration.ofMinutes(1);
 
   @Test
-  void followerThatStillAnswersReads_doesNotKeepALeaseValid() throws Exception {
-    try (ZooKeeperEnsemble three = ZooKeeperEnsemble.startPartitionable("syncLimit=600")) {
-      ZooKeeperNode leader = three.leader();
+  void followerThatStillServesReads_doesNotKeepALeaseValid() throws Exception {
+    try (ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.startPartitionable("syncLimit=600")) {
+      ZooKeeperNode leader = ensemble.leader();
       ZooKeeperNode follower =
-          three.members().stream()
+          ensemble.members().stream()
               .filter(member -> !member.equals(leader))
               .findFirst()
               .orElseThrow();
       try (LockClient next = LockClient.connect(leader.uri() + "?connectTimeout=1m&timeout=10s");
-          LockClient cut = LockClient.connect(follower.uri() + "?connectTimeout=1m&ttl=5s")) {
-        Lease lease = cut.lock("k").acquire(WAIT);
+          LockClient isolated = LockClient.connect(follower.uri() + "?connectTimeout=1m&ttl=5s")) {
+        Lease lease = isolated.lock("k").acquire(WAIT);
         assertThat(next.lock("k").tryAcquire(Duration.ofSeconds(5))).isEmpty();
         assertThat(lease.isHeld()).isTrue();
-        three.isolate(follower);
-        assertThat(next.lock("k").acquireAsync(WAIT).thenApply(taken -> lease.isHeld()).get())
+        ensemble.isolate(follower);
+        assertThat(next.lock("k").acquireAsync(WAIT).thenApply(acquired -> lease.isHeld()).get())
             .isFalse();
         assertThat(follower.mode()).isEqualTo("follower");
-        three.heal();
+        ensemble.heal();
       }
     }
   }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 class LocalSessionsTest {
   @Test
   void sessionsThatCannotBeUpgraded_nameTheSettingAtEveryServer() {
-    try (ZooKeeperEnsemble three = ZooKeeperEnsemble.start("localSessionsEnabled=true")) {
-      for (ZooKeeperNode member : three.members()) {
+    try (ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.start("localSessionsEnabled=true")) {
+      for (ZooKeeperNode member : ensemble.members()) {
         try (LockClient client = LockClient.connect(member.uri() + "?connectTimeout=1m")) {
           assertThatThrownBy(() -> client.lock("k").acquire(Duration.ofSeconds(5)))
               .isInstanceOf(HoldfastException.class)

@@ -9,7 +9,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.zookeeper.layout.EntryName;
 import java.time.Duration;
@@ -40,7 +40,7 @@ class LongQueueTest extends ServerFixture {
     LATCH
   }
 
-  enum Ending {
+  enum WaitOutcome {
     SERVED,
     CANCELLED_OLDEST_FIRST,
     CANCELLED_NEWEST_FIRST
@@ -59,15 +59,16 @@ class LongQueueTest extends ServerFixture {
     "READERS,SERVED",
     "LATCH,SERVED"
   })
-  void fourTimesTheWaiters_costAboutFourTimesAsMuch(Kind kind, Ending ending) throws Exception {
-    Cost small = cost(kind, ending, 250);
-    Cost large = cost(kind, ending, 1000);
+  void fourTimesTheWaiters_costAboutFourTimesAsMuch(Kind kind, WaitOutcome outcome)
+      throws Exception {
+    Cost small = cost(kind, outcome, 250);
+    Cost large = cost(kind, outcome, 1000);
     assertThat(large.requests()).isLessThan(6 * small.requests()).isLessThan(1000 * 15);
     assertThat(large.bytes()).isLessThan(6 * small.bytes()).isLessThan(1000 * 8_000);
   }
 
   /** Two clients take turns to queue behind a third. */
-  private Cost cost(Kind kind, Ending ending, int count) throws Exception {
+  private Cost cost(Kind kind, WaitOutcome outcome, int count) throws Exception {
     String name = "q" + count;
     AtomicLong bytes = new AtomicLong();
     AtomicLong requests = new AtomicLong();
@@ -83,17 +84,17 @@ class LongQueueTest extends ServerFixture {
     // A client's latch waiters share a node.
     int nodes = kind == Kind.LATCH ? 2 : count;
     await(() -> entries() >= before + nodes);
-    if (ending == Ending.CANCELLED_NEWEST_FIRST) {
+    if (outcome == WaitOutcome.CANCELLED_NEWEST_FIRST) {
       Collections.reverse(waits);
     }
-    if (ending != Ending.SERVED) {
+    if (outcome != WaitOutcome.SERVED) {
       for (int i = 0; i < count; i++) {
         waits.get(i).cancel(false);
       }
       await(() -> entries() == before);
     }
     blocker.close();
-    if (ending == Ending.SERVED) {
+    if (outcome == WaitOutcome.SERVED) {
       assertThat(all(waits)).succeedsWithin(LONG);
     }
     await(() -> entries() == 0);
@@ -140,7 +141,7 @@ class LongQueueTest extends ServerFixture {
     Lease bystander = client.lock("bystander").acquire(WAIT);
     Permits holder = semaphore(client(), "s", 16).acquire(16, WAIT);
     List<CompletableFuture<?>> waits = times(8191, i -> waitFor(Kind.SEMAPHORE, client, "s"));
-    Patience.await("a full queue").atMost(LONG).until(() -> entries() == 2 + 8191);
+    Waits.await("a full queue").atMost(LONG).until(() -> entries() == 2 + 8191);
     for (LockClient late : List.of(client, client())) {
       assertThatThrownBy(() -> late.semaphore("s").acquire(1, WAIT))
           .isInstanceOf(StoreRefusedException.class)
@@ -224,7 +225,7 @@ class LongQueueTest extends ServerFixture {
     List<T> waits = new ArrayList<>();
     for (int i = 0; i < WAITERS; i++) {
       waits.add(request.apply(i));
-      Patience.await("a node")
+      Waits.await("a node")
           .pollInterval(Duration.ofMillis(1))
           .until(() -> entries() == before + waits.size());
     }

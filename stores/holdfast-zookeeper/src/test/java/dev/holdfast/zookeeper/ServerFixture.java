@@ -4,7 +4,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
@@ -135,7 +135,7 @@ public abstract class ServerFixture {
   }
 
   protected static void await(Callable<Boolean> condition) {
-    Patience.await("a condition").atMost(WAIT).until(condition);
+    Waits.await("a condition").atMost(WAIT).until(condition);
   }
 
   /**

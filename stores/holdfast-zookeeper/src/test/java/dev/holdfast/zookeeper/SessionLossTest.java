@@ -48,10 +48,10 @@ class SessionLossTest extends ServerFixture {
     LockClient client =
         closing(LockClient.connect("zookeeper://127.0.0.1:" + proxy.port() + "?" + QUIET));
     Lease lease = client.lock("k").acquire(WAIT);
-    long before = proxy.connectionsMade();
+    long before = proxy.connectionsAccepted();
     proxy.blackHole();
     proxy.cut();
-    await(() -> proxy.connectionsMade() >= before + 2);
+    await(() -> proxy.connectionsAccepted() >= before + 2);
     proxy.restore();
     await(() -> client.status().sessions().get(0).attached());
     assertThat(lease.isHeld()).isTrue();
@@ -79,13 +79,13 @@ class SessionLossTest extends ServerFixture {
     // The client gives its session up, while the server keeps its lock node.
     raw().delete("/hf/session/" + NodePaths.sessionId(session), -1);
     await(() -> !old.isHeld());
-    CompletableFuture<Lease> again = client.lock("k").acquireAsync(WAIT);
+    CompletableFuture<Lease> reacquired = client.lock("k").acquireAsync(WAIT);
     awaitChildren(path("k"), 3);
     server.expire(session);
     Lease next = other.get();
-    assertThat(again).isNotDone();
+    assertThat(reacquired).isNotDone();
     next.close();
-    assertThat(again.get().fencingToken()).isGreaterThan(next.fencingToken());
+    assertThat(reacquired.get().fencingToken()).isGreaterThan(next.fencingToken());
   }
 
   @Test

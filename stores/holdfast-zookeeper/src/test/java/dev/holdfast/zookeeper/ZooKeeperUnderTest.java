@@ -4,7 +4,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.StoreUnderTest;
-import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.server.ZooKeeperEnsemble;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.lang.reflect.Field;
@@ -93,18 +93,18 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
 
   private static Servers start(boolean ensemble) {
     if (ensemble) {
-      ZooKeeperEnsemble three = ZooKeeperEnsemble.start();
+      ZooKeeperEnsemble cluster = ZooKeeperEnsemble.start();
       return new Servers(
-          three.hosts(),
-          client -> unchecked(() -> takeOverAndClose(three, client)),
-          three::close,
+          cluster.hosts(),
+          client -> unchecked(() -> takeOverAndClose(cluster, client)),
+          cluster::close,
           new AtomicInteger());
     }
-    InProcessServer one = InProcessServer.start();
+    InProcessServer standalone = InProcessServer.start();
     return new Servers(
-        one.hostAndPort(),
-        client -> one.expire(client.getSessionId()),
-        one::close,
+        standalone.hostAndPort(),
+        client -> standalone.expire(client.getSessionId()),
+        standalone::close,
         new AtomicInteger());
   }
 
@@ -121,26 +121,26 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   /** Empty containers, permits and a latch's last round are documented to stay. */
   @Override
   public List<String> leftovers() {
-    List<String> left = new ArrayList<>();
+    List<String> leftovers = new ArrayList<>();
     sync();
     for (String top : list(paths.root())) {
       String path = paths.root() + "/" + top;
       if (!path.equals(paths.sessions())) {
-        collect(path, left);
+        collect(path, leftovers);
       }
     }
-    return left;
+    return leftovers;
   }
 
   /** Also removes empty containers, which keeps the next walk short. */
-  private void collect(String path, List<String> left) {
+  private void collect(String path, List<String> leftovers) {
     List<String> children = list(path);
     for (String child : children) {
       if (!child.contains("~")) {
-        collect(path + "/" + child, left);
+        collect(path + "/" + child, leftovers);
       } else if (!child.startsWith("round~")
           && !(child.startsWith("instance~") && children.contains("permits"))) {
-        left.add(path + "/" + child);
+        leftovers.add(path + "/" + child);
       }
     }
     boolean top = Stream.of(ResourceKind.values()).map(paths::of).anyMatch(path::equals);
@@ -193,7 +193,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
         ClientCnxn client = unchecked(() -> clientOf(thread));
         if (NodePaths.sessionId(client.getSessionId()).equals(sessionId)) {
           servers.expire().accept(client);
-          Patience.await("the client to learn of the expiry")
+          Waits.await("the client to learn of the expiry")
               .until(
                   () -> {
                     // Skips the random pause before the reconnect.
@@ -208,7 +208,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   }
 
   /** The owner may reconnect in between and take the session back. */
-  private static boolean takeOverAndClose(ZooKeeperEnsemble three, ClientCnxn owner)
+  private static boolean takeOverAndClose(ZooKeeperEnsemble cluster, ClientCnxn owner)
       throws Exception {
     long id = owner.getSessionId();
     byte[] password = owner.getSessionPasswd();
@@ -216,7 +216,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
       CompletableFuture<Watcher.Event.KeeperState> state = new CompletableFuture<>();
       ZooKeeper twin =
           new ZooKeeper(
-              three.hosts(), 30_000, event -> state.complete(event.getState()), id, password);
+              cluster.hosts(), 30_000, event -> state.complete(event.getState()), id, password);
       boolean ended = state.get(1, TimeUnit.MINUTES) == Watcher.Event.KeeperState.Expired;
       twin.close();
       if (ended) {

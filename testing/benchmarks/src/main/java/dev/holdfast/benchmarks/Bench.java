@@ -155,11 +155,11 @@ public final class Bench implements Callable<Integer> {
         .registerConverter(Integer.class, converter(Bench::count))
         .registerConverter(BenchCase.class, converter(BenchCase::of))
         .registerConverter(ContestantKind.class, converter(ContestantKind::of))
-        .setParameterExceptionHandler(Bench::wrongArguments)
+        .setParameterExceptionHandler(Bench::usageError)
         .execute(arguments);
   }
 
-  private static int wrongArguments(CommandLine.ParameterException e, String[] arguments) {
+  private static int usageError(CommandLine.ParameterException e, String[] arguments) {
     System.err.println(e.getMessage() + " (see dev/bench --help)");
     return EXIT_USAGE;
   }
@@ -167,7 +167,8 @@ public final class Bench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Settings settings = settings();
-    if (settings.cases().stream().allMatch(bench -> settings.contestantsOf(bench).isEmpty())) {
+    if (settings.cases().stream()
+        .allMatch(benchCase -> settings.contestantsOf(benchCase).isEmpty())) {
       System.err.println("None of these contestants can run these cases (see dev/bench --help)");
       return EXIT_USAGE;
     }
@@ -229,10 +230,10 @@ public final class Bench implements Callable<Integer> {
   }
 
   /** Lets picocli show the message of a reader alone. */
-  private static <T> CommandLine.ITypeConverter<T> converter(Function<String, T> reader) {
+  private static <T> CommandLine.ITypeConverter<T> converter(Function<String, T> parser) {
     return text -> {
       try {
-        return reader.apply(text);
+        return parser.apply(text);
       } catch (IllegalArgumentException e) {
         throw new CommandLine.TypeConversionException(e.getMessage());
       }

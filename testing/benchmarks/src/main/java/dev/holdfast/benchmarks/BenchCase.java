@@ -5,7 +5,7 @@ import static dev.holdfast.benchmarks.BenchStore.REDIS;
 import static dev.holdfast.benchmarks.BenchStore.REDLOCK;
 import static dev.holdfast.benchmarks.BenchStore.ZOOKEEPER;
 import static dev.holdfast.benchmarks.Comparison.with;
-import static dev.holdfast.benchmarks.Scenario.Cycles.CALM;
+import static dev.holdfast.benchmarks.Scenario.Cycles.LOW_LOAD;
 import static dev.holdfast.benchmarks.Scenario.Cycles.oneKey;
 import static dev.holdfast.benchmarks.Scenario.Cycles.ownKey;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.CURATOR;
@@ -47,19 +47,19 @@ public enum BenchCase {
       with(SPRING),
       with(REDISSON, 15),
       with(REDISSON_FAIR, 4).using(HOLDFAST_FAIR)),
-  HANDOFF_CALM(REDIS, CALM, with(SPRING), with(REDISSON)),
+  HANDOFF_CALM(REDIS, LOW_LOAD, with(SPRING), with(REDISSON)),
   RECOVERY(REDIS, new Scenario.Recovery()),
 
   REDLOCK_OWN_KEY_64(REDLOCK, ownKey(64)),
   REDLOCK_OWN_KEY_1(REDLOCK, ownKey(1)),
-  REDLOCK_HANDOFF_CALM(REDLOCK, CALM),
+  REDLOCK_HANDOFF_CALM(REDLOCK, LOW_LOAD),
   REDLOCK_RECOVERY(REDLOCK, new Scenario.Recovery()),
 
   ETCD_OWN_KEY_64(ETCD, ownKey(64), with(JETCD)),
   ETCD_OWN_KEY_1(ETCD, ownKey(1), with(JETCD)),
   ETCD_ONE_KEY_8(ETCD, oneKey(1, 8), with(JETCD)),
   ETCD_HANDOFF(ETCD, oneKey(8, 1), with(JETCD, 1.5)),
-  ETCD_HANDOFF_CALM(ETCD, CALM),
+  ETCD_HANDOFF_CALM(ETCD, LOW_LOAD),
   ETCD_HELD_5(ETCD, oneKey(4, 1).paced(5, 0), with(JETCD)),
   ETCD_HELD_50(ETCD, oneKey(4, 1).paced(50, 0), with(JETCD)),
   ETCD_HELD_150(ETCD, oneKey(4, 1).paced(150, 0), with(JETCD)),
@@ -69,7 +69,7 @@ public enum BenchCase {
   ZOOKEEPER_OWN_KEY_1(ZOOKEEPER, ownKey(1), with(CURATOR, 1.2)),
   ZOOKEEPER_ONE_KEY_8(ZOOKEEPER, oneKey(1, 8), with(CURATOR, 20)),
   ZOOKEEPER_HANDOFF(ZOOKEEPER, oneKey(4, 1), with(CURATOR, 1)),
-  ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, CALM),
+  ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, LOW_LOAD),
   ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery()),
 
   /** Last, because its long wait for the sweep does not need an idle machine. */
@@ -88,7 +88,7 @@ public enum BenchCase {
   /** The cases of docs/performance.md. The others diagnose late watch events in etcd. */
   static List<BenchCase> published() {
     Set<BenchCase> diagnostic = Set.of(ETCD_HELD_5, ETCD_HELD_50, ETCD_HELD_150);
-    return Arrays.stream(values()).filter(bench -> !diagnostic.contains(bench)).toList();
+    return Arrays.stream(values()).filter(benchCase -> !diagnostic.contains(benchCase)).toList();
   }
 
   /** Its name on the command line. */
@@ -128,7 +128,7 @@ public enum BenchCase {
    */
   public static BenchCase of(String id) {
     return Arrays.stream(values())
-        .filter(bench -> bench.id().equals(id))
+        .filter(benchCase -> benchCase.id().equals(id))
         .findFirst()
         .orElseThrow(
             () -> new IllegalArgumentException("No case '" + id + "'; there are: " + ids()));

@@ -25,7 +25,7 @@ public sealed interface Scenario {
       implements Scenario {
 
     /** Leaves the CPUs mostly idle, so that a handoff does not wait for one. */
-    public static final Cycles CALM = oneKey(4, 2).paced(1, 2);
+    public static final Cycles LOW_LOAD = oneKey(4, 2).paced(1, 2);
 
     /** Each thread of one JVM has its own lock. */
     public static Cycles ownKey(int threads) {

@@ -46,14 +46,14 @@ public record Settings(
   /**
    * Who takes part in a case.
    *
-   * @param bench the case
+   * @param benchCase the case
    * @return those asked for whom the case suits, or those of the case
    */
-  public List<ContestantKind> contestantsOf(BenchCase bench) {
+  public List<ContestantKind> contestantsOf(BenchCase benchCase) {
     if (contestants.isEmpty()) {
-      return bench.contestants();
+      return benchCase.contestants();
     }
-    return contestants.stream().filter(kind -> kind.suits(bench)).distinct().toList();
+    return contestants.stream().filter(kind -> kind.supports(benchCase)).distinct().toList();
   }
 
   /**

@@ -4,7 +4,7 @@ import dev.holdfast.benchmarks.report.CaseReport;
 import dev.holdfast.benchmarks.report.Environment;
 import dev.holdfast.benchmarks.report.Summary;
 import dev.holdfast.benchmarks.run.CaseRun;
-import dev.holdfast.benchmarks.run.LaneResult;
+import dev.holdfast.benchmarks.run.ContestantResult;
 import dev.holdfast.benchmarks.run.ManyLocksRun;
 import dev.holdfast.benchmarks.run.RecoveryRun;
 import dev.holdfast.benchmarks.run.Testbed;
@@ -39,11 +39,13 @@ final class Suite {
     Path folder = Files.createTempDirectory("holdfast-bench-");
     long start = System.nanoTime();
     try (Testbed testbed = new Testbed(settings, folder)) {
-      for (BenchCase bench : settings.cases()) {
-        if (!settings.contestantsOf(bench).isEmpty()) {
+      for (BenchCase benchCase : settings.cases()) {
+        if (!settings.contestantsOf(benchCase).isEmpty()) {
           long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
-          print(List.of("", "%s (%s), started at %d s".formatted(bench, bench.title(), seconds)));
-          print(attempt(bench, testbed));
+          print(
+              List.of(
+                  "", "%s (%s), started at %d s".formatted(benchCase, benchCase.title(), seconds)));
+          print(attempt(benchCase, testbed));
         }
       }
     }
@@ -58,28 +60,29 @@ final class Suite {
     return !caseFailed && !contestantFailed;
   }
 
-  private List<String> attempt(BenchCase bench, Testbed testbed) throws InterruptedException {
+  private List<String> attempt(BenchCase benchCase, Testbed testbed) throws InterruptedException {
     try {
-      return measure(bench, testbed);
+      return measure(benchCase, testbed);
     } catch (IOException | RuntimeException | AssertionError e) {
       // Server fixtures report timeouts as AssertionError. The next case gets a new server.
       caseFailed = true;
       testbed.close();
-      summary.addCycles(bench, List.of());
-      return List.of(bench + " failed: " + e);
+      summary.addCycles(benchCase, List.of());
+      return List.of(benchCase + " failed: " + e);
     }
   }
 
-  private List<String> measure(BenchCase bench, Testbed testbed)
+  private List<String> measure(BenchCase benchCase, Testbed testbed)
       throws IOException, InterruptedException {
-    if (bench.scenario() instanceof Scenario.Cycles cycles) {
-      List<LaneResult> results = new CaseRun(bench, cycles, testbed, System.err::println).run();
-      contestantFailed |= !results.stream().allMatch(LaneResult::isValid);
-      summary.addCycles(bench, results);
-      return new CaseReport(bench, results).lines(settings.details());
+    if (benchCase.scenario() instanceof Scenario.Cycles cycles) {
+      List<ContestantResult> results =
+          new CaseRun(benchCase, cycles, testbed, System.err::println).run();
+      contestantFailed |= !results.stream().allMatch(ContestantResult::isValid);
+      summary.addCycles(benchCase, results);
+      return new CaseReport(benchCase, results).lines(settings.details());
     }
-    return bench.scenario() instanceof Scenario.Recovery
-        ? summary.addRecovery(bench, RecoveryRun.run(bench.store(), testbed))
+    return benchCase.scenario() instanceof Scenario.Recovery
+        ? summary.addRecovery(benchCase, RecoveryRun.run(benchCase.store(), testbed))
         : summary.addManyLocks(ManyLocksRun.run(testbed));
   }
 

@@ -60,7 +60,7 @@ class BenchTest {
   }
 
   @Test
-  void redlock_isMeasuredBesideOneOfItsNodes() throws IOException {
+  void redlock_isComparedWithOneOfItsNodes() throws IOException {
     List<String> report =
         quickRun("--case", "redlock-own-key-1", "--contestant", "holdfast-plain,holdfast");
 
@@ -92,7 +92,7 @@ class BenchTest {
         "--locks=-1",
         "--what"
       })
-  void wrongArgument_endsWithUsage(String argument) {
+  void invalidArgument_exitsWithUsageError(String argument) {
     assertThat(Bench.run(argument)).isEqualTo(USAGE);
   }
 
@@ -102,7 +102,7 @@ class BenchTest {
 
   private List<String> quickRun(int exitCode, String... arguments) throws IOException {
     Path file = folder.resolve("report.txt");
-    Stream<String> cheap =
+    Stream<String> quickOptions =
         Stream.of(
             "--quick",
             "--slice=100ms",
@@ -110,16 +110,16 @@ class BenchTest {
             "--jvm-option=-XX:TieredStopAtLevel=1",
             "--out=" + file);
 
-    assertThat(Bench.run(Stream.concat(cheap, Stream.of(arguments)).toArray(String[]::new)))
+    assertThat(Bench.run(Stream.concat(quickOptions, Stream.of(arguments)).toArray(String[]::new)))
         .isEqualTo(exitCode);
 
     return Files.readAllLines(file);
   }
 
   /** The rows of the table whose head begins with the word. */
-  private static List<String> rows(List<String> report, String head) {
+  private static List<String> rows(List<String> report, String header) {
     return report.stream()
-        .dropWhile(line -> !line.strip().startsWith(head))
+        .dropWhile(line -> !line.strip().startsWith(header))
         .skip(1)
         .takeWhile(line -> !line.isEmpty())
         .toList();

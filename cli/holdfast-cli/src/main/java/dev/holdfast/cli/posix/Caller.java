@@ -45,7 +45,7 @@ final class Caller {
 
   List<Integer> descriptors() {
     return Arrays.stream(variables.getOrDefault(PREFIX + "FDS", "0 1 2").split(" ", -1))
-        .filter(word -> !word.isEmpty())
+        .filter(arg -> !arg.isEmpty())
         .map(Integer::valueOf)
         .toList();
   }
@@ -84,25 +84,25 @@ final class Caller {
   }
 
   /** Raw words; those that also end our own command line keep their bytes. */
-  static List<String> rawWords(List<String> words) throws IOException {
+  static List<String> rawArguments(List<String> args) throws IOException {
     List<String> line = read("cmdline");
     List<String> raw = new ArrayList<>();
-    int at = line.size() - words.size();
-    for (String word : words) {
-      if (at >= 0 && decode(line.get(at)).equals(word)) {
-        raw.add(line.get(at));
+    int index = line.size() - args.size();
+    for (String arg : args) {
+      if (index >= 0 && decode(line.get(index)).equals(arg)) {
+        raw.add(line.get(index));
       } else {
-        requireText(word);
-        raw.add(encode(word));
+        requireText(arg);
+        raw.add(encode(arg));
       }
-      at++;
+      index++;
     }
     return raw;
   }
 
   /** Rejects a word in which Java has replaced bytes that it could not decode. */
-  static void requireText(String word) throws IOException {
-    if (word.indexOf('\uFFFD') >= 0) {
+  static void requireText(String arg) throws IOException {
+    if (arg.indexOf('\uFFFD') >= 0) {
       throw new IOException("an argument is not valid text and cannot be passed on unchanged");
     }
   }

@@ -7,11 +7,11 @@ import java.util.Map;
 /** The fallback without {@link Libc}: a child that inherits only the standard streams. */
 record JavaChild(Process process) implements Child {
 
-  static Child start(List<String> words, Map<String, String> environment) throws IOException {
-    for (String word : words) {
-      Caller.requireText(word);
+  static Child start(List<String> argv, Map<String, String> environment) throws IOException {
+    for (String arg : argv) {
+      Caller.requireText(arg);
     }
-    ProcessBuilder builder = new ProcessBuilder(words).inheritIO();
+    ProcessBuilder builder = new ProcessBuilder(argv).inheritIO();
     // Entries that are left alone keep their bytes, whatever their encoding.
     Map<String, String> inherited = builder.environment();
     inherited

@@ -29,7 +29,7 @@ public final class Posix implements AutoCloseable {
   private @Nullable QuitPipe quit;
 
   /** The read end of a pipe that reaches its end when we die. */
-  private int lifeline;
+  private int parentDeathPipe;
 
   /**
    * Takes over QUIT, and ignores the signals that the caller ignores, so that children inherit
@@ -39,7 +39,7 @@ public final class Posix implements AutoCloseable {
     caller = new Caller(environment);
     try {
       Libc loaded = Libc.load();
-      lifeline = loaded.pipe()[0];
+      parentDeathPipe = loaded.pipe()[0];
       quit = caller.isRecorded() ? new QuitPipe(loaded, onQuit) : null;
       loaded.call("signal", SIGCHLD, SIG_DFL); // Ignoring it would discard exit codes.
       for (int signal = 1; signal <= Long.SIZE; signal++) {
@@ -59,11 +59,11 @@ public final class Posix implements AutoCloseable {
   }
 
   /** Starts the command, in the caller's environment after the given edit. */
-  public Child start(List<String> words, Consumer<Map<String, String>> edit) throws IOException {
+  public Child start(List<String> argv, Consumer<Map<String, String>> edit) throws IOException {
     Map<String, String> environment = caller.environment();
     edit.accept(environment);
     if (libc == null) {
-      return JavaChild.start(words, environment);
+      return JavaChild.start(argv, environment);
     }
     Map<Integer, Integer> descriptors = new HashMap<>();
     caller.descriptors().forEach(descriptor -> descriptors.put(descriptor, descriptor));
@@ -72,7 +72,7 @@ public final class Posix implements AutoCloseable {
     }
     Spawn spawn =
         new Spawn(
-            Caller.rawWords(words),
+            Caller.rawArguments(argv),
             caller.rawEnvironment(environment),
             descriptors,
             caller.blocked(),
@@ -90,10 +90,10 @@ public final class Posix implements AutoCloseable {
     if (libc == null) {
       return OptionalLong.empty();
     }
-    List<String> words = List.of("/bin/sh", "-c", "read _", name);
+    List<String> argv = List.of("/bin/sh", "-c", "read _", name);
     try {
       return OptionalLong.of(
-          new Spawn(words, List.of(), Map.of(0, lifeline), -1, 0, ownGroup).start(libc));
+          new Spawn(argv, List.of(), Map.of(0, parentDeathPipe), -1, 0, ownGroup).start(libc));
     } catch (IOException e) {
       return OptionalLong.empty();
     }

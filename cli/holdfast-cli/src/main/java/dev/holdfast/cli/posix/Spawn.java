@@ -16,7 +16,7 @@ import java.util.Map;
  * @param ignored signals that are not reset to their default action
  */
 record Spawn(
-    List<String> words,
+    List<String> command,
     List<String> environment,
     Map<Integer, Integer> descriptors,
     long blocked,
@@ -48,10 +48,10 @@ record Spawn(
       arrangeDescriptors(libc, actions);
 
       int[] pid = new int[1];
-      int error = spawn(libc, pid, actions, attributes, words);
+      int error = spawn(libc, pid, actions, attributes, command);
       if (error == ENOEXEC) { // A script without #!, which execvp would hand to the shell.
         List<String> shell = new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$0\" \"$@\""));
-        shell.addAll(words);
+        shell.addAll(command);
         error = spawn(libc, pid, actions, attributes, shell);
       }
       libc.call("posix_spawn_file_actions_destroy", actions);
@@ -62,8 +62,8 @@ record Spawn(
     }
   }
 
-  private int spawn(Libc libc, int[] pid, Memory actions, Memory attributes, List<String> line) {
-    StringArray argv = array(line);
+  private int spawn(Libc libc, int[] pid, Memory actions, Memory attributes, List<String> args) {
+    StringArray argv = array(args);
     return libc.call(
         "posix_spawnp", pid, argv.getPointer(0), actions, attributes, argv, array(environment));
   }
@@ -71,9 +71,9 @@ record Spawn(
   /** The JVM does not mark its own descriptors close-on-exec. */
   private void arrangeDescriptors(Libc libc, Memory actions) {
     descriptors.forEach(
-        (theirs, ours) -> {
-          if (!theirs.equals(ours)) {
-            libc.call("posix_spawn_file_actions_adddup2", actions, ours, theirs);
+        (childFd, parentFd) -> {
+          if (!childFd.equals(parentFd)) {
+            libc.call("posix_spawn_file_actions_adddup2", actions, parentFd, childFd);
           }
         });
     int highest = 0;

@@ -22,7 +22,7 @@ public final class DriverLog {
       root.removeHandler(handler);
     }
     root.setLevel(Level.INFO);
-    root.addHandler(new ToNotices());
+    root.addHandler(new NoticeHandler());
   }
 
   /** Has this class called in time. Must come before the first use of java.util.logging. */
@@ -30,17 +30,17 @@ public final class DriverLog {
     System.setProperty(CONFIGURED_BY, DriverLog.class.getName());
   }
 
-  private static final class ToNotices extends Handler {
+  private static final class NoticeHandler extends Handler {
 
     private final SimpleFormatter formatter = new SimpleFormatter();
 
     @Override
-    public void publish(LogRecord line) {
-      if (isLoggable(line) && NoticeLoggerFinder.leastLevel() == System.Logger.Level.DEBUG) {
+    public void publish(LogRecord logRecord) {
+      if (isLoggable(logRecord) && NoticeLoggerFinder.minimumLevel() == System.Logger.Level.DEBUG) {
         NoticeLoggerFinder.notices()
             .log(
                 System.Logger.Level.INFO,
-                line.getLoggerName() + ": " + formatter.formatMessage(line));
+                logRecord.getLoggerName() + ": " + formatter.formatMessage(logRecord));
       }
     }
 

@@ -7,9 +7,9 @@ package dev.holdfast.cli.report;
  */
 public enum ExitCode {
   /** It is done. */
-  DONE(0),
+  OK(0),
   /** There is nothing that fits what was asked for. */
-  NOTHING(1),
+  NO_MATCH(1),
   /** The command line is wrong. */
   USAGE(64),
   /** The store can't be reached, or refuses. */
@@ -23,7 +23,7 @@ public enum ExitCode {
   /** The lock was lost, or about to be, while the command ran. */
   LOST(79),
   /** Holdfast's half of a demo lost an update. */
-  PROMISE_BROKEN(80),
+  DEMO_FAILED(80),
   /** The command is there but can't be executed. */
   NOT_EXECUTABLE(126),
   /** The command was not found. */

@@ -78,12 +78,12 @@ public final class JsonLine {
     text.append('"');
   }
 
-  private static boolean isLoneSurrogate(String string, int at) {
-    char c = string.charAt(at);
+  private static boolean isLoneSurrogate(String string, int index) {
+    char c = string.charAt(index);
     if (Character.isHighSurrogate(c)) {
-      return at + 1 == string.length() || !Character.isLowSurrogate(string.charAt(at + 1));
+      return index + 1 == string.length() || !Character.isLowSurrogate(string.charAt(index + 1));
     }
     return Character.isLowSurrogate(c)
-        && (at == 0 || !Character.isHighSurrogate(string.charAt(at - 1)));
+        && (index == 0 || !Character.isHighSurrogate(string.charAt(index - 1)));
   }
 }

@@ -25,7 +25,7 @@ public final class JsonNotices implements Notices {
     this.verbosity = verbosity;
   }
 
-  private void say(String event, Map<String, ?> fields) {
+  private void emit(String event, Map<String, ?> fields) {
     Map<String, Object> line = new LinkedHashMap<>();
     line.put("event", event);
     line.put("time", Instant.now().toString());
@@ -46,24 +46,24 @@ public final class JsonNotices implements Notices {
 
   @Override
   public void embeddedServer(String address, boolean startedHere) {
-    say("embedded-server", fields("store", address, "startedHere", startedHere));
+    emit("embedded-server", fields("store", address, "startedHere", startedHere));
   }
 
   @Override
-  public void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt place) {
+  public void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt position) {
     Map<String, Object> fields = fields("lock", lock, "waitedMillis", waited.toMillis());
     view.ifPresent(
-        seen -> {
-          fields.put("holders", seen.holders().stream().map(ViewJson::holder).toList());
-          fields.put("queueLength", seen.queue().size());
+        lockView -> {
+          fields.put("holders", lockView.holders().stream().map(ViewJson::holder).toList());
+          fields.put("queueLength", lockView.queue().size());
         });
-    place.ifPresent(number -> fields.put("place", number));
-    say("waiting", fields);
+    position.ifPresent(number -> fields.put("place", number));
+    emit("waiting", fields);
   }
 
   @Override
   public void acquired(String lock, long fencingToken, String store, Duration waited) {
-    say(
+    emit(
         "acquired",
         fields(
             "lock",
@@ -79,7 +79,7 @@ public final class JsonNotices implements Notices {
   @Override
   public void losing(String lock, Optional<LossReason> reason, Duration killIn) {
     String value = reason.map(JsonNotices::value).orElse("its validity is nearly over");
-    say("lost", fields("lock", lock, "reason", value, "killInMillis", killIn.toMillis()));
+    emit("lost", fields("lock", lock, "reason", value, "killInMillis", killIn.toMillis()));
   }
 
   /** Scripts match these values, so they must not be reworded. */
@@ -95,22 +95,22 @@ public final class JsonNotices implements Notices {
 
   @Override
   public void commandEnded(String lock, int exitCode) {
-    say("command-ended", fields("lock", lock, "exitCode", exitCode));
+    emit("command-ended", fields("lock", lock, "exitCode", exitCode));
   }
 
   @Override
   public void released(String lock) {
-    say("released", fields("lock", lock));
+    emit("released", fields("lock", lock));
   }
 
   @Override
   public void releaseUnknown(String lock, String message) {
-    say("release-unknown", fields("lock", lock, "message", message));
+    emit("release-unknown", fields("lock", lock, "message", message));
   }
 
   @Override
   public void failed(String lock, int exitCode, String message) {
-    say("failed", fields("lock", lock, "exitCode", exitCode, "message", message));
+    emit("failed", fields("lock", lock, "exitCode", exitCode, "message", message));
   }
 
   @Override
@@ -118,7 +118,7 @@ public final class JsonNotices implements Notices {
     List<System.Logger.Level> always =
         List.of(System.Logger.Level.ERROR, System.Logger.Level.WARNING);
     if (always.contains(level) || verbosity == Verbosity.VERBOSE) {
-      say("log", fields("level", level.getName(), "message", message));
+      emit("log", fields("level", level.getName(), "message", message));
     }
   }
 }

@@ -21,8 +21,9 @@ final class NoticeLogger implements System.Logger {
   @Override
   public boolean isLoggable(Level level) {
     // Java's own loggers speak of what is none of the user's business, unless it is bad.
-    Level least = name.startsWith("dev.holdfast") ? NoticeLoggerFinder.leastLevel() : Level.WARNING;
-    return level.compareTo(least) >= 0 && level != Level.OFF;
+    Level threshold =
+        name.startsWith("dev.holdfast") ? NoticeLoggerFinder.minimumLevel() : Level.WARNING;
+    return level.compareTo(threshold) >= 0 && level != Level.OFF;
   }
 
   @Override

@@ -8,12 +8,12 @@ public final class NoticeLoggerFinder extends System.LoggerFinder {
 
   // The JVM makes the only instance, so that the command can't hand anything to it but here.
   private static volatile Notices notices = new TextNotices(System.err, Verbosity.NORMAL);
-  private static volatile System.Logger.Level leastLevel = System.Logger.Level.WARNING;
+  private static volatile System.Logger.Level minimumLevel = System.Logger.Level.WARNING;
 
   /** Says where log lines go from now on. */
   public static void sendTo(Notices target, Verbosity verbosity) {
     notices = target;
-    leastLevel =
+    minimumLevel =
         verbosity == Verbosity.VERBOSE ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING;
   }
 
@@ -21,8 +21,8 @@ public final class NoticeLoggerFinder extends System.LoggerFinder {
     return notices;
   }
 
-  static System.Logger.Level leastLevel() {
-    return leastLevel;
+  static System.Logger.Level minimumLevel() {
+    return minimumLevel;
   }
 
   @Override

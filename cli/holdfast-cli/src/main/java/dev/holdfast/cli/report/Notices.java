@@ -16,7 +16,7 @@ public interface Notices {
   void embeddedServer(String address, boolean startedHere);
 
   /** The lock is still held by others. The view is empty when the store did not tell. */
-  void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt place);
+  void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt position);
 
   /** The lock is ours. */
   void acquired(String lock, long fencingToken, String store, Duration waited);

@@ -94,15 +94,15 @@ public final class Printable {
   }
 
   /** A masked word on one line, as the shell reads it back. */
-  public static String word(String original) {
+  public static String shellQuoted(String original) {
     String text = masked(original);
     if (!text(text).equals(text)) {
-      StringBuilder word = new StringBuilder("$'");
+      StringBuilder quoted = new StringBuilder("$'");
       for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
         boolean plain = b >= ' ' && b <= '~' && b != '\'' && b != '\\';
-        word.append(plain ? Character.toString(b) : "\\%03o".formatted(b & 0xff));
+        quoted.append(plain ? Character.toString(b) : "\\%03o".formatted(b & 0xff));
       }
-      return word.append('\'').toString();
+      return quoted.append('\'').toString();
     }
     return text.matches("[A-Za-z0-9_@%+=:,./-]+") && !text.startsWith("-")
         ? text

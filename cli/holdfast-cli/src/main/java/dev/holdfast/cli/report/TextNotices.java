@@ -25,8 +25,8 @@ public final class TextNotices implements Notices {
     this.verbosity = verbosity;
   }
 
-  private void say(Verbosity least, String message) {
-    if (verbosity.compareTo(least) >= 0) {
+  private void print(Verbosity required, String message) {
+    if (verbosity.compareTo(required) >= 0) {
       // One call, so that lines of two processes on one terminal do not mix.
       out.print("holdfast: " + Printable.text(message) + "\n");
       out.flush();
@@ -35,22 +35,23 @@ public final class TextNotices implements Notices {
 
   @Override
   public void embeddedServer(String address, boolean startedHere) {
-    say(
+    print(
         Verbosity.NORMAL,
         "no --url, so this uses %s embedded Redis at %s, shared by your commands on this machine"
             .formatted(startedHere ? "a new" : "the running", address));
   }
 
   @Override
-  public void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt place) {
+  public void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt position) {
     StringBuilder text =
         new StringBuilder("waiting for '" + Printable.text(lock) + "' for " + seconds(waited));
     view.ifPresentOrElse(
-        seen -> describe(text, seen, place), () -> text.append("; the store does not answer"));
-    say(Verbosity.NORMAL, text.toString());
+        lockView -> describe(text, lockView, position),
+        () -> text.append("; the store does not answer"));
+    print(Verbosity.NORMAL, text.toString());
   }
 
-  private static void describe(StringBuilder text, LockView view, OptionalInt place) {
+  private static void describe(StringBuilder text, LockView view, OptionalInt position) {
     if (!view.holders().isEmpty()) {
       LockView.Holder holder = view.holders().get(0);
       Instant since = holder.since();
@@ -63,7 +64,7 @@ public final class TextNotices implements Notices {
             .append(')');
       }
     }
-    place.ifPresent(
+    position.ifPresent(
         number ->
             text.append("; place ")
                 .append(number)
@@ -78,25 +79,25 @@ public final class TextNotices implements Notices {
 
   @Override
   public void acquired(String lock, long fencingToken, String store, Duration waited) {
-    boolean waitWasTold = waited.compareTo(LONG_WAIT) >= 0;
-    say(
-        waitWasTold ? Verbosity.NORMAL : Verbosity.VERBOSE,
+    boolean waitWasReported = waited.compareTo(LONG_WAIT) >= 0;
+    print(
+        waitWasReported ? Verbosity.NORMAL : Verbosity.VERBOSE,
         "holding '%s' after %s, token %d, store %s"
             .formatted(lock, seconds(waited), fencingToken, store));
   }
 
   @Override
   public void losing(String lock, Optional<LossReason> reason, Duration killIn) {
-    say(
+    print(
         Verbosity.QUIET,
         "the lock '%s' is lost (%s): the command was sent TERM, and KILL follows in %d ms"
             .formatted(
                 lock,
-                reason.map(TextNotices::words).orElse("its lease is about to expire"),
+                reason.map(TextNotices::reasonText).orElse("its lease is about to expire"),
                 killIn.toMillis()));
   }
 
-  private static String words(LossReason reason) {
+  private static String reasonText(LossReason reason) {
     return switch (reason) {
       case EXPIRED -> "its lease expired";
       case STORE_SAID -> "the store has no record of its lease";
@@ -108,43 +109,43 @@ public final class TextNotices implements Notices {
 
   @Override
   public void commandEnded(String lock, int exitCode) {
-    say(Verbosity.VERBOSE, "the command ended with exit code " + exitCode);
+    print(Verbosity.VERBOSE, "the command ended with exit code " + exitCode);
   }
 
   @Override
   public void released(String lock) {
-    say(Verbosity.VERBOSE, "released '" + lock + "'");
+    print(Verbosity.VERBOSE, "released '" + lock + "'");
   }
 
   @Override
   public void releaseUnknown(String lock, String message) {
-    say(Verbosity.NORMAL, message);
+    print(Verbosity.NORMAL, message);
   }
 
   @Override
   public void failed(String lock, int exitCode, String message) {
-    say(Verbosity.QUIET, message);
+    print(Verbosity.QUIET, message);
   }
 
   @Override
   public void busy(String lock, int exitCode, String message) {
-    say(Verbosity.NORMAL, message);
+    print(Verbosity.NORMAL, message);
   }
 
   @Override
   public void exclusionWarning(String message) {
-    say(Verbosity.QUIET, "warning: " + message);
+    print(Verbosity.QUIET, "warning: " + message);
   }
 
   @Override
   public void log(System.Logger.Level level, String message) {
-    Verbosity least =
+    Verbosity required =
         switch (level) {
           case ERROR -> Verbosity.QUIET;
           case WARNING -> Verbosity.NORMAL;
           default -> Verbosity.VERBOSE;
         };
-    say(least, level.getName().toLowerCase(Locale.ROOT) + ": " + message);
+    print(required, level.getName().toLowerCase(Locale.ROOT) + ": " + message);
   }
 
   private static String seconds(Duration duration) {

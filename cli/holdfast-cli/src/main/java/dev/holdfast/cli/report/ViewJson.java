@@ -61,14 +61,14 @@ public final class ViewJson {
   }
 
   /** A line of a list. */
-  public static Map<String, Object> summary(LockSummary found) {
+  public static Map<String, Object> summary(LockSummary lock) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("name", found.name());
-    fields.put("kind", kind(found.kind()));
-    putCapacity(fields, found.kind(), found.capacity());
-    fields.put("holders", found.holders());
-    found.holder().ifPresent(holder -> fields.put("holder", holder(holder)));
-    fields.put("waiting", found.waiting());
+    fields.put("name", lock.name());
+    fields.put("kind", kind(lock.kind()));
+    putCapacity(fields, lock.kind(), lock.capacity());
+    fields.put("holders", lock.holders());
+    lock.holder().ifPresent(holder -> fields.put("holder", holder(holder)));
+    fields.put("waiting", lock.waiting());
     return fields;
   }
 

@@ -59,7 +59,7 @@ final class CommandCheck {
     return notExecutable.or(() -> Optional.of(notFound("command not found: ", command)));
   }
 
-  private static Problem notFound(String what, String command) {
+  private static Problem notFound(String prefix, String command) {
     String shown = StoreAddress.redact(command);
     String hint = "";
     if (ASSIGNMENT.matcher(command).lookingAt()) {
@@ -67,13 +67,13 @@ final class CommandCheck {
       String name = command.substring(0, command.indexOf('='));
       return new Problem(
           ExitCode.NOT_FOUND,
-          "%s%s=... To set a variable, try: -- env %s=... COMMAND".formatted(what, name, name));
+          "%s%s=... To set a variable, try: -- env %s=... COMMAND".formatted(prefix, name, name));
     } else if (SHELL_SYNTAX.matcher(command).find()) {
-      hint = ". No shell is involved; to use one, try: -- sh -c " + Printable.word(shown);
+      hint = ". No shell is involved; to use one, try: -- sh -c " + Printable.shellQuoted(shown);
     } else if (BUILTINS.contains(command)) {
       hint = ". It is a shell builtin; try: -- sh -c '" + command + " ...'";
     }
-    return new Problem(ExitCode.NOT_FOUND, what + shown + hint);
+    return new Problem(ExitCode.NOT_FOUND, prefix + shown + hint);
   }
 
   /** An empty entry of the search path is the working folder. */
@@ -90,31 +90,32 @@ final class CommandCheck {
       return Optional.of(notFound("no such file: ", command));
     }
     if (Files.isDirectory(file)) {
-      return cantBeExecuted(command, "it is a directory");
+      return notExecutableProblem(command, "it is a directory");
     }
     if (!Files.isExecutable(file)) {
       // A command without a slash is found in the search path, so it is said where.
-      String where = command.indexOf('/') >= 0 ? "" : " (" + file + ")";
-      return cantBeExecuted(command, "permission denied" + where);
+      String location = command.indexOf('/') >= 0 ? "" : " (" + file + ")";
+      return notExecutableProblem(command, "permission denied" + location);
     }
     Optional<String> interpreter = interpreter(file);
     if (interpreter.isPresent() && !Files.exists(Path.of(interpreter.get()))) {
-      return cantBeExecuted(command, "its interpreter " + interpreter.get() + " does not exist");
+      return notExecutableProblem(
+          command, "its interpreter " + interpreter.get() + " does not exist");
     }
     return Optional.empty();
   }
 
-  private static Optional<Problem> cantBeExecuted(String command, String why) {
-    return Optional.of(notExecutable(command, why));
+  private static Optional<Problem> notExecutableProblem(String command, String reason) {
+    return Optional.of(notExecutable(command, reason));
   }
 
-  private static Problem notExecutable(String command, String why) {
+  private static Problem notExecutable(String command, String reason) {
     return new Problem(
-        ExitCode.NOT_EXECUTABLE, "command can't be executed: " + command + ": " + why);
+        ExitCode.NOT_EXECUTABLE, "command can't be executed: " + command + ": " + reason);
   }
 
   /** What was not foreseen: the system has refused to start it. */
-  static Problem refused(String command, IOException failure) {
+  static Problem spawnFailure(String command, IOException failure) {
     String text = String.valueOf(failure.getMessage());
     Matcher reason = SYSTEM_ERROR.matcher(text);
     return notExecutable(command, reason.find() ? reason.group(1) : text);
@@ -123,11 +124,11 @@ final class CommandCheck {
   /** The program behind {@code #!} on the first line of a script. */
   private static Optional<String> interpreter(Path file) {
     try (InputStream in = Files.newInputStream(file)) {
-      String begin = new String(in.readNBytes(SHEBANG_MAX), StandardCharsets.ISO_8859_1);
-      if (!begin.startsWith("#!")) {
+      String head = new String(in.readNBytes(SHEBANG_MAX), StandardCharsets.ISO_8859_1);
+      if (!head.startsWith("#!")) {
         return Optional.empty();
       }
-      String program = begin.substring(2).stripLeading().split("[\\s\\x00]", 2)[0];
+      String program = head.substring(2).stripLeading().split("[\\s\\x00]", 2)[0];
       return program.startsWith("/") ? Optional.of(program) : Optional.empty();
     } catch (IOException e) {
       return Optional.empty(); // Executable but not readable, as some programs are.

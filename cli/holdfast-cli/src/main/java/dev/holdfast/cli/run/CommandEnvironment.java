@@ -33,7 +33,7 @@ final class CommandEnvironment {
     environment.put("HOLDFAST_STORE", store);
     environment.remove("HOLDFAST_EXPIRES_IN");
     expiresIn.ifPresent(
-        rest -> environment.put("HOLDFAST_EXPIRES_IN", Long.toString(rest.toMillis())));
+        remaining -> environment.put("HOLDFAST_EXPIRES_IN", Long.toString(remaining.toMillis())));
     environment.merge("HOLDFAST_LOCKS", escape(lease.name()) + "=" + token, (a, b) -> a + " " + b);
   }
 

@@ -7,7 +7,7 @@ import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.cli.posix.Signal;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Notices;
-import dev.holdfast.cli.tree.Reach;
+import dev.holdfast.cli.tree.SignalScope;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -48,42 +48,42 @@ final class Guarding {
   private static final Duration FAST_SCAN = Duration.ofMillis(20);
 
   private final Lease lease;
-  private final Command command;
+  private final ChildCommand command;
   private final SignalRelay relay;
-  private final LeaseWatch watch;
-  private final BlockingQueue<Event> events;
+  private final LeaseMonitor monitor;
+  private final BlockingQueue<RunEvent> events;
   private final Notices notices;
   private final Duration killAfter;
-  private boolean told;
+  private boolean termForwarded;
   private boolean stopping;
   private long stoppingNanos;
   private boolean killed;
   private long killedNanos;
-  private boolean warned;
-  private Event.@Nullable CommandEnded ended;
+  private boolean survivorsReported;
+  private RunEvent.@Nullable CommandEnded ended;
   private long endedNanos;
 
   Guarding(
       Lease lease,
-      Command command,
-      LeaseWatch watch,
-      BlockingQueue<Event> events,
+      ChildCommand command,
+      LeaseMonitor monitor,
+      BlockingQueue<RunEvent> events,
       Notices notices,
       Duration killAfter) {
     this.lease = lease;
     this.command = command;
     this.relay = command.relay();
-    this.watch = watch;
+    this.monitor = monitor;
     this.events = events;
     this.notices = notices;
     this.killAfter = killAfter;
   }
 
   /** Runs to the end of the command and gives the lock back. */
-  int untilEnd() throws InterruptedException {
+  int superviseAndRelease() throws InterruptedException {
     CountDownLatch commandEnd = new CountDownLatch(1);
-    lease.onLost(() -> tellAndWait(commandEnd));
-    command.onEnd(code -> events.add(new Event.CommandEnded(code)));
+    lease.onLost(() -> reportLossAndAwaitExit(commandEnd));
+    command.onEnd(code -> events.add(new RunEvent.CommandEnded(code)));
     int exitCode;
     try {
       exitCode = supervise();
@@ -99,17 +99,17 @@ final class Guarding {
 
   private int supervise() throws InterruptedException {
     while (true) {
-      Event event = next();
-      obeyLease();
-      if (event instanceof Event.CommandEnded end) {
+      RunEvent event = next();
+      enforceLease();
+      if (event instanceof RunEvent.CommandEnded end) {
         ended = end;
         endedNanos = System.nanoTime();
-      } else if (event instanceof Event.Signalled s && s.signal() != Signal.CONT) {
+      } else if (event instanceof RunEvent.Signalled s && s.signal() != Signal.CONT) {
         relay.add(s.signal(), System.nanoTime());
       }
-      relay.deliver(System.nanoTime(), this::obey);
+      relay.deliver(System.nanoTime(), this::handleSignal);
       if (ended != null && endedBySignal(ended.exitCode()) && hasPassed(SIGNAL_DELAY, endedNanos)) {
-        terminate(relay.reach(Signal.TERM, endedNanos));
+        terminate(relay.scopeOf(Signal.TERM, endedNanos));
       }
       if (killed
           || (stopping
@@ -123,7 +123,8 @@ final class Guarding {
         return ended.exitCode();
       }
       // Waiting for unkillable processes protects nothing once the store has let the lock go.
-      if (warned && lease.lossReason().filter(reason -> reason != LossReason.REVOKED).isPresent()) {
+      if (survivorsReported
+          && lease.lossReason().filter(reason -> reason != LossReason.REVOKED).isPresent()) {
         return ExitCode.LOST.code();
       }
     }
@@ -136,15 +137,15 @@ final class Guarding {
   }
 
   private boolean mayRelease(int exitCode) {
-    if (stopping || endedBySignal(exitCode) || relay.holds(Signal.TERM)) {
+    if (stopping || endedBySignal(exitCode) || relay.isPending(Signal.TERM)) {
       return command.treeHasEnded();
     }
     return command.pids().isEmpty() || (hasPassed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
   }
 
   /** A lease that an operator has taken away passes on when this returns. */
-  private void tellAndWait(CountDownLatch commandEnd) {
-    events.add(new Event.LeaseLost());
+  private void reportLossAndAwaitExit(CountDownLatch commandEnd) {
+    events.add(new RunEvent.LeaseLost());
     try {
       commandEnd.await();
     } catch (InterruptedException e) {
@@ -152,49 +153,50 @@ final class Guarding {
     }
   }
 
-  private @Nullable Event next() throws InterruptedException {
-    long nanos = ((ended != null || killed) && !warned ? FAST_SCAN : SLOW_SCAN).toNanos();
+  private @Nullable RunEvent next() throws InterruptedException {
+    long nanos =
+        ((ended != null || killed) && !survivorsReported ? FAST_SCAN : SLOW_SCAN).toNanos();
     nanos = Math.min(nanos, relay.nanosUntilNext(System.nanoTime()));
     if (!killed) {
-      nanos = Math.min(nanos, watch.nanosUntilNextLook(System.nanoTime()));
+      nanos = Math.min(nanos, monitor.nanosUntilNextCheck(System.nanoTime()));
     }
     return events.poll(nanos, TimeUnit.NANOSECONDS);
   }
 
-  private void obeyLease() {
+  private void enforceLease() {
     if (killed) {
       return;
     }
     long nowNanos = System.nanoTime();
-    switch (watch.look(nowNanos)) {
+    switch (monitor.check(nowNanos)) {
       case TERMINATE -> {
-        terminate(relay.reach(Signal.TERM, nowNanos));
-        notices.losing(lease.name(), lease.lossReason(), watch.untilKill(nowNanos));
-        obeyLease(); // KILL may be due at once.
+        terminate(relay.scopeOf(Signal.TERM, nowNanos));
+        notices.losing(lease.name(), lease.lossReason(), monitor.untilKill(nowNanos));
+        enforceLease(); // KILL may be due at once.
       }
       case KILL -> kill();
       case SAFE, ENDING -> {}
     }
   }
 
-  private void obey(Signal signal, Reach reach) {
+  private void handleSignal(Signal signal, SignalScope scope) {
     if (signal == Signal.TERM) {
-      if (told || watch.losing()) {
+      if (termForwarded || monitor.isLosing()) {
         kill();
       } else {
-        told = true;
-        terminate(reach);
+        termForwarded = true;
+        terminate(scope);
       }
     } else {
-      command.signal(signal, reach);
+      command.signal(signal, scope);
     }
   }
 
-  private void terminate(Reach reach) {
+  private void terminate(SignalScope scope) {
     if (!stopping) {
       stopping = true;
       stoppingNanos = System.nanoTime();
-      command.terminate(reach);
+      command.terminate(scope);
     }
   }
 
@@ -203,8 +205,8 @@ final class Guarding {
     if (!killed) {
       killed = true;
       killedNanos = System.nanoTime();
-    } else if (!warned && hasPassed(SURVIVOR_WARNING, killedNanos)) {
-      warned = true;
+    } else if (!survivorsReported && hasPassed(SURVIVOR_WARNING, killedNanos)) {
+      survivorsReported = true;
       notices.log(
           System.Logger.Level.WARNING,
           "waiting for processes of the command that KILL did not end: " + command.pids());
@@ -216,7 +218,7 @@ final class Guarding {
   }
 
   private int release(int commandCode) {
-    boolean lost = watch.losing();
+    boolean lost = monitor.isLosing();
     try {
       lease.close();
       notices.released(lease.name());

@@ -2,10 +2,10 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.cli.posix.Child;
 import dev.holdfast.cli.posix.Posix;
-import dev.holdfast.cli.tree.Marker;
+import dev.holdfast.cli.tree.ProcessMarker;
 import dev.holdfast.cli.tree.ProcessTree;
+import dev.holdfast.cli.tree.SignalWitness;
 import dev.holdfast.cli.tree.Watchdog;
-import dev.holdfast.cli.tree.Witness;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,50 +18,49 @@ import java.util.function.Consumer;
  */
 final class Launcher implements AutoCloseable {
 
-  private final Marker marker = Marker.create();
-  private final List<String> words = new ArrayList<>();
+  private final ProcessMarker marker = ProcessMarker.create();
+  private final List<String> argv = new ArrayList<>();
   private final Watchdog watchdog;
   private final Posix posix;
-  private final Witness insider;
-  private final Witness outsider;
+  private final SignalWitness groupWitness;
+  private final SignalWitness outsideWitness;
 
-  Launcher(RunOptions options, Map<String, String> environment, StoreUse store, Posix posix)
+  Launcher(RunOptions options, Map<String, String> environment, RunStore store, Posix posix)
       throws InterruptedException {
-    words.addAll(marker.wrapper());
-    words.addAll(options.command());
+    argv.addAll(marker.commandPrefix());
+    argv.addAll(options.command());
     watchdog = new Watchdog(marker, store.presencePipe());
-    if (options.tethered()) {
-      words.addAll(0, Tether.words(environment));
+    if (options.killOnParentDeath()) {
+      argv.addAll(0, ParentDeathSignal.commandPrefix(environment));
       watchdog.start();
     }
     this.posix = posix;
-    insider = new Witness(posix, false);
-    outsider = new Witness(posix, true);
+    groupWitness = new SignalWitness(posix, false);
+    outsideWitness = new SignalWitness(posix, true);
   }
 
   /**
-   * Starts the command. Must be called by the main thread, see {@link Tether}.
+   * Starts the command. Must be called by the main thread, see {@link ParentDeathSignal}.
    *
    * @throws IOException if the system can't execute it
    */
-  Command start(Consumer<Map<String, String>> editEnvironment) throws IOException {
-    SignalRelay relay = new SignalRelay(insider::take, outsider::take);
+  ChildCommand start(Consumer<Map<String, String>> editEnvironment) throws IOException {
+    SignalRelay relay = new SignalRelay(groupWitness::drainSignals, outsideWitness::drainSignals);
     ProcessTree tree = new ProcessTree(marker);
     watchdog.watch(tree);
     Child process =
         posix.start(
-            words,
-            editEnvironment.andThen(edited -> edited.put(marker.variable(), marker.value())));
+            argv, editEnvironment.andThen(edited -> edited.put(marker.variable(), marker.value())));
     relay.reset();
     tree.addRoot(process);
     watchdog.watch(tree);
-    return new Command(process, tree, watchdog, relay);
+    return new ChildCommand(process, tree, watchdog, relay);
   }
 
   @Override
   public void close() {
     watchdog.close();
-    insider.close();
-    outsider.close();
+    groupWitness.close();
+    outsideWitness.close();
   }
 }

@@ -4,7 +4,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.cli.tree.Ancestors;
-import dev.holdfast.cli.tree.Marker;
+import dev.holdfast.cli.tree.ProcessMarker;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +27,7 @@ final class NestedRun {
     return holders(lock).stream()
         .filter(holder -> tokens.contains(Long.toString(holder.fencingToken())))
         .filter(holder -> !holder.minimumHoldOnly())
-        .filter(holder -> !mayWait || waitsForUs(holder, environment))
+        .filter(holder -> !mayWait || holderAwaitsThisProcess(holder, environment))
         .findFirst()
         .map(
             holder ->
@@ -42,10 +42,11 @@ final class NestedRun {
   }
 
   /** A background job may outlive the enclosing run, and then gets the lock. */
-  private static boolean waitsForUs(LockView.Holder holder, Map<String, String> environment) {
+  private static boolean holderAwaitsThisProcess(
+      LockView.Holder holder, Map<String, String> environment) {
     long holderPid = holder.party().pid();
     // The plain Redis format does not store the pid.
     return Ancestors.inForegroundOf(
-        pid -> holderPid == 0 ? Marker.isEnclosingRun(pid, environment) : pid == holderPid);
+        pid -> holderPid == 0 ? ProcessMarker.isEnclosingRun(pid, environment) : pid == holderPid);
   }
 }

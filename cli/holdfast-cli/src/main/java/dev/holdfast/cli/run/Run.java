@@ -29,7 +29,7 @@ public final class Run {
   private final RunOptions options;
   private final Notices notices;
   private final Map<String, String> environment;
-  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final BlockingQueue<RunEvent> events = new LinkedBlockingQueue<>();
 
   /**
    * Whether the main thread reads the events; until then there is nothing to withdraw. Guarded by
@@ -50,27 +50,27 @@ public final class Run {
     if (problem.isPresent()) {
       return fail(new Failure(problem.get().code(), problem.get().message()));
     }
-    Signals.route(this::signalled);
-    try (Posix posix = new Posix(environment, () -> signalled(Signal.QUIT));
-        StoreUse store = StoreUse.open(options.url(), notices);
+    Signals.route(this::onSignal);
+    try (Posix posix = new Posix(environment, () -> onSignal(Signal.QUIT));
+        RunStore store = RunStore.open(options.url(), notices);
         LockClient client = connect(store);
         Launcher launcher = new Launcher(options, environment, store, posix)) {
-      return waitAndGuard(store, client, launcher);
+      return acquireAndSupervise(store, client, launcher);
     } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
       return fail(Failure.of(e));
     }
   }
 
   /** Runs on the threads that receive signals. */
-  private synchronized void signalled(Signal signal) {
+  private synchronized void onSignal(Signal signal) {
     if (requested) {
-      events.add(new Event.Signalled(signal));
+      events.add(new RunEvent.Signalled(signal));
     } else if (signal.endsWait()) {
       System.exit(ExitCode.ofSignal(signal.number()));
     }
   }
 
-  private LockClient connect(StoreUse store) {
+  private LockClient connect(RunStore store) {
     // We handle signals ourselves, and close the client only after the command has ended.
     LockClientBuilder builder =
         LockClient.builder(store.uri()).clientName(CLIENT_NAME).shutdownHook(false);
@@ -84,7 +84,7 @@ public final class Run {
     return wait.compareTo(CONNECT_WAIT_MIN) > 0 ? wait : CONNECT_WAIT_MIN;
   }
 
-  private int waitAndGuard(StoreUse store, LockClient client, Launcher launcher)
+  private int acquireAndSupervise(RunStore store, LockClient client, Launcher launcher)
       throws InterruptedException {
     DistributedLock lock = lock(client);
     boolean mayWait = options.waitMax().filter(Duration::isZero).isEmpty();
@@ -97,14 +97,14 @@ public final class Run {
     synchronized (this) {
       requested = true;
     }
-    Waiting.End end = new Waiting(events, notices).await(lock, options, client.store());
-    if (end instanceof Waiting.Granted granted) {
+    LockWait.Result result = new LockWait(events, notices).await(lock, options, client.store());
+    if (result instanceof LockWait.Granted granted) {
       store.retainFor(options.atLeast());
-      return guard(granted.lease(), client, launcher);
-    } else if (end instanceof Waiting.Stopped stopped) {
+      return supervise(granted.lease(), client, launcher);
+    } else if (result instanceof LockWait.Stopped stopped) {
       return stopped.exitCode();
     }
-    return notGranted(((Waiting.Failed) end).cause());
+    return notGranted(((LockWait.Failed) result).cause());
   }
 
   private DistributedLock lock(LockClient client) {
@@ -118,21 +118,24 @@ public final class Run {
     return options.note().isPresent() ? lock.note(options.note().get()) : lock;
   }
 
-  private int guard(Lease lease, LockClient client, Launcher launcher) throws InterruptedException {
+  private int supervise(Lease lease, LockClient client, Launcher launcher)
+      throws InterruptedException {
     Optional<Duration> expiresIn = expiresIn(lease, client);
-    Command command;
+    ChildCommand command;
     try {
       command =
           launcher.start(
-              learns -> CommandEnvironment.put(learns, lease, client.store(), expiresIn));
+              variables -> CommandEnvironment.put(variables, lease, client.store(), expiresIn));
     } catch (IOException e) {
-      CommandCheck.Problem problem = CommandCheck.refused(options.command().get(0), e);
+      CommandCheck.Problem problem = CommandCheck.spawnFailure(options.command().get(0), e);
       return fail(new Failure(problem.code(), problem.message()));
     }
     Duration ttl = client.sessionTtl();
-    Duration lasts = options.leaseTime().filter(time -> time.compareTo(ttl) < 0).orElse(ttl);
-    LeaseWatch watch = new LeaseWatch(lease, options.killAfter(), lasts);
-    return new Guarding(lease, command, watch, events, notices, options.killAfter()).untilEnd();
+    Duration leaseDuration =
+        options.leaseTime().filter(time -> time.compareTo(ttl) < 0).orElse(ttl);
+    LeaseMonitor monitor = new LeaseMonitor(lease, options.killAfter(), leaseDuration);
+    return new Guarding(lease, command, monitor, events, notices, options.killAfter())
+        .superviseAndRelease();
   }
 
   /**

@@ -21,7 +21,7 @@ import java.util.OptionalInt;
  * @param credentials overrides the password in the URL
  * @param busyExitCode the exit code when the lock was not granted
  * @param killAfter how long a command that was told to end may take
- * @param tethered whether the command is to die with us
+ * @param killOnParentDeath whether the command is to die with us
  */
 public record RunOptions(
     String name,
@@ -36,7 +36,7 @@ public record RunOptions(
     Optional<CredentialsSupplier> credentials,
     OptionalInt busyExitCode,
     Duration killAfter,
-    boolean tethered) {
+    boolean killOnParentDeath) {
 
   /** Copies the command. */
   public RunOptions {

@@ -1,7 +1,7 @@
 package dev.holdfast.cli.run;
 
 import dev.holdfast.cli.posix.Signal;
-import dev.holdfast.cli.tree.Reach;
+import dev.holdfast.cli.tree.SignalScope;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
@@ -26,68 +26,68 @@ final class SignalRelay {
 
   private record Arrival(Signal signal, long nanos) {}
 
-  private final Supplier<OptionalLong> insider;
-  private final Supplier<OptionalLong> outsider;
-  private final Queue<Arrival> held = new ArrayDeque<>();
+  private final Supplier<OptionalLong> groupWitness;
+  private final Supplier<OptionalLong> outsideWitness;
+  private final Queue<Arrival> pending = new ArrayDeque<>();
 
   // For each signal, the last time that it happened.
   private final Map<Signal, Long> seenInside = new EnumMap<>(Signal.class);
   private final Map<Signal, Long> seenOutside = new EnumMap<>(Signal.class);
   private final Map<Signal, Long> delivered = new EnumMap<>(Signal.class);
 
-  private boolean witnessed;
+  private boolean hasWitness;
 
-  SignalRelay(Supplier<OptionalLong> insider, Supplier<OptionalLong> outsider) {
-    this.insider = insider;
-    this.outsider = outsider;
+  SignalRelay(Supplier<OptionalLong> groupWitness, Supplier<OptionalLong> outsideWitness) {
+    this.groupWitness = groupWitness;
+    this.outsideWitness = outsideWitness;
     reset(); // Makes the call after the command's start quick.
   }
 
   /** Discards what the witnesses received before the command started. */
   void reset() {
-    witnessed = insider.get().isPresent();
-    OptionalLong unused = outsider.get();
+    hasWitness = groupWitness.get().isPresent();
+    OptionalLong unused = outsideWitness.get();
   }
 
   void add(Signal signal, long nowNanos) {
-    held.add(new Arrival(signal, nowNanos));
+    pending.add(new Arrival(signal, nowNanos));
   }
 
-  boolean holds(Signal signal) {
-    return held.stream().anyMatch(arrival -> arrival.signal() == signal);
+  boolean isPending(Signal signal) {
+    return pending.stream().anyMatch(arrival -> arrival.signal() == signal);
   }
 
   long nanosUntilNext(long nowNanos) {
-    return held.isEmpty() ? Long.MAX_VALUE : held.element().nanos() + WINDOW_NANOS - nowNanos;
+    return pending.isEmpty() ? Long.MAX_VALUE : pending.element().nanos() + WINDOW_NANOS - nowNanos;
   }
 
   /** Polls the witnesses, and hands over the signals whose window has passed, in order. */
-  void deliver(long nowNanos, BiConsumer<Signal, Reach> receiver) {
-    OptionalLong inside = insider.get();
-    witnessed = inside.isPresent();
-    note(inside, seenInside, nowNanos);
-    note(outsider.get(), seenOutside, nowNanos);
+  void deliver(long nowNanos, BiConsumer<Signal, SignalScope> receiver) {
+    OptionalLong inside = groupWitness.get();
+    hasWitness = inside.isPresent();
+    recordSignals(inside, seenInside, nowNanos);
+    recordSignals(outsideWitness.get(), seenOutside, nowNanos);
     while (nanosUntilNext(nowNanos) <= 0) {
-      Arrival arrival = held.remove();
-      Reach reach = reach(arrival.signal(), arrival.nanos());
+      Arrival arrival = pending.remove();
+      SignalScope scope = scopeOf(arrival.signal(), arrival.nanos());
       // We get two copies of a signal that is sent to our pid and to our group.
-      if (reach == Reach.NONE || !isRecent(delivered, arrival.signal(), arrival.nanos())) {
+      if (scope == SignalScope.PID || !isRecent(delivered, arrival.signal(), arrival.nanos())) {
         delivered.put(arrival.signal(), arrival.nanos());
-        receiver.accept(arrival.signal(), reach);
+        receiver.accept(arrival.signal(), scope);
       }
     }
   }
 
   /** Who has received this signal since one window before the given time. */
-  Reach reach(Signal signal, long nanos) {
+  SignalScope scopeOf(Signal signal, long nanos) {
     if (isRecent(seenInside, signal, nanos)) {
-      return isRecent(seenOutside, signal, nanos) ? Reach.ALL : Reach.GROUP;
+      return isRecent(seenOutside, signal, nanos) ? SignalScope.ALL : SignalScope.GROUP;
     }
     // Without evidence, assume that INT comes from the terminal.
-    return !witnessed && signal == Signal.INT ? Reach.GROUP : Reach.NONE;
+    return !hasWitness && signal == Signal.INT ? SignalScope.GROUP : SignalScope.PID;
   }
 
-  private static void note(OptionalLong set, Map<Signal, Long> times, long nowNanos) {
+  private static void recordSignals(OptionalLong set, Map<Signal, Long> times, long nowNanos) {
     for (Signal signal : Signal.values()) {
       if (signal.isIn(set.orElse(0))) {
         times.put(signal, nowNanos);

@@ -13,8 +13,8 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of one command: those with its {@link Marker}, their descendants, and any that an
- * earlier scan found to be either. Process groups are not used, so the command stays in the
+ * The processes of one command: those with its {@link ProcessMarker}, their descendants, and any
+ * that an earlier scan found to be either. Process groups are not used, so the command stays in the
  * terminal's foreground job, which it may share with the rest of a pipeline.
  *
  * <p>Used by the main thread only.
@@ -38,7 +38,7 @@ public final class ProcessTree {
 
   private record Member(Proc process, Role role) {}
 
-  private final Marker marker;
+  private final ProcessMarker marker;
 
   /** By pid, parents first: a shell must be signalled before it sees its child end and goes on. */
   private Map<Long, Member> members = new LinkedHashMap<>();
@@ -47,13 +47,13 @@ public final class ProcessTree {
   private Set<Long> examined;
 
   /** An empty tree; create it just before starting the command. */
-  public ProcessTree(Marker marker) {
+  public ProcessTree(ProcessMarker marker) {
     this.marker = marker;
     this.examined = Proc.pids();
   }
 
   /** Restores a {@link #snapshot} in another process. */
-  static ProcessTree restore(Marker marker, List<String> snapshot) {
+  static ProcessTree restore(ProcessMarker marker, List<String> snapshot) {
     ProcessTree tree = new ProcessTree(marker);
     for (int i = 0; i < snapshot.size(); i += 2) {
       tree.add(
@@ -65,11 +65,11 @@ public final class ProcessTree {
 
   /** The pid and start time of each process, separated by spaces. */
   String snapshot() {
-    StringJoiner words = new StringJoiner(" ");
+    StringJoiner fields = new StringJoiner(" ");
     for (Proc process : awaited()) {
-      words.add(process.pid() + " " + process.started());
+      fields.add(process.pid() + " " + process.started());
     }
-    return words.toString();
+    return fields.toString();
   }
 
   /** Adds the command itself. */
@@ -101,7 +101,7 @@ public final class ProcessTree {
    * nested run get it from that run instead: many programs treat a second TERM as an order to skip
    * their cleanup.
    */
-  public void terminateExcept(long alreadySignalled, Reach reach) {
+  public void terminateExcept(long alreadySignalled, SignalScope scope) {
     Set<Long> forwarding = new HashSet<>();
     for (Member member : members.values()) {
       if (member.role() == Role.WATCHDOG && members.containsKey(member.process().parent())) {
@@ -114,7 +114,7 @@ public final class ProcessTree {
         forwarding.add(process.pid());
       } else if (member.role() == Role.COMMAND
           && process.pid() != alreadySignalled
-          && !reach.includes(process.pid())) {
+          && !scope.includes(process.pid())) {
         process.handle().ifPresent(ProcessHandle::destroy);
       }
     }

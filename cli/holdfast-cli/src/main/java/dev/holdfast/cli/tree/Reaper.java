@@ -9,7 +9,8 @@ final class Reaper {
 
   /** Takes the two numbers of the marker, followed by the last snapshot of the tree. */
   public static void main(String[] arguments) throws InterruptedException {
-    Marker marker = new Marker(Long.parseLong(arguments[0]), Long.parseLong(arguments[1]));
+    ProcessMarker marker =
+        new ProcessMarker(Long.parseLong(arguments[0]), Long.parseLong(arguments[1]));
     ProcessTree.restore(marker, List.of(arguments).subList(2, arguments.length)).killAndAwait();
   }
 }

@@ -27,7 +27,7 @@ public final class Watchdog implements AutoCloseable {
   private static final Set<String> INHERITED =
       Set.of("PATH", "LD_LIBRARY_PATH", "LANG", "LC_ALL", "LC_CTYPE");
 
-  private final Marker marker;
+  private final ProcessMarker marker;
   private final Optional<Path> presence;
   private @Nullable Process shell;
   private @Nullable String sent;
@@ -37,7 +37,7 @@ public final class Watchdog implements AutoCloseable {
    *
    * @param presence the pipe that keeps the embedded Redis running, if that is the store
    */
-  public Watchdog(Marker marker, Optional<Path> presence) {
+  public Watchdog(ProcessMarker marker, Optional<Path> presence) {
     this.marker = marker;
     this.presence = presence;
   }

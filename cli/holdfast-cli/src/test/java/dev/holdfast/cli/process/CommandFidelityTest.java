@@ -18,16 +18,16 @@ class CommandFidelityTest {
 
   @TempDir Path folder;
 
-  private Holdfast.Builder run(String... command) {
+  private CliProcess.Builder run(String... command) {
     List<String> arguments =
         new ArrayList<>(List.of("run", "x", "--quiet", "--url", "memory:", "--"));
     arguments.addAll(List.of(command));
-    return Holdfast.command(folder, arguments.toArray(String[]::new));
+    return CliProcess.command(folder, arguments.toArray(String[]::new));
   }
 
   @Test
-  void arguments_arriveAsTheyAre() throws IOException {
-    List<String> words =
+  void arguments_arePassedUnchanged() throws IOException {
+    List<String> args =
         List.of(
             "a b",
             "it's \"quoted\"",
@@ -43,30 +43,30 @@ class CommandFidelityTest {
             "\\",
             "@file");
     List<String> command = new ArrayList<>(List.of("printf", "[%s]"));
-    command.addAll(words);
+    command.addAll(args);
     StringBuilder expected = new StringBuilder();
-    words.forEach(word -> expected.append('[').append(word).append(']'));
+    args.forEach(arg -> expected.append('[').append(arg).append(']'));
     assertThat(run(command.toArray(String[]::new)).run().expect(0).out())
         .isEqualTo(expected.toString());
   }
 
   @Test
-  void standardInput_isTheCommands() throws IOException {
+  void standardInput_reachesTheCommand() throws IOException {
     String input = "first\nsecond\n".repeat(10_000);
     assertThat(run("cat").input(input).run().expect(0).out()).isEqualTo(input);
   }
 
   @Test
-  void standardStreams_areKeptApart() throws IOException {
-    Holdfast.Ended ended = run("sh", "-c", "echo out; echo err >&2").run().expect(0);
+  void standardOutputAndError_staySeparate() throws IOException {
+    CliProcess.Result ended = run("sh", "-c", "echo out; echo err >&2").run().expect(0);
     assertThat(ended.out()).isEqualTo("out\n");
     assertThat(ended.err()).isEqualTo("err\n");
   }
 
   @Test
-  void environment_tellsOfTheLock() throws IOException {
+  void environment_describesTheLock() throws IOException {
     String out =
-        Holdfast.command(folder, "run", "a b", "--url", "memory:", "--lease", "1m", "--", "env")
+        CliProcess.command(folder, "run", "a b", "--url", "memory:", "--lease", "1m", "--", "env")
             .environment("HOLDFAST_TOKEN", "1")
             .environment("UNRELATED", "stays")
             .run()
@@ -83,8 +83,8 @@ class CommandFidelityTest {
   @Test
   void nested_innermostLockWins() throws IOException {
     String java = ProcessHandle.current().info().command().orElseThrow();
-    Holdfast.Ended ended =
-        Holdfast.command(
+    CliProcess.Result ended =
+        CliProcess.command(
                 folder,
                 "run",
                 "outer",
@@ -112,9 +112,9 @@ class CommandFidelityTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"größe", "a b", "{tag}x", "日本", "\uD83D\uDD12", "@x", "a=b%20c", "$(x)"})
-  void names_ofAllKinds(String name) throws IOException {
+  void unusualLockName_reachesTheCommandUnchanged(String name) throws IOException {
     assertThat(
-            Holdfast.command(
+            CliProcess.command(
                     folder,
                     "run",
                     name,
@@ -131,10 +131,10 @@ class CommandFidelityTest {
   }
 
   @Test
-  void bytesThatAreNoText_areRefusedInsteadOfChanged() throws IOException {
+  void undecodableArgument_isRejected() throws IOException {
     // Without UTF-8 Java reads other letters as the same replacement: two names would be one.
-    Holdfast.Ended ended =
-        Holdfast.command(folder, "run", "größe", "--url", "memory:", "--", "true")
+    CliProcess.Result ended =
+        CliProcess.command(folder, "run", "größe", "--url", "memory:", "--", "true")
             .environment("LC_ALL", "C")
             .run()
             .expect(64);
@@ -149,7 +149,7 @@ class CommandFidelityTest {
   }
 
   @Test
-  void workingFolder_isOurs() throws IOException {
+  void workingDirectory_isInherited() throws IOException {
     assertThat(run("pwd").run().expect(0).out().strip()).isEqualTo(folder.toRealPath().toString());
   }
 }

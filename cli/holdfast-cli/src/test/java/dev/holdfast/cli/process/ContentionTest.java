@@ -2,7 +2,7 @@ package dev.holdfast.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.process.Waiting;
+import dev.holdfast.testing.process.Polling;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.io.IOException;
@@ -28,54 +28,54 @@ class ContentionTest {
   /** Where the lock is. */
   enum Store {
     EMBEDDED,
-    NAMED
+    EXTERNAL
   }
 
-  private static final String HOLDS = "echo ready; exec sleep 600";
+  private static final String HOLD_SCRIPT = "echo ready; exec sleep 600";
 
   @Parameter Store store;
   @TempDir Path folder;
   private @Nullable RedisServer server;
-  private final List<Holdfast> started = new ArrayList<>();
+  private final List<CliProcess> started = new ArrayList<>();
 
   @AfterEach
-  void end() {
-    started.forEach(Holdfast::kill);
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    started.forEach(CliProcess::kill);
+    CliProcess.killAllIn(folder);
     if (server != null) {
       server.close();
     }
   }
 
-  private Holdfast.Builder command(String script, String... options) {
+  private CliProcess.Builder command(String script, String... options) {
     List<String> arguments = new ArrayList<>(List.of("run", "demo"));
     arguments.addAll(List.of(options));
     arguments.addAll(List.of("--", "sh", "-c", script));
-    Holdfast.Builder builder = Holdfast.command(folder, arguments.toArray(String[]::new));
-    if (store == Store.NAMED) {
+    CliProcess.Builder builder = CliProcess.command(folder, arguments.toArray(String[]::new));
+    if (store == Store.EXTERNAL) {
       if (server == null) {
         server = RedisServer.builder().version(RedisVersion.EMBEDDED_6_2).password("pw").start();
       }
-      builder.environment("HOLDFAST_URL", server.uri() + Holdfast.PATIENT);
+      builder.environment("HOLDFAST_URL", server.uri() + CliProcess.LONG_CONNECT_TIMEOUT);
     }
     return builder;
   }
 
-  private Holdfast start(String script, String... options) throws IOException {
-    Holdfast run = command(script, options).start();
+  private CliProcess start(String script, String... options) throws IOException {
+    CliProcess run = command(script, options).start();
     started.add(run);
     return run;
   }
 
-  private Holdfast startHolder(String... options) throws IOException {
-    Holdfast holder = start(HOLDS, options);
+  private CliProcess startHolder(String... options) throws IOException {
+    CliProcess holder = start(HOLD_SCRIPT, options);
     holder.awaitOut("ready");
     return holder;
   }
 
   @Test
-  void held_refusesWhoDoesNotWait_andNamesTheHolder() throws IOException {
-    Holdfast holder = startHolder("--note", "release 1.7");
+  void heldLock_noWait_exitsBusyAndNamesTheHolder() throws IOException {
+    CliProcess holder = startHolder("--note", "release 1.7");
     assertThat(command("echo in", "--wait", "0").run().expect(75).err())
         .contains("pid " + holder.pid(), "release 1.7");
     assertThat(command("echo in", "-n", "-E", "9").run().expect(9).out()).isEmpty();
@@ -84,61 +84,63 @@ class ContentionTest {
   }
 
   @Test
-  void waiter_isToldWhyItWaits_andComesInWhenTheHolderEnds() throws IOException {
-    Holdfast holder = startHolder();
-    Holdfast waiter = start("echo in");
+  void waiter_reportsTheHolder_andAcquiresWhenItExits() throws IOException {
+    CliProcess holder = startHolder();
+    CliProcess waiter = start("echo in");
     waiter.awaitErr("waiting for 'demo'");
     waiter.awaitErr("in the queue");
     assertThat(waiter.err())
         .containsPattern(
             "held by holdfast-run .*pid " + holder.pid() + ".* since [0-9:]{8} .*place 1 of 1");
     holder.signal("TERM");
-    holder.awaitEnd().expect(143);
-    assertThat(waiter.awaitEnd().expect(0).out()).isEqualTo("in\n");
+    holder.awaitExit().expect(143);
+    assertThat(waiter.awaitExit().expect(0).out()).isEqualTo("in\n");
   }
 
   @Test
-  void ctrlCOfTheHolder_letsTheNextInAtOnce() throws Exception {
-    Holdfast holder = startHolder("--ttl", "1h");
-    Holdfast waiter = start("echo in", "--ttl", "1h");
+  void ctrlCOnHolder_waiterAcquiresAtOnce() throws Exception {
+    CliProcess holder = startHolder("--ttl", "1h");
+    CliProcess waiter = start("echo in", "--ttl", "1h");
     waiter.awaitErr("waiting for 'demo'");
     holder.pressCtrlC();
     waiter.awaitOut("in");
-    holder.awaitEnd().expect(130);
+    holder.awaitExit().expect(130);
   }
 
   @Test
-  void killOfTheHolder_killsItsCommand_andLetsTheNextInWithinTheTtl() throws IOException {
-    Holdfast holder = start("echo pid $$ ready; exec sleep 600", "--ttl", "12s");
+  void killedHolder_commandIsKilled_andWaiterAcquiresWithinTheTtl() throws IOException {
+    CliProcess holder = start("echo pid $$ ready; exec sleep 600", "--ttl", "12s");
     holder.awaitOut("ready");
     long commandPid = Long.parseLong(holder.out().strip().replaceAll("[^0-9]", ""));
     // Its own poll is too rare to help: it must wake when the holder expires.
-    Holdfast waiter = start("echo in", "--ttl", "1h");
+    CliProcess waiter = start("echo in", "--ttl", "1h");
     waiter.awaitErr("waiting for 'demo'");
     holder.kill();
-    Waiting.until(
-        Holdfast.SOON, () -> ProcessHandle.of(commandPid).isEmpty(), () -> "the command to die");
+    Polling.until(
+        CliProcess.TIMEOUT,
+        () -> ProcessHandle.of(commandPid).isEmpty(),
+        () -> "the command to die");
     waiter.awaitOut("in");
-    waiter.awaitEnd().expect(0);
+    waiter.awaitExit().expect(0);
   }
 
   @Test
   void stoppedWhileWaiting_leavesTheQueue() throws Exception {
-    Holdfast holder = startHolder();
+    CliProcess holder = startHolder();
     for (Map.Entry<String, Integer> stop : Map.of("INT", 130, "TERM", 143, "HUP", 129).entrySet()) {
-      Holdfast waiter = start("echo in");
+      CliProcess waiter = start("echo in");
       waiter.awaitErr("place 1 of 1");
       waiter.signal(stop.getKey());
-      assertThat(waiter.awaitEnd().expect(stop.getValue()).out()).isEmpty();
+      assertThat(waiter.awaitExit().expect(stop.getValue()).out()).isEmpty();
     }
-    Holdfast next = start("echo in");
+    CliProcess next = start("echo in");
     next.awaitErr("place 1 of 1");
     holder.pressCtrlC();
-    next.awaitEnd().expect(0);
+    next.awaitExit().expect(0);
   }
 
   @Test
-  void tokens_rise() throws IOException {
+  void tokens_increase() throws IOException {
     long last = 0;
     for (int i = 0; i < 4; i++) {
       String out = command("echo $HOLDFAST_TOKEN").run().expect(0).out();
@@ -149,25 +151,25 @@ class ContentionTest {
   }
 
   @Test
-  void manyAtOnce_neverTwoInside() throws IOException {
+  void concurrentRuns_areMutuallyExclusive() throws IOException {
     // mkdir fails when another one is inside; the folder is what the lock guards.
     String guarded = "mkdir inside || exit 99; sleep 0.05; rmdir inside";
-    List<Holdfast> runs = new ArrayList<>();
+    List<CliProcess> runs = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       runs.add(start(guarded, i % 2 == 0 ? "--fair" : "--verbose"));
     }
-    for (Holdfast run : runs) {
-      run.awaitEnd().expect(0);
+    for (CliProcess run : runs) {
+      run.awaitExit().expect(0);
     }
   }
 
   @Test
-  void json_everyLineIsOne_andTokensAreTexts() throws IOException {
-    Holdfast holder = startHolder("--note", "a \"note\"");
-    Holdfast waiter = start("echo in", "--json");
+  void json_printsOneEventPerLine_withStringTokens() throws IOException {
+    CliProcess holder = startHolder("--note", "a \"note\"");
+    CliProcess waiter = start("echo in", "--json");
     waiter.awaitErr("\"place\":1");
     holder.signal("TERM");
-    List<Map<String, Object>> events = waiter.awaitEnd().expect(0).events();
+    List<Map<String, Object>> events = waiter.awaitExit().expect(0).events();
     assertThat(events)
         .extracting(event -> event.get("event"))
         .containsSubsequence("waiting", "acquired", "command-ended", "released");
@@ -187,7 +189,7 @@ class ContentionTest {
   }
 
   @Test
-  void quiet_saysNothing() throws IOException {
+  void quiet_printsNothing() throws IOException {
     assertThat(command("true", "--quiet").run().expect(0).err()).isEmpty();
   }
 }

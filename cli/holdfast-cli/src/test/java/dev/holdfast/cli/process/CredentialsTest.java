@@ -20,20 +20,21 @@ class CredentialsTest {
   private final RedisServer server = RedisServer.builder().password("s3cret-1").start();
 
   @AfterEach
-  void end() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
     server.close();
   }
 
-  private Holdfast.Builder command(String line) {
-    return Holdfast.command(folder, line.split(" ", -1))
-        .environment("HOLDFAST_URL", "redis://127.0.0.1:" + server.port() + Holdfast.PATIENT);
+  private CliProcess.Builder command(String line) {
+    return CliProcess.command(folder, line.split(" ", -1))
+        .environment(
+            "HOLDFAST_URL", "redis://127.0.0.1:" + server.port() + CliProcess.LONG_CONNECT_TIMEOUT);
   }
 
   @Test
   void rotatedPassword_isReadOnReconnect_andByEveryCommand() throws IOException {
     Path file = Files.writeString(folder.resolve("pw"), "s3cret-1\n");
-    Holdfast holder = command("run job --json --ttl 5m --password-file pw -- sleep 600").start();
+    CliProcess holder = command("run job --json --ttl 5m --password-file pw -- sleep 600").start();
     holder.awaitErr("acquired");
 
     Files.writeString(file, "");
@@ -48,7 +49,7 @@ class CredentialsTest {
     command("show job").inScript("\"$@\" --password-file <(cat pw)").run().expect(0);
     // Succeeds only if the holder has reconnected and releases the lock.
     command("release job --any-holder --wait 25s --password-file pw").run().expect(0);
-    assertThat(holder.awaitEnd().expect(79).err()).doesNotContain("s3cret");
+    assertThat(holder.awaitExit().expect(79).err()).doesNotContain("s3cret");
   }
 
   @Test

@@ -2,7 +2,7 @@ package dev.holdfast.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.process.Waiting;
+import dev.holdfast.testing.process.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,12 +20,12 @@ class CronTest {
   @TempDir Path folder;
 
   @AfterEach
-  void endAll() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
   }
 
-  private Holdfast.Builder job(String script) {
-    return Holdfast.command(
+  private CliProcess.Builder job(String script) {
+    return CliProcess.command(
         folder, "run", "job", "-qn", "-E", "0", "--at-least", "1h", "--", "sh", "-c", script);
   }
 
@@ -33,15 +33,17 @@ class CronTest {
   @ValueSource(strings = {"exit 137", "kill -s KILL $PPID"})
   void minimumHold_outlivesTheRunAndTheServer_untilReleased(String end) throws IOException {
     job(end).run().expect(137);
-    Waiting.until(
-        Holdfast.SOON, () -> !Files.exists(folder.resolve("state/run")), () -> "the server to end");
-    assertThat(job("echo again").run()).isEqualTo(new Holdfast.Ended(0, "", ""));
+    Polling.until(
+        CliProcess.TIMEOUT,
+        () -> !Files.exists(folder.resolve("state/run")),
+        () -> "the server to end");
+    assertThat(job("echo again").run()).isEqualTo(new CliProcess.Result(0, "", ""));
 
-    assertThat(Holdfast.command(folder, "ls").run().expect(0).out()).contains("MIN-HOLD");
+    assertThat(CliProcess.command(folder, "ls").run().expect(0).out()).contains("MIN-HOLD");
 
     // A crashed holder cannot confirm the release.
     String mode = end.startsWith("kill") ? "--force" : "--wait=20s";
-    Holdfast.command(folder, "release", "job", "--any-holder", mode).run().expect(0);
+    CliProcess.command(folder, "release", "job", "--any-holder", mode).run().expect(0);
     assertThat(job("echo again").run().out()).isEqualTo("again\n");
   }
 
@@ -53,8 +55,9 @@ class CronTest {
 
   @Test
   void oddName_isReported_onOneLine() throws IOException {
-    Holdfast.Ended ended =
-        Holdfast.command(folder, "run", "e\u0301\nx", "-v", "--url", "memory:", "--", "true").run();
+    CliProcess.Result ended =
+        CliProcess.command(folder, "run", "e\u0301\nx", "-v", "--url", "memory:", "--", "true")
+            .run();
     assertThat(ended.expect(0).err()).contains("NFC", "\\u{a}x").doesNotContain("\nx");
   }
 }

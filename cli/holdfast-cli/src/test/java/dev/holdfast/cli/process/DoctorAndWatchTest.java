@@ -22,14 +22,14 @@ class DoctorAndWatchTest {
   private final RedisServer server = RedisServer.builder().password("s3cret").start();
 
   @AfterEach
-  void end() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
     server.close();
   }
 
-  private Holdfast.Builder command(String... arguments) {
-    return Holdfast.command(folder, arguments)
-        .environment("HOLDFAST_URL", server.uri() + Holdfast.PATIENT);
+  private CliProcess.Builder command(String... arguments) {
+    return CliProcess.command(folder, arguments)
+        .environment("HOLDFAST_URL", server.uri() + CliProcess.LONG_CONNECT_TIMEOUT);
   }
 
   @Test
@@ -43,7 +43,7 @@ class DoctorAndWatchTest {
       raw.command("CONFIG", "SET", "maxmemory", "1gb");
       raw.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
     }
-    Holdfast.Ended unsafe = command("doctor", "--json").run().expect(78);
+    CliProcess.Result unsafe = command("doctor", "--json").run().expect(78);
     assertThat(unsafe.out())
         .hasLineCount(1)
         .contains("\"status\":\"unsafe\",\"findings\"", "allkeys-lru");
@@ -57,7 +57,7 @@ class DoctorAndWatchTest {
 
   @Test
   void watch_reportsAnOutage_andRecovers() throws Exception {
-    Holdfast watch =
+    CliProcess watch =
         command(
                 "ls",
                 "--watch",
@@ -72,7 +72,7 @@ class DoctorAndWatchTest {
       server.kill();
       watch.awaitOut("\"error\":");
       server.restartWithoutData();
-      try (LockClient client = LockClient.connect(server.uri() + Holdfast.PATIENT);
+      try (LockClient client = LockClient.connect(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT);
           Lease lease = client.lock("job").acquire()) {
         watch.awaitOut("\"token\":\"" + lease.fencingToken());
       }
@@ -83,7 +83,7 @@ class DoctorAndWatchTest {
 
   @Test
   void pipedWatch_hasNoEscapeSequences_andEndsWithItsReader() throws IOException {
-    Holdfast.Ended ended =
+    CliProcess.Result ended =
         command("ls", "--watch", "--interval", "500ms")
             .environment("TERM", "xterm")
             .inScript("\"$@\" | head -n 2")
@@ -94,7 +94,7 @@ class DoctorAndWatchTest {
 
   @Test
   void minimumHold_isDisplayed_andReleased() throws Exception {
-    try (LockClient client = LockClient.connect(server.uri() + Holdfast.PATIENT)) {
+    try (LockClient client = LockClient.connect(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT)) {
       client.lock("job").atLeast(Duration.ofHours(1)).acquire().close();
     }
 
@@ -108,7 +108,7 @@ class DoctorAndWatchTest {
 
   @Test
   void lineBreakInAName_doesNotSplitAnError() throws Exception {
-    String plain = server.uri().replace("redis:", "redis-plain:") + Holdfast.PATIENT;
+    String plain = server.uri().replace("redis:", "redis-plain:") + CliProcess.LONG_CONNECT_TIMEOUT;
 
     try (LockClient client = LockClient.connect(plain)) {
       String token = Long.toString(client.lock("a\nb").acquire().fencingToken());

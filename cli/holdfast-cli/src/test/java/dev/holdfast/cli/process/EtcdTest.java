@@ -20,23 +20,23 @@ class EtcdTest {
   private final EtcdServer server = EtcdServer.start();
 
   @AfterEach
-  void end() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
     server.close();
   }
 
   private String url() {
-    return server.uri() + Holdfast.PATIENT;
+    return server.uri() + CliProcess.LONG_CONNECT_TIMEOUT;
   }
 
-  private Holdfast.Builder run(String script) {
-    return Holdfast.command(
+  private CliProcess.Builder run(String script) {
+    return CliProcess.command(
         folder, "run", "demo", "--wait", "0", "--url", url(), "--", "sh", "-c", script);
   }
 
   @Test
   @Tag("slow")
-  void etcdctlHolds_releaseSaysWhatToType_andThatTakesItAway() throws IOException {
+  void heldByEtcdctl_releaseSuggestsForce_whichRevokesIt() throws IOException {
     String url = url() + "&layout=concurrency";
     ProcessBuilder etcdctl =
         new ProcessBuilder("etcdctl", "--endpoints", server.hostAndPort(), "lock", "orders");
@@ -44,33 +44,33 @@ class EtcdTest {
     try (LineProcess holder = LineProcess.start("etcdctl", etcdctl)) {
       holder.await("orders/", Duration.ofSeconds(20));
       String[] release = {"release", "orders", "--any-holder", "--url", url};
-      assertThat(Holdfast.command(folder, release).run().expect(75).err())
+      assertThat(CliProcess.command(folder, release).run().expect(75).err())
           .contains("another program")
           .contains("  holdfast release orders --any-holder --force\n");
       String[] forced = {"release", "orders", "--any-holder", "--force", "--url", url};
-      assertThat(Holdfast.command(folder, forced).run().expect(0).out())
+      assertThat(CliProcess.command(folder, forced).run().expect(0).out())
           .startsWith("released 'orders'");
     }
   }
 
-  private String operator(String... arguments) throws IOException {
+  private String runAdmin(String... arguments) throws IOException {
     String[] all = Arrays.copyOf(arguments, arguments.length + 2);
     all[arguments.length] = "--url";
     all[arguments.length + 1] = url();
-    return Holdfast.command(folder, all).run().expect(0).out();
+    return CliProcess.command(folder, all).run().expect(0).out();
   }
 
   @Test
   @Tag("slow")
-  void lockInEtcd_isHeldWhileTheCommandRuns_listed_andTakenAway() throws IOException {
-    Holdfast holder = run("echo ready; exec sleep 600").start();
+  void lock_isHeldWhileTheCommandRuns_listedAndRevoked() throws IOException {
+    CliProcess holder = run("echo ready; exec sleep 600").start();
     holder.awaitOut("ready");
     assertThat(run("true").run().exitCode()).as("while it is held").isEqualTo(75);
-    assertThat(operator("ls")).contains("demo");
-    assertThat(operator("show", "demo")).contains("pid " + holder.pid());
-    operator("release", "demo", "--any-holder");
-    holder.awaitEnd().expect(79);
-    Holdfast.Ended free = run("echo in").run().expect(0);
+    assertThat(runAdmin("ls")).contains("demo");
+    assertThat(runAdmin("show", "demo")).contains("pid " + holder.pid());
+    runAdmin("release", "demo", "--any-holder");
+    holder.awaitExit().expect(79);
+    CliProcess.Result free = run("echo in").run().expect(0);
     assertThat(free.out()).contains("in");
     assertThat(free.err()).as("nothing from the driver").doesNotContain("grpc");
   }

@@ -16,26 +16,26 @@ class ExitCodeTest {
 
   @TempDir Path folder;
 
-  private Holdfast.Ended run(String... arguments) throws IOException {
-    return Holdfast.command(folder, arguments).run();
+  private CliProcess.Result run(String... arguments) throws IOException {
+    return CliProcess.command(folder, arguments).run();
   }
 
   @ParameterizedTest
   @CsvSource({"exit 0,0", "exit 3,3", "exit 255,255", "kill -KILL $$,137", "kill -TERM $$,143"})
-  void codeOfTheCommand_isPassedOn(String script, int code) throws IOException {
+  void commandExitCode_isPropagated(String script, int code) throws IOException {
     run("run", "x", "--url", "memory:", "--", "sh", "-c", script).expect(code);
   }
 
   @Test
   void fullDisk_isAnError_butAClosedPipeIsNot() throws IOException {
-    Holdfast.Builder list = Holdfast.command(folder, "ls", "--watch", "--url", "memory:");
+    CliProcess.Builder list = CliProcess.command(folder, "ls", "--watch", "--url", "memory:");
     assertThat(list.inScript("\"$@\" >/dev/full").run().expect(70).err())
         .contains("cannot write to standard output");
     list.inScript("set -o pipefail; \"$@\" | true").run().expect(0);
   }
 
   @Test
-  void usage() throws IOException {
+  void invalidCommandLine_exits64() throws IOException {
     assertThat(run("run", "x", "ls", "-l").expect(64).err()).contains("holdfast run x -- ls -l");
     assertThat(run("run", "x", "--wait", "10", "--", "true").expect(64).err())
         .contains("'10' is not a duration: it has no unit");
@@ -68,7 +68,7 @@ class ExitCodeTest {
           --lease=0     | --lease must be at least 1ms, not 0
           """)
   @Tag("slow")
-  void badValues_areRefused_beforeAnythingIsStarted(String option, String message)
+  void invalidValues_areRejectedBeforeStartingAServer(String option, String message)
       throws IOException {
     assertThat(run("run", "x", option, "--", "true").expect(64).err())
         .isEqualTo("holdfast: " + message + "\nSee 'holdfast run --help'.\n");
@@ -77,7 +77,7 @@ class ExitCodeTest {
 
   @Test
   @Tag("slow")
-  void badNamesAndNotes_areRefused_beforeAnythingIsStarted() throws IOException {
+  void invalidNamesAndNotes_areRejectedBeforeStartingAServer() throws IOException {
     assertThat(run("run", "", "--", "true").expect(64).err()).contains("NAME must have 1 to 1024");
     assertThat(run("run", "x", "--note", "n".repeat(257), "--", "true").expect(64).err())
         .contains("--note must have at most 256 characters, this one has 257");
@@ -85,12 +85,12 @@ class ExitCodeTest {
   }
 
   @Test
-  void malformedAddress_saysHowToWriteIt() throws IOException {
+  void malformedAddress_explainsTheFormat() throws IOException {
     assertThat(run("run", "x", "--url", "x y", "--", "true").expect(64).err()).contains("scheme");
   }
 
   @Test
-  void memory_warnsThatItExcludesNobody() throws IOException {
+  void memoryStore_warnsThatItIsProcessLocal() throws IOException {
     assertThat(run("run", "x", "--url", "memory:", "--", "true").expect(0).err())
         .startsWith("holdfast: warning: the store memory: is local to this process")
         .contains("--url redis://HOST:6379");
@@ -109,23 +109,23 @@ class ExitCodeTest {
   }
 
   @Test
-  void commandThatCantBeStarted_isFoundOutBeforeTheStoreIsAsked() throws IOException {
-    String nobody = "redis://127.0.0.1:1";
-    assertThat(run("run", "x", "--url", nobody, "--", "no-such-command").expect(127).err())
+  void unexecutableCommand_isDetectedBeforeConnecting() throws IOException {
+    String unreachable = "redis://127.0.0.1:1";
+    assertThat(run("run", "x", "--url", unreachable, "--", "no-such-command").expect(127).err())
         .contains("no-such-command");
-    run("run", "x", "--url", nobody, "--", "./no-such-file").expect(127);
-    assertThat(run("run", "x", "--url", nobody, "--", "/etc/passwd").expect(126).err())
+    run("run", "x", "--url", unreachable, "--", "./no-such-file").expect(127);
+    assertThat(run("run", "x", "--url", unreachable, "--", "/etc/passwd").expect(126).err())
         .isEqualTo("holdfast: command can't be executed: /etc/passwd: permission denied\n");
-    run("run", "x", "--url", nobody, "--", "/").expect(126);
+    run("run", "x", "--url", unreachable, "--", "/").expect(126);
   }
 
   @Test
-  void unreachable_saysWhichStore() throws IOException {
-    String nobody = "127.0.0.1:1";
-    assertThat(run("run", "x", "--url", "redis://" + nobody, "--", "true").expect(69).err())
+  void unreachableStore_isNamedInTheError() throws IOException {
+    String unreachable = "127.0.0.1:1";
+    assertThat(run("run", "x", "--url", "redis://" + unreachable, "--", "true").expect(69).err())
         .isEqualTo(
             "holdfast: Redis at "
-                + nobody
+                + unreachable
                 + " can't be reached: connection refused;"
                 + " check the address and that the server is running\n");
   }
@@ -142,7 +142,7 @@ class ExitCodeTest {
   }
 
   @Test
-  void completion_isAScriptThatBashUnderstands() throws Exception {
+  void completion_isValidBashSyntax() throws Exception {
     String script = run("completion", "bash").expect(0).out();
     assertThat(script).contains("--busy-exit-code", "complete -F");
     Path file = java.nio.file.Files.writeString(folder.resolve("completion"), script);

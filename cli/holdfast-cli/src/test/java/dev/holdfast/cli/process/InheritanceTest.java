@@ -18,19 +18,19 @@ class InheritanceTest {
   @TempDir Path folder;
 
   @AfterEach
-  void endAll() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
   }
 
-  private Holdfast.Builder script(String script) {
-    return Holdfast.command(folder, "run", "x", "-q", "--url", "memory:", "--")
+  private CliProcess.Builder script(String script) {
+    return CliProcess.command(folder, "run", "x", "-q", "--url", "memory:", "--")
         .installed()
         .inScript(script);
   }
 
   /** Runs the script twice: with Holdfast as {@code "$@"}, and with {@code env}. */
   private void assertSameAsEnv(String script) throws IOException {
-    Holdfast.Ended ended =
+    CliProcess.Result ended =
         script("f() {\n" + script + "\n}; f \"$@\" >a; f env >b; test -s a && diff a b | cat -v")
             .run()
             .expect(0);
@@ -38,7 +38,7 @@ class InheritanceTest {
   }
 
   @Test
-  void descriptors() throws IOException {
+  void descriptors_areInherited() throws IOException {
     assertSameAsEnv(
         """
         printf 'skipped\\nrest\\n' >file; exec 3<file 30<<<text 200>written; read -r <&3
@@ -48,23 +48,23 @@ class InheritanceTest {
   }
 
   @Test
-  void argumentsThatAreNotText() throws IOException {
+  void undecodableArguments_keepTheirBytes() throws IOException {
     assertSameAsEnv("\"$@\" printf '[%s]' $'caf\\xe9' '' $'\\xff\\xfe' $'\\xe2\\x82' ''");
   }
 
   @Test
-  void closedDescriptors_andLimits() throws IOException {
+  void closedDescriptorsAndLimits_areInherited() throws IOException {
     assertSameAsEnv("ulimit -Sn 100; \"$@\" sh -c 'ls /proc/$$/fd; ulimit -n' <&-");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "--block-signal=USR1,TERM --ignore-signal=HUP,QUIT,PIPE,USR2"})
-  void signalSettings(String settings) throws IOException {
+  void signalSettings_areInherited(String settings) throws IOException {
     assertSameAsEnv("env " + settings + " \"$@\" grep -E 'Sig(Blk|Ign)' /proc/self/status");
   }
 
   @Test
-  void environment() throws IOException {
+  void environment_isInherited() throws IOException {
     assertSameAsEnv(
         """
         export -f f
@@ -76,8 +76,8 @@ class InheritanceTest {
 
   @Test
   void withoutNativeCalls_theCommandStillRuns() throws IOException {
-    Holdfast.Ended ended =
-        Holdfast.command(folder, "run", "x", "--url", "memory:", "--", "env")
+    CliProcess.Result ended =
+        CliProcess.command(folder, "run", "x", "--url", "memory:", "--", "env")
             .installed()
             .jvm("-Djna.nounpack=true")
             .environment("JAVA_TOOL_OPTIONS", "-bad")

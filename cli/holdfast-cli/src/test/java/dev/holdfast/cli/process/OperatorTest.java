@@ -23,50 +23,50 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class OperatorTest {
 
-  private static final String HOLDS = "echo token $HOLDFAST_TOKEN ready; exec sleep 600";
+  private static final String HOLD_SCRIPT = "echo token $HOLDFAST_TOKEN ready; exec sleep 600";
 
   @TempDir Path folder;
   private @Nullable RedisServer server;
-  private final List<Holdfast> started = new ArrayList<>();
+  private final List<CliProcess> started = new ArrayList<>();
 
   @AfterEach
-  void end() {
-    started.forEach(Holdfast::kill);
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    started.forEach(CliProcess::kill);
+    CliProcess.killAllIn(folder);
     if (server != null) {
       server.close();
     }
   }
 
-  private Holdfast.Builder command(String... arguments) {
-    Holdfast.Builder builder = Holdfast.command(folder, arguments);
+  private CliProcess.Builder command(String... arguments) {
+    CliProcess.Builder builder = CliProcess.command(folder, arguments);
     if (server != null) {
-      builder.environment("HOLDFAST_URL", server.uri() + Holdfast.PATIENT);
+      builder.environment("HOLDFAST_URL", server.uri() + CliProcess.LONG_CONNECT_TIMEOUT);
     }
     return builder;
   }
 
-  private Holdfast start(String... arguments) throws IOException {
-    Holdfast run = command(arguments).start();
+  private CliProcess start(String... arguments) throws IOException {
+    CliProcess run = command(arguments).start();
     started.add(run);
     return run;
   }
 
-  private Holdfast startHolder(String name) throws IOException {
-    Holdfast holder = start("run", name, "--note", "release 1.7", "--", "sh", "-c", HOLDS);
+  private CliProcess startHolder(String name) throws IOException {
+    CliProcess holder = start("run", name, "--note", "release 1.7", "--", "sh", "-c", HOLD_SCRIPT);
     holder.awaitOut("ready");
     return holder;
   }
 
-  private static String token(Holdfast holder) {
+  private static String token(CliProcess holder) {
     return holder.out().split(" ", -1)[1];
   }
 
   @Test
-  void ls_tellsWhoHoldsWhat() throws IOException {
-    Holdfast holder = startHolder("demo");
-    Holdfast other = startHolder("größe\nx");
-    Holdfast waiter = start("run", "demo", "--", "true");
+  void ls_listsLocksAndHolders() throws IOException {
+    CliProcess holder = startHolder("demo");
+    CliProcess other = startHolder("größe\nx");
+    CliProcess waiter = start("run", "demo", "--", "true");
     waiter.awaitErr("place 1 of 1");
     List<String> lines = command("ls").run().expect(0).out().lines().toList();
     assertThat(lines).hasSize(3);
@@ -82,22 +82,22 @@ class OperatorTest {
   }
 
   @Test
-  void serverOfOnesOwn_isLookedAtInTheSameWay() throws IOException {
+  void externalServer_supportsListShowAndRelease() throws IOException {
     server = RedisServer.builder().version(RedisVersion.EMBEDDED_6_2).password("pw").start();
     assertThat(command("ls").run().expect(1).err()).doesNotContain("embedded", "pw");
-    Holdfast holder = startHolder("demo");
+    CliProcess holder = startHolder("demo");
     assertThat(command("ls").run().expect(0).out()).contains("demo", token(holder));
     assertThat(command("show", "demo").run().expect(0).out()).contains("pid " + holder.pid());
     command("release", "demo", "--token", token(holder)).run().expect(0);
-    holder.awaitEnd().expect(79);
+    holder.awaitExit().expect(79);
   }
 
   @Test
-  void lockOfAnotherProgram_isLeftAlone() throws IOException {
-    try (RedisServer theirs = RedisServer.start(RedisVersion.EMBEDDED_6_2);
-        RawRedis raw = theirs.raw()) {
+  void lockOfAnotherProgram_isNotRevoked() throws IOException {
+    try (RedisServer redis = RedisServer.start(RedisVersion.EMBEDDED_6_2);
+        RawRedis raw = redis.raw()) {
       raw.command("SET", "job", "theirs");
-      String url = theirs.uri().replace("redis://", "redis-plain://");
+      String url = redis.uri().replace("redis://", "redis-plain://");
       assertThat(
               command("release", "job", "--any-holder", "--force", "--url", url)
                   .run()
@@ -109,9 +109,9 @@ class OperatorTest {
   }
 
   @Test
-  void show_tellsAllOfOneLock() throws IOException {
-    Holdfast holder = startHolder("demo");
-    Holdfast waiter = start("run", "demo", "--note", "next", "--", "true");
+  void show_printsHolderAndWaiters() throws IOException {
+    CliProcess holder = startHolder("demo");
+    CliProcess waiter = start("run", "demo", "--note", "next", "--", "true");
     waiter.awaitErr("place 1 of 1");
     assertThat(command("show", "demo").run().expect(0).out())
         .contains(
@@ -126,8 +126,8 @@ class OperatorTest {
   }
 
   @Test
-  void json_isALineForEach_andTokensAreTexts() throws IOException {
-    Holdfast holder = startHolder("demo");
+  void json_printsOneLinePerLock_withStringTokens() throws IOException {
+    CliProcess holder = startHolder("demo");
     Map<String, Object> line = Json.object(command("ls", "--json").run().expect(0).out().strip());
     assertThat(line).containsEntry("name", "demo").containsEntry("waiting", 0L);
     assertThat(line.get("holder").toString())
@@ -142,54 +142,55 @@ class OperatorTest {
         .containsEntry("token", token(holder))
         .containsEntry("outcome", "released")
         .containsEntry("force", false);
-    holder.awaitEnd().expect(79);
+    holder.awaitExit().expect(79);
   }
 
   @Test
-  void release_byToken_endsTheHoldersCommand_andLetsTheNextIn() throws IOException {
-    Holdfast holder = startHolder("demo");
+  void release_byToken_stopsTheCommand_andWaiterAcquires() throws IOException {
+    CliProcess holder = startHolder("demo");
     String token = token(holder);
-    Holdfast waiter = start("run", "demo", "--", "echo", "in");
+    CliProcess waiter = start("run", "demo", "--", "echo", "in");
     waiter.awaitErr("place 1 of 1");
     assertThat(command("release", "demo", "--token", "7").run().expect(1).err())
         .contains("not held with the token 7");
     assertThat(holder.isAlive()).isTrue();
     assertThat(command("release", "demo", "--token", token).run().expect(0).out())
         .isEqualTo("released 'demo', token " + token + "\n");
-    assertThat(holder.awaitEnd().expect(79).err()).contains("an operator revoked it");
-    assertThat(waiter.awaitEnd().expect(0).out()).isEqualTo("in\n");
+    assertThat(holder.awaitExit().expect(79).err()).contains("an operator revoked it");
+    assertThat(waiter.awaitExit().expect(0).out()).isEqualTo("in\n");
     assertThat(command("release", "demo", "--token", token).run().expect(1).out()).isEmpty();
   }
 
   @Test
-  void release_waitsForTheEndOfTheHoldersCommand_andOnlyThenLetsTheNextIn() throws Exception {
+  void release_waiterAcquiresOnlyAfterTheCommandHasExited() throws Exception {
     Path log = folder.resolve("log");
     String slow =
         "trap 'sleep 1; echo out >> log; exit 0' TERM; echo ready; while :; do sleep 0.1;"
             + " done";
-    Holdfast holder = start("run", "demo", "--", "sh", "-c", slow.replace("log", log.toString()));
+    CliProcess holder = start("run", "demo", "--", "sh", "-c", slow.replace("log", log.toString()));
     holder.awaitOut("ready");
-    Holdfast waiter = start("run", "demo", "--", "sh", "-c", "echo in >> " + log);
+    CliProcess waiter = start("run", "demo", "--", "sh", "-c", "echo in >> " + log);
     waiter.awaitErr("place 1 of 1");
     command("release", "demo", "--any-holder").run().expect(0);
-    holder.awaitEnd().expect(79);
-    waiter.awaitEnd().expect(0);
+    holder.awaitExit().expect(79);
+    waiter.awaitExit().expect(0);
     assertThat(Files.readString(log)).isEqualTo("out\nin\n");
   }
 
   @Test
-  void release_commandThatIgnoresTerm_isKilled_andOnlyThenLetsTheNextIn() throws IOException {
-    String deaf = "trap '' TERM; echo ready; while :; do sleep 0.1; done";
-    Holdfast holder = start("run", "demo", "--kill-after", "500ms", "--", "sh", "-c", deaf);
+  void release_commandIgnoringTerm_isKilledBeforeTheLockIsFreed() throws IOException {
+    String ignoresTerm = "trap '' TERM; echo ready; while :; do sleep 0.1; done";
+    CliProcess holder =
+        start("run", "demo", "--kill-after", "500ms", "--", "sh", "-c", ignoresTerm);
     holder.awaitOut("ready");
     command("release", "demo", "--any-holder").run().expect(0);
     command("run", "demo", "--wait", "0", "--", "true").run().expect(0);
-    assertThat(holder.awaitEnd().expect(79).err()).contains("KILL follows in 500 ms");
+    assertThat(holder.awaitExit().expect(79).err()).contains("KILL follows in 500 ms");
   }
 
   @Test
-  void release_holderThatIsStopped_keepsTheLock_butNotByForce() throws IOException {
-    Holdfast holder = startHolder("demo");
+  void release_pausedHolder_keepsTheLockUnlessForced() throws IOException {
+    CliProcess holder = startHolder("demo");
     holder.pause();
     assertThat(command("release", "demo", "--any-holder", "--wait", "300ms").run().expect(75).err())
         .contains("has not released it within 300ms");
@@ -198,13 +199,14 @@ class OperatorTest {
         .contains("by force");
     command("run", "demo", "--wait", "0", "--", "true").run().expect(0);
     holder.resume();
-    assertThat(holder.awaitEnd().expect(79).err()).contains("an operator revoked it");
+    assertThat(holder.awaitExit().expect(79).err()).contains("an operator revoked it");
   }
 
   @Test
-  void namesAndNotes_ofOthers_doNothingToTheTerminal() throws IOException {
+  void controlCharactersInNamesAndNotes_areEscaped() throws IOException {
     String name = "{a} b\n\u001b[2J\u202e";
-    Holdfast holder = start("run", name, "--note", "x\u001b]0;y\u0007", "--", "sh", "-c", HOLDS);
+    CliProcess holder =
+        start("run", name, "--note", "x\u001b]0;y\u0007", "--", "sh", "-c", HOLD_SCRIPT);
     holder.awaitOut("ready");
     String shown = "{a} b\\u{a}\\u{1b}[2J\\u{202e}";
     String list = command("ls", "{a} b*").run().expect(0).out();
@@ -212,7 +214,7 @@ class OperatorTest {
     assertThat(list.lines()).hasSize(2);
     String view = command("show", name).run().expect(0).out();
     assertThat(view).contains(shown, ": x ]0;y").doesNotContain("\u001b", "\u0007");
-    Holdfast waiter = start("run", name, "--", "true");
+    CliProcess waiter = start("run", name, "--", "true");
     waiter.awaitErr("place 1 of 1");
     assertThat(waiter.err()).doesNotContain("\u001b", "\u0007");
     Map<String, Object> line =
@@ -220,12 +222,12 @@ class OperatorTest {
     assertThat(line).containsEntry("name", name);
     assertThat(command("ls", "[a]*").run().expect(1).out()).isEmpty();
     assertThat(command("release", name, "--any-holder").run().expect(0).out()).contains(shown);
-    waiter.awaitEnd().expect(0);
+    waiter.awaitExit().expect(0);
   }
 
   @Test
-  void tokensThatAreNone_areRefused_andChangeNothing() throws IOException {
-    Holdfast holder = startHolder("demo");
+  void invalidTokens_areRejected_andRevokeNothing() throws IOException {
+    CliProcess holder = startHolder("demo");
     for (String token :
         List.of("9223372036854775808", "1e3", "0x10", "-1", "7 ", "", "1849201939281920000.0")) {
       command("release", "demo", "--token=" + token).run().expect(64);
@@ -236,13 +238,13 @@ class OperatorTest {
   }
 
   @Test
-  void nothingInUse_isSaid_andNothingIsStarted() throws IOException {
-    for (String[] words :
+  void noEmbeddedServer_isReported_andNoneIsStarted() throws IOException {
+    for (String[] args :
         List.of(
             new String[] {"ls"},
             new String[] {"show", "demo"},
             new String[] {"release", "demo", "--any-holder"})) {
-      Holdfast.Ended ended = command(words).run().expect(1);
+      CliProcess.Result ended = command(args).run().expect(1);
       assertThat(ended.out()).isEmpty();
       assertThat(ended.err()).contains("no embedded Redis is running");
     }
@@ -250,14 +252,14 @@ class OperatorTest {
   }
 
   @Test
-  void ls_isCutOffAtAThousandLocks() throws IOException, InterruptedException {
+  void ls_isLimitedToAThousandLocks() throws IOException, InterruptedException {
     server = RedisServer.start();
-    try (LockClient client = LockClient.connect(server.uri() + Holdfast.PATIENT)) {
+    try (LockClient client = LockClient.connect(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT)) {
       for (int i = 0; i < 1_001; i++) {
         var unused = client.lock("job-" + i).acquire();
       }
 
-      Holdfast.Ended ended = command("ls").run().expect(0);
+      CliProcess.Result ended = command("ls").run().expect(0);
 
       assertThat(ended.out().lines().filter(line -> line.startsWith("job-"))).hasSize(1_000);
       assertThat(ended.err()).contains("--limit");
@@ -265,7 +267,7 @@ class OperatorTest {
   }
 
   @Test
-  void mistakes_areToldApart() throws IOException {
+  void usageErrors_haveSpecificMessages() throws IOException {
     assertThat(command("release", "demo").run().expect(64).err()).contains("--token N");
     assertThat(command("release", "demo", "--token", "0").run().expect(64).err())
         .contains("positive");
@@ -279,7 +281,8 @@ class OperatorTest {
     assertThat(command("ls", "--limit", "0").run().expect(64).err()).contains("--limit");
     assertThat(command("ls", "--watch", "--interval", "499ms").run().expect(64).err())
         .contains("at least 500ms");
-    String nobody = "127.0.0.1:1";
-    assertThat(command("ls", "--url", "redis://" + nobody).run().expect(69).err()).contains(nobody);
+    String unreachable = "127.0.0.1:1";
+    assertThat(command("ls", "--url", "redis://" + unreachable).run().expect(69).err())
+        .contains(unreachable);
   }
 }

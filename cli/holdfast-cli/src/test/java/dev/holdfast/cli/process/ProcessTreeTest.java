@@ -6,7 +6,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.embedded.SharedRedis;
-import dev.holdfast.testing.process.Waiting;
+import dev.holdfast.testing.process.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,24 +49,24 @@ class ProcessTreeTest {
   @TempDir Path folder;
 
   @AfterEach
-  void endAll() throws IOException {
+  void tearDown() throws IOException {
     Files.deleteIfExists(folder.resolve("alive"));
-    Holdfast.endAllIn(folder);
+    CliProcess.killAllIn(folder);
   }
 
-  private Holdfast.Builder run(String script, String... options) {
-    return Holdfast.command(folder, arguments(script, options).toArray(String[]::new));
+  private CliProcess.Builder run(String script, String... options) {
+    return CliProcess.command(folder, arguments(script, options).toArray(String[]::new));
   }
 
   private static List<String> arguments(String script, String... options) {
-    List<String> words = new ArrayList<>(List.of("run", "job"));
-    words.addAll(List.of(options));
-    words.addAll(List.of("--", "sh", "-c", PRELUDE + script));
-    return words;
+    List<String> args = new ArrayList<>(List.of("run", "job"));
+    args.addAll(List.of(options));
+    args.addAll(List.of("--", "sh", "-c", PRELUDE + script));
+    return args;
   }
 
-  private static Holdfast ready(Holdfast.Builder builder) throws IOException {
-    Holdfast run = builder.start();
+  private static CliProcess ready(CliProcess.Builder builder) throws IOException {
+    CliProcess run = builder.start();
     run.awaitOut("ready");
     return run;
   }
@@ -84,7 +84,7 @@ class ProcessTreeTest {
   void treeEnds_beforeTheNextHolderAcquires(String cause) throws Exception {
     try (SharedRedis redis = SharedRedis.join(folder.resolve("state"));
         LockClient next = LockClient.connect(redis.uriWithPassword())) {
-      Holdfast run = ready(run(TREE, "--ttl", "6s", "--kill-after", "200ms"));
+      CliProcess run = ready(run(TREE, "--ttl", "6s", "--kill-after", "200ms"));
       assertThat(treeIsAlive()).isTrue();
       int exitCode = 137;
       switch (cause) {
@@ -104,33 +104,33 @@ class ProcessTreeTest {
         case "KILL" -> run.signal("KILL");
         default -> assertThat(shell("kill -s KILL -- -" + run.pid())).isZero();
       }
-      try (Lease lease = next.lock("job").tryAcquire(Holdfast.SOON).orElseThrow()) {
+      try (Lease lease = next.lock("job").tryAcquire(CliProcess.TIMEOUT).orElseThrow()) {
         assertThat(treeIsAlive()).isFalse();
       }
-      run.awaitEnd().expect(exitCode);
+      run.awaitExit().expect(exitCode);
     }
   }
 
   @Test
   void leaseTimeEnds_treeIsKilled() throws Exception {
-    ready(run(TREE, "--url", "memory:", "--lease", "4s")).awaitEnd().expect(79);
+    ready(run(TREE, "--url", "memory:", "--lease", "4s")).awaitExit().expect(79);
     assertThat(treeIsAlive()).isFalse();
   }
 
   @Test
   void forwardedSignalKillsTheShell_treeIsEnded() throws Exception {
-    Holdfast run = ready(run(TREE, "--url", "memory:", "--kill-after", "0"));
+    CliProcess run = ready(run(TREE, "--url", "memory:", "--kill-after", "0"));
     run.signal("USR1");
-    run.awaitEnd().expect(138);
+    run.awaitExit().expect(138);
     assertThat(treeIsAlive()).isFalse();
   }
 
   /** A new embedded server would grant the lock at once. */
   @Test
-  void killOfItsOnlyUser_embeddedServerOutlivesTheTree() throws Exception {
+  void onlyUserKilled_embeddedServerOutlivesTheTree() throws Exception {
     ready(run(TREE)).signal("KILL");
-    Waiting.until(
-        Holdfast.SOON,
+    Polling.until(
+        CliProcess.TIMEOUT,
         () -> !Files.exists(folder.resolve("state/run/users")),
         () -> "the embedded server to end");
     assertThat(treeIsAlive()).isFalse();
@@ -142,7 +142,7 @@ class ProcessTreeTest {
     String script =
         "trap 'echo leaving; exit' TERM;"
             + " env -i prlimit --locks=unlimited: sh work bare & started bare; wait";
-    Holdfast run = ready(run(script, "--url", "memory:", "--kill-after", "1h"));
+    CliProcess run = ready(run(script, "--url", "memory:", "--kill-after", "1h"));
     run.signal("TERM");
     run.awaitOut("leaving");
     run.signal("KILL");
@@ -151,17 +151,18 @@ class ProcessTreeTest {
 
   @Test
   void killedWatchdog_isReplaced() throws Exception {
-    Holdfast run = ready(run("trap 'echo got-USR1' USR1\n" + TREE + "wait", "--url", "memory:"));
+    CliProcess run = ready(run("trap 'echo got-USR1' USR1\n" + TREE + "wait", "--url", "memory:"));
     List<ProcessHandle> first = watchdogs(run);
     first.get(0).destroyForcibly();
-    Waiting.until(Holdfast.SOON, () -> !first.containsAll(watchdogs(run)), () -> "a new watchdog");
+    Polling.until(
+        CliProcess.TIMEOUT, () -> !first.containsAll(watchdogs(run)), () -> "a new watchdog");
     run.signal("USR1"); // Forwarded only after the new one is armed.
     run.awaitOut("got-USR1");
     run.signal("KILL");
     assertThat(shell("flock -w 30 alive true")).isZero();
   }
 
-  private static List<ProcessHandle> watchdogs(Holdfast run) {
+  private static List<ProcessHandle> watchdogs(CliProcess run) {
     return ProcessHandle.of(run.pid())
         .orElseThrow()
         .children()
@@ -174,29 +175,31 @@ class ProcessTreeTest {
   void normalExit_killsNothing(int code) throws Exception {
     run("sh work child & started child; exit " + code).run().expect(code);
     // The server ends only after the watchdog.
-    Waiting.until(
-        Holdfast.SOON, () -> !Files.exists(folder.resolve("state/run")), () -> "the server to end");
+    Polling.until(
+        CliProcess.TIMEOUT,
+        () -> !Files.exists(folder.resolve("state/run")),
+        () -> "the server to end");
     assertThat(treeIsAlive()).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"TERM", "KILL"})
   void restOfThePipeline_isNotSignalled(String signal) throws Exception {
-    Holdfast pipeline =
+    CliProcess pipeline =
         ready(
             run(TREE, "--url", "memory:", "--kill-after", "0")
                 .inScript("\"$@\" | { read -r line; (echo $line; exec cat) && echo survived; }"));
     assertThat(shell("kill -s " + signal + " $(cat cli)")).isZero();
-    assertThat(pipeline.awaitEnd().expect(0).out()).isEqualTo("ready\nsurvived\n");
+    assertThat(pipeline.awaitExit().expect(0).out()).isEqualTo("ready\nsurvived\n");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"TERM", "KILL"})
   void nestedRun_isEnded_butNotTheServerItStarted(String secondSignal) throws Exception {
-    List<String> words = new ArrayList<>(List.of("run", "outer", "--url", "memory:", "--"));
-    words.addAll(Holdfast.program(List.of()));
-    words.addAll(arguments("trap 'echo got-TERM' TERM\n" + TREE + "wait; wait"));
-    Holdfast outer = ready(Holdfast.command(folder, words.toArray(String[]::new)));
+    List<String> args = new ArrayList<>(List.of("run", "outer", "--url", "memory:", "--"));
+    args.addAll(CliProcess.program(List.of()));
+    args.addAll(arguments("trap 'echo got-TERM' TERM\n" + TREE + "wait; wait"));
+    CliProcess outer = ready(CliProcess.command(folder, args.toArray(String[]::new)));
     try (SharedRedis redis = SharedRedis.join(folder.resolve("state"))) {
       ProcessHandle server =
           ProcessHandle.of(outer.pid())
@@ -208,7 +211,7 @@ class ProcessTreeTest {
       outer.signal("TERM");
       outer.awaitOut("got-TERM");
       outer.signal(secondSignal);
-      assertThat(outer.awaitEnd().expect(137).out()).isEqualTo("ready\ngot-TERM\n");
+      assertThat(outer.awaitExit().expect(137).out()).isEqualTo("ready\ngot-TERM\n");
       assertThat(shell("flock -w %d alive true".formatted(secondSignal.equals("KILL") ? 30 : 0)))
           .isZero();
       try (LockClient client = LockClient.connect(redis.uriWithPassword())) {

@@ -3,7 +3,7 @@ package dev.holdfast.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.testing.process.Waiting;
+import dev.holdfast.testing.process.Polling;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,15 +21,15 @@ class SignalDeliveryTest {
   @TempDir Path folder;
 
   @AfterEach
-  void endAll() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
   }
 
   private static final List<String> SIGNALS =
       List.of("HUP", "INT", "QUIT", "USR1", "USR2", "WINCH", "TERM");
 
   /** Prints its signals. ALRM ends it, and is forwarded after all earlier signals. */
-  private static final String PRINTS =
+  private static final String PRINT_SIGNALS_SCRIPT =
       """
       for s in HUP INT QUIT USR1 USR2 WINCH TERM; do trap "echo $s" $s; done
       trap 'exit 9' ALRM
@@ -42,8 +42,8 @@ class SignalDeliveryTest {
   @ParameterizedTest
   @CsvSource({"pid, env", "group, env", "group, setsid", "pid and group, env", "all, setsid"})
   void eachSignal_arrivesOnce(String target, String prefix) throws Exception {
-    Holdfast run =
-        Holdfast.command(folder, "run", "x", "-v", "--", prefix, "sh", "-c", PRINTS)
+    CliProcess run =
+        CliProcess.command(folder, "run", "x", "-v", "--", prefix, "sh", "-c", PRINT_SIGNALS_SCRIPT)
             .installed()
             .start();
     run.awaitOut("ready");
@@ -60,19 +60,19 @@ class SignalDeliveryTest {
       new ProcessBuilder("sh", "-c", kill).start().waitFor();
       run.awaitOut(signal);
       if (pids.isEmpty()) { // Our list of processes must not be stale when we use it.
-        Waiting.until(
-            Holdfast.SOON,
+        Polling.until(
+            CliProcess.TIMEOUT,
             () -> witnesses.stream().noneMatch(ProcessHandle::isAlive),
             () -> "new witnesses");
       }
     }
     run.signal("ALRM");
-    Holdfast.Ended ended = run.awaitEnd().expect(9);
+    CliProcess.Result ended = run.awaitExit().expect(9);
     assertThat(ended.out().lines().skip(1)).containsExactlyElementsOf(SIGNALS);
     assertThat(ended.err()).contains("released 'x'").doesNotContain("thread dump");
   }
 
-  private static List<ProcessHandle> witnesses(Holdfast run) {
+  private static List<ProcessHandle> witnesses(CliProcess run) {
     return ProcessHandle.of(run.pid())
         .orElseThrow()
         .children()
@@ -80,7 +80,7 @@ class SignalDeliveryTest {
         .toList();
   }
 
-  private static String everyProcess(Holdfast run) {
+  private static String everyProcess(CliProcess run) {
     return run.pid()
         + ProcessHandle.of(run.pid())
             .orElseThrow()
@@ -100,7 +100,7 @@ class SignalDeliveryTest {
         trap 'exit 9' QUIT; [ $PPID = 1 ] || exit; kill -s QUIT $PPID
         while :; do sleep 0.05; done
         """;
-    Holdfast.command(folder, "run", "x", "--url", "memory:", "--", "sh", "-c", script)
+    CliProcess.command(folder, "run", "x", "--url", "memory:", "--", "sh", "-c", script)
         .installed()
         .inScript("exec " + unshare + "\"$@\"")
         .run()

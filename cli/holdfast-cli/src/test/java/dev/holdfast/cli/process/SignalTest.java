@@ -15,51 +15,51 @@ class SignalTest {
   @TempDir Path folder;
 
   /** A command that tells of every signal and goes on until it is told to end by USR2. */
-  private static final String TELLS =
+  private static final String PRINT_SIGNALS_SCRIPT =
       "for s in TERM HUP INT USR1 WINCH; do trap \"echo got-$s\" $s; done;"
           + " trap 'exit 9' USR2; echo ready; while :; do sleep 0.01; done 2>/dev/null";
 
-  private Holdfast start(String script, String... options) throws IOException {
+  private CliProcess start(String script, String... options) throws IOException {
     String[] head = {"run", "x", "--url", "memory:"};
     String[] tail = {"--", "sh", "-c", script};
     String[] all = new String[head.length + options.length + tail.length];
     System.arraycopy(head, 0, all, 0, head.length);
     System.arraycopy(options, 0, all, head.length, options.length);
     System.arraycopy(tail, 0, all, head.length + options.length, tail.length);
-    Holdfast run = Holdfast.command(folder, all).start();
+    CliProcess run = CliProcess.command(folder, all).start();
     run.awaitOut("ready");
     return run;
   }
 
   @Test
-  void ctrlC_endsBoth_withTheCodeOfTheCommand() throws Exception {
-    Holdfast run = start("echo ready; exec sleep 600");
+  void ctrlC_exitsWithTheCommandsCode() throws Exception {
+    CliProcess run = start("echo ready; exec sleep 600");
     run.pressCtrlC();
-    run.awaitEnd().expect(130);
+    run.awaitExit().expect(130);
   }
 
   @Test
-  void term_endsBoth_withTheCodeOfTheCommand() throws IOException {
-    Holdfast run = start("echo ready; exec sleep 600");
+  void term_exitsWithTheCommandsCode() throws IOException {
+    CliProcess run = start("echo ready; exec sleep 600");
     run.signal("TERM");
-    run.awaitEnd().expect(143);
+    run.awaitExit().expect(143);
   }
 
   @Test
   void secondTerm_kills() throws IOException {
-    Holdfast run = start(TELLS);
+    CliProcess run = start(PRINT_SIGNALS_SCRIPT);
     run.signal("TERM");
     run.awaitOut("got-TERM");
     assertThat(run.isAlive()).isTrue();
     run.signal("TERM");
-    run.awaitEnd().expect(137);
+    run.awaitExit().expect(137);
   }
 
   @Test
-  void fixedLease_ends_commandIsToldAndThenKilled() throws IOException {
-    Holdfast run = start(TELLS, "--lease", "6s", "--kill-after", "2s", "--json");
+  void leaseTimeExpires_commandReceivesTermThenKill() throws IOException {
+    CliProcess run = start(PRINT_SIGNALS_SCRIPT, "--lease", "6s", "--kill-after", "2s", "--json");
     run.awaitOut("got-TERM");
-    Holdfast.Ended ended = run.awaitEnd().expect(79);
+    CliProcess.Result ended = run.awaitExit().expect(79);
     assertThat(ended.out()).isEqualTo("ready\ngot-TERM\n");
     assertThat(ended.events())
         .extracting(event -> event.get("event"))
@@ -67,40 +67,40 @@ class SignalTest {
   }
 
   @Test
-  void fixedLease_ends_commandThatObeysIsNotKilled() throws IOException {
-    Holdfast run =
+  void leaseTimeExpires_commandThatExitsOnTermIsNotKilled() throws IOException {
+    CliProcess run =
         start(
             "trap 'echo tidy; exit 0' TERM; echo ready; while :; do sleep 0.01; done",
             "--lease",
             "6s");
-    assertThat(run.awaitEnd().expect(79).out()).isEqualTo("ready\ntidy\n");
+    assertThat(run.awaitExit().expect(79).out()).isEqualTo("ready\ntidy\n");
   }
 
   @Test
-  void pausedPastTheLease_commandIsKilledBeforeAnythingElse() throws IOException {
-    Holdfast run = start(TELLS, "--lease", "4s", "--kill-after", "0");
+  void pausedPastTheLease_commandIsKilledBeforeSignalsAreForwarded() throws IOException {
+    CliProcess run = start(PRINT_SIGNALS_SCRIPT, "--lease", "4s", "--kill-after", "0");
     run.pause();
-    dev.holdfast.testing.process.Waiting.until(
-        Holdfast.SOON, new After(4_200), () -> "the lease to end");
+    dev.holdfast.testing.process.Polling.until(
+        CliProcess.TIMEOUT, new Elapsed(4_200), () -> "the lease to end");
     run.signal("USR1"); // Waits for us behind the CONT.
     run.resume();
-    assertThat(run.awaitEnd().expect(79).out()).doesNotContain("got-USR1");
+    assertThat(run.awaitExit().expect(79).out()).doesNotContain("got-USR1");
   }
 
   @Test
-  void killOfUs_killsTheCommand() throws IOException {
-    Holdfast run = start("echo ready $$; exec sleep 600");
+  void cliKilled_commandIsKilled() throws IOException {
+    CliProcess run = start("echo ready $$; exec sleep 600");
     long command = Long.parseLong(run.out().strip().substring("ready ".length()));
     run.kill();
-    dev.holdfast.testing.process.Waiting.until(
-        Holdfast.SOON,
+    dev.holdfast.testing.process.Polling.until(
+        CliProcess.TIMEOUT,
         () -> ProcessHandle.of(command).isEmpty(),
         () -> "the command to die with us");
   }
 
   @Test
-  void noPdeathsig_letsTheCommandLive() throws IOException {
-    Holdfast run = start("echo ready $$; exec sleep 600", "--no-pdeathsig");
+  void noPdeathsig_commandSurvivesTheCli() throws IOException {
+    CliProcess run = start("echo ready $$; exec sleep 600", "--no-pdeathsig");
     long command = Long.parseLong(run.out().strip().substring("ready ".length()));
     run.kill();
     ProcessHandle handle = ProcessHandle.of(command).orElseThrow();
@@ -109,16 +109,16 @@ class SignalTest {
   }
 
   /** True when so many milliseconds have passed since the first question. */
-  private static final class After implements java.util.function.BooleanSupplier {
-    private final long atNanos;
+  private static final class Elapsed implements java.util.function.BooleanSupplier {
+    private final long deadlineNanos;
 
-    After(long millis) {
-      atNanos = System.nanoTime() + millis * 1_000_000;
+    Elapsed(long millis) {
+      deadlineNanos = System.nanoTime() + millis * 1_000_000;
     }
 
     @Override
     public boolean getAsBoolean() {
-      return System.nanoTime() - atNanos > 0;
+      return System.nanoTime() - deadlineNanos > 0;
     }
   }
 }

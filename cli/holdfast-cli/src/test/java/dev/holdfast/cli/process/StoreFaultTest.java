@@ -3,10 +3,10 @@ package dev.holdfast.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.testing.proxy.After;
-import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.AfterDrop;
+import dev.holdfast.testing.proxy.FaultTrap;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.proxy.Trap;
 import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,46 +27,46 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class StoreFaultTest {
 
-  private static final String TELLS_OF_TERM =
+  private static final String PRINT_TERM_SCRIPT =
       "trap 'echo got-TERM' TERM; echo ready $$; while :; do sleep 0.01; done 2>/dev/null";
 
   @TempDir Path folder;
 
   @AfterEach
-  void end() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
   }
 
-  private Holdfast.Builder command(String url, String script, String... options) {
+  private CliProcess.Builder command(String url, String script, String... options) {
     List<String> arguments = new ArrayList<>(List.of("run", "demo", "--url", url));
     arguments.addAll(List.of(options));
     arguments.addAll(List.of("--", "sh", "-c", script));
-    return Holdfast.command(folder, arguments.toArray(String[]::new));
+    return CliProcess.command(folder, arguments.toArray(String[]::new));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"--verbose", "--json", "--quiet"})
-  void wrongPassword_isToldWithoutIt(String verbosity) throws IOException {
+  void wrongPassword_isReportedWithoutThePassword(String verbosity) throws IOException {
     try (RedisServer server = RedisServer.builder().password("right").start()) {
       String url = "redis://:s3cret-w0rd@127.0.0.1:" + server.port();
-      Holdfast.Ended ended = command(url, "true", verbosity).run().expect(69);
+      CliProcess.Result ended = command(url, "true", verbosity).run().expect(69);
       assertThat(ended.err()).isNotEmpty().doesNotContain("s3cret-w0rd");
     }
   }
 
   @Test
-  void plainLock_deletedAndTakenByAnother_isLost() throws Exception {
+  void plainLock_deletedAndAcquiredByAnother_isLost() throws Exception {
     try (RedisServer server = RedisServer.start()) {
-      String url = "redis-plain://127.0.0.1:" + server.port() + Holdfast.PATIENT;
+      String url = "redis-plain://127.0.0.1:" + server.port() + CliProcess.LONG_CONNECT_TIMEOUT;
       try (LockClient other = LockClient.connect(url);
           var admin = server.raw()) {
-        Holdfast holder = command(url, "echo ready; exec sleep 600", "--ttl", "6s").start();
+        CliProcess holder = command(url, "echo ready; exec sleep 600", "--ttl", "6s").start();
         holder.awaitOut("ready");
         holder.pause(); // Its next renewal must find no key, rather than the other's value.
         assertThat(admin.command("DEL", "demo")).isEqualTo(1L);
-        other.lock("demo").tryAcquire(Holdfast.SOON).orElseThrow().close();
+        other.lock("demo").tryAcquire(CliProcess.TIMEOUT).orElseThrow().close();
         holder.resume();
-        holder.awaitEnd().expect(79);
+        holder.awaitExit().expect(79);
         assertThat(admin.command("EXISTS", "demo")).isEqualTo(0L);
       }
     }
@@ -75,8 +75,10 @@ class StoreFaultTest {
   @Test
   void passwordsInUrls_areNeverShown() throws IOException {
     try (RedisServer server = RedisServer.builder().password("s3cret-w0rd").start()) {
-      Holdfast.Ended ended =
-          command(server.uri() + Holdfast.PATIENT, "env", "--verbose").run().expect(0);
+      CliProcess.Result ended =
+          command(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT, "env", "--verbose")
+              .run()
+              .expect(0);
       assertThat(ended.out())
           .contains("HOLDFAST_STORE=redis://127.0.0.1:" + server.port())
           .doesNotContain("s3cret-w0rd");
@@ -90,34 +92,37 @@ class StoreFaultTest {
 
   @ParameterizedTest
   @CsvSource({"0,15s", "16s,16s"})
-  void silentStore_endsTheWaitForItToo(String wait, String told) throws IOException {
+  void unresponsiveStore_waitOptionLimitsConnecting(String wait, String reportedTimeout)
+      throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String url = "redis://127.0.0.1:" + silent.getLocalPort() + "?connectTimeout=5m";
       assertThat(command(url, "true", "--wait", wait).run().expect(69).err())
           .startsWith("holdfast: Redis at 127.0.0.1:" + silent.getLocalPort())
-          .contains("can't be reached: no answer in " + told + ";");
+          .contains("can't be reached: no answer in " + reportedTimeout + ";");
     }
   }
 
   @Test
-  void connectionThatBreaksWhileItIsMade_isMadeAgain_toLook() throws IOException {
+  void ls_connectionBreaksDuringHandshake_reconnects() throws IOException {
     try (RedisServer server = RedisServer.start();
-        TcpProxy way = TcpProxy.to(server.host(), server.port())) {
-      Trap broken = way.dropReply(Match.next(), After.CUT);
-      String url = "redis://127.0.0.1:" + way.port();
+        TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
+      FaultTrap broken = proxy.dropReply(MessageMatcher.next(), AfterDrop.CUT);
+      String url = "redis://127.0.0.1:" + proxy.port();
       // There is nothing to list, which is told by the exit code.
-      assertThat(Holdfast.command(folder, "ls", "--url", url).run().expect(1).err()).isEmpty();
-      assertThat(broken.isSprung()).isTrue();
+      assertThat(CliProcess.command(folder, "ls", "--url", url).run().expect(1).err()).isEmpty();
+      assertThat(broken.isTriggered()).isTrue();
     }
   }
 
   @Test
-  void storeForgot_commandIsToldAndKilled() throws IOException {
+  void storeLosesItsData_commandIsKilled() throws IOException {
     try (RedisServer server = RedisServer.builder().start()) {
-      Holdfast run = command(server.uri() + Holdfast.PATIENT, TELLS_OF_TERM, "--json").start();
+      CliProcess run =
+          command(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT, PRINT_TERM_SCRIPT, "--json")
+              .start();
       run.awaitOut("ready");
       server.restartWithoutData();
-      Holdfast.Ended ended = run.awaitEnd().expect(79);
+      CliProcess.Result ended = run.awaitExit().expect(79);
       assertThat(ended.events())
           .filteredOn(event -> "command-ended".equals(event.get("event")))
           .extracting(event -> event.get("exitCode"))
@@ -126,23 +131,23 @@ class StoreFaultTest {
   }
 
   @Test
-  void networkGone_commandIsToldThenKilled_beforeTheLeaseCouldBeAnothers() throws IOException {
+  void partition_commandReceivesTermThenKill_beforeTheNextHolderAcquires() throws IOException {
     try (RedisServer server = RedisServer.builder().start();
         TcpProxy network = TcpProxy.to("127.0.0.1", server.port())) {
       String url = "redis://127.0.0.1:" + network.port();
-      Holdfast run =
-          command(url, TELLS_OF_TERM, "--ttl", "6s", "--kill-after", "2s", "--json").start();
+      CliProcess run =
+          command(url, PRINT_TERM_SCRIPT, "--ttl", "6s", "--kill-after", "2s", "--json").start();
       run.awaitOut("ready");
       String pid = run.out().strip().substring("ready ".length());
       network.blackHole();
       run.awaitOut("got-TERM");
       // Whoever comes in next finds the command of the first one dead.
-      Holdfast next =
+      CliProcess next =
           command(
-                  server.uri() + Holdfast.PATIENT,
+                  server.uri() + CliProcess.LONG_CONNECT_TIMEOUT,
                   "if kill -0 " + pid + "; then echo overlap; else echo in; fi")
               .start();
-      Holdfast.Ended ended = run.awaitEnd().expect(79);
+      CliProcess.Result ended = run.awaitExit().expect(79);
       assertThat(ended.out()).isEqualTo("ready " + pid + "\ngot-TERM\n");
       Map<String, Object> end =
           ended.events().stream()
@@ -150,45 +155,45 @@ class StoreFaultTest {
               .findFirst()
               .orElseThrow();
       assertThat(end).containsEntry("exitCode", 137L);
-      assertThat(next.awaitEnd().expect(0).out()).isEqualTo("in\n");
+      assertThat(next.awaitExit().expect(0).out()).isEqualTo("in\n");
     }
   }
 
   @Test
-  void networkBackInTime_commandNeverNotices() throws IOException {
+  void connectionReset_commandIsUnaffected() throws IOException {
     try (RedisServer server = RedisServer.builder().start();
         TcpProxy network = TcpProxy.to("127.0.0.1", server.port())) {
       String url = "redis://127.0.0.1:" + network.port();
-      Holdfast run =
+      CliProcess run =
           command(url, "trap 'exit 3' TERM; echo ready; for i in $(seq 60); do sleep 0.1; done")
               .start();
       run.awaitOut("ready");
       network.reset();
-      assertThat(run.awaitEnd().expect(0).out()).isEqualTo("ready\n");
+      assertThat(run.awaitExit().expect(0).out()).isEqualTo("ready\n");
     }
   }
 
   @Test
-  void storeGoneAtTheEnd_codeIsTheCommands_andTheDoubtIsTold() throws IOException {
+  void storePausedAtRelease_keepsTheExitCode_andReportsTheUnconfirmedRelease() throws IOException {
     try (RedisServer server = RedisServer.builder().start()) {
-      Holdfast run =
+      CliProcess run =
           command(
-                  server.uri() + Holdfast.PATIENT,
+                  server.uri() + CliProcess.LONG_CONNECT_TIMEOUT,
                   "echo ready; while [ ! -e stop ]; do sleep 0.05; done; exit 4")
               .start();
       run.awaitOut("ready");
       server.pause();
       java.nio.file.Files.createFile(folder.resolve("stop"));
-      Holdfast.Ended ended = run.awaitEnd().expect(4);
+      CliProcess.Result ended = run.awaitExit().expect(4);
       assertThat(ended.err()).contains("demo");
       server.resume();
     }
   }
 
   @Test
-  void embeddedServerKilled_comesBackWithTheLock() throws IOException {
-    Holdfast run =
-        Holdfast.command(
+  void embeddedServerKilled_restartsWithTheLock() throws IOException {
+    CliProcess run =
+        CliProcess.command(
                 folder,
                 "run",
                 "demo",
@@ -200,14 +205,14 @@ class StoreFaultTest {
     run.awaitOut("ready");
     ProcessHandle.allProcesses()
         .filter(process -> process.info().command().orElse("").endsWith("redis-server"))
-        .filter(process -> isOfThisTest(process.pid()))
+        .filter(process -> belongsToThisTest(process.pid()))
         .forEach(ProcessHandle::destroyForcibly);
-    Holdfast.command(folder, "run", "demo", "-n", "--", "true").run().expect(75);
+    CliProcess.command(folder, "run", "demo", "-n", "--", "true").run().expect(75);
     java.nio.file.Files.createFile(folder.resolve("stop"));
-    run.awaitEnd().expect(0);
+    run.awaitExit().expect(0);
   }
 
-  private boolean isOfThisTest(long pid) {
+  private boolean belongsToThisTest(long pid) {
     try {
       return java.nio.file.Files.readSymbolicLink(Path.of("/proc/" + pid + "/cwd"))
           .startsWith(folder.toRealPath());

@@ -23,49 +23,49 @@ class ZooKeeperTest {
   @AutoClose
   private static final ZooKeeperNode SERVER = ZooKeeperNode.start("maxSessionTimeout=60000");
 
-  private static final String URL = SERVER.uri() + Holdfast.PATIENT;
+  private static final String URL = SERVER.uri() + CliProcess.LONG_CONNECT_TIMEOUT;
 
   @TempDir Path folder;
 
   @AfterEach
-  void end() {
-    Holdfast.endAllIn(folder);
+  void tearDown() {
+    CliProcess.killAllIn(folder);
   }
 
-  private Holdfast.Builder command(String words, String... rest) {
-    return Holdfast.command(
+  private CliProcess.Builder command(String args, String... rest) {
+    return CliProcess.command(
         folder,
-        Stream.concat(Stream.of((words + " --url " + URL).split(" ")), Stream.of(rest))
+        Stream.concat(Stream.of((args + " --url " + URL).split(" ")), Stream.of(rest))
             .toArray(String[]::new));
   }
 
-  private Holdfast hold(String words) throws IOException {
-    Holdfast holder =
-        command("run " + words, "--", "sh", "-c", "echo ready; exec sleep 600").start();
+  private CliProcess hold(String args) throws IOException {
+    CliProcess holder =
+        command("run " + args, "--", "sh", "-c", "echo ready; exec sleep 600").start();
     holder.awaitOut("ready");
     return holder;
   }
 
   @Test
   void lock_isHeldListedAndRevoked_withoutDriverLogs() throws IOException {
-    Holdfast holder = hold("demo");
+    CliProcess holder = hold("demo");
 
     command("run demo --wait 0", "--", "true").run().expect(75);
     assertThat(command("ls").run().expect(0).out()).contains("demo");
     assertThat(command("show demo").run().expect(0).out()).contains("pid " + holder.pid());
     command("release demo --any-holder").run().expect(0);
 
-    holder.awaitEnd().expect(79);
+    holder.awaitExit().expect(79);
     assertThat(command("run demo --wait 0", "--", "true").run().expect(0).err())
         .doesNotContain("SLF4J", "org.apache");
   }
 
   @Test
-  void c086_killedHolder_freesItsLock_butNotItsMinimumHold() throws Exception {
-    Holdfast cron = hold("cron --ttl 4s --at-least 10m");
-    Holdfast plain = hold("plain --ttl 4s");
+  void killedHolder_releasesItsLock_butNotItsMinimumHold() throws Exception {
+    CliProcess cron = hold("cron --ttl 4s --at-least 10m");
+    CliProcess plain = hold("plain --ttl 4s");
 
-    for (Holdfast holder : List.of(cron, plain)) {
+    for (CliProcess holder : List.of(cron, plain)) {
       ProcessHandle.of(holder.pid()).orElseThrow().destroyForcibly();
     }
     await()
@@ -83,7 +83,7 @@ class ZooKeeperTest {
 
     String curator = SERVER.uri() + "?layout=curator";
     assertThat(
-            Holdfast.command(
+            CliProcess.command(
                     folder, "run", "job", "-q", "--at-least", "5m", "--url", curator, "--", "true")
                 .run()
                 .expect(64)

@@ -9,7 +9,7 @@ import java.util.Map;
 public final class Json {
 
   private final String text;
-  private int at;
+  private int position;
 
   private Json(String text) {
     this.text = text;
@@ -19,30 +19,30 @@ public final class Json {
   public static Map<String, Object> object(String line) {
     Json json = new Json(line);
     Object value = json.value();
-    if (json.at != line.length()) {
+    if (json.position != line.length()) {
       throw new IllegalArgumentException("more than one value: " + line);
     }
     return (Map<String, Object>) value;
   }
 
   private Object value() {
-    return switch (text.charAt(at)) {
+    return switch (text.charAt(position)) {
       case '{' -> map();
       case '[' -> list();
       case '"' -> string();
-      default -> word();
+      default -> literal();
     };
   }
 
   private Map<String, Object> map() {
     Map<String, Object> map = new LinkedHashMap<>();
     expect('{');
-    while (text.charAt(at) != '}') {
+    while (text.charAt(position) != '}') {
       String name = string();
       expect(':');
       map.put(name, value());
-      if (text.charAt(at) == ',') {
-        at++;
+      if (text.charAt(position) == ',') {
+        position++;
       }
     }
     expect('}');
@@ -52,10 +52,10 @@ public final class Json {
   private List<Object> list() {
     List<Object> list = new ArrayList<>();
     expect('[');
-    while (text.charAt(at) != ']') {
+    while (text.charAt(position) != ']') {
       list.add(value());
-      if (text.charAt(at) == ',') {
-        at++;
+      if (text.charAt(position) == ',') {
+        position++;
       }
     }
     expect(']');
@@ -65,16 +65,16 @@ public final class Json {
   private String string() {
     StringBuilder string = new StringBuilder();
     expect('"');
-    while (text.charAt(at) != '"') {
-      char c = text.charAt(at++);
+    while (text.charAt(position) != '"') {
+      char c = text.charAt(position++);
       if (c < ' ') {
         throw new IllegalArgumentException("control character in a string: " + text);
       }
       if (c == '\\') {
-        char escaped = text.charAt(at++);
+        char escaped = text.charAt(position++);
         if (escaped == 'u') {
-          string.append((char) Integer.parseInt(text.substring(at, at + 4), 16));
-          at += 4;
+          string.append((char) Integer.parseInt(text.substring(position, position + 4), 16));
+          position += 4;
         } else if (escaped == '"' || escaped == '\\') {
           string.append(escaped);
         } else {
@@ -88,23 +88,23 @@ public final class Json {
     return string.toString();
   }
 
-  private Object word() {
-    int from = at;
-    while (at < text.length() && ",]}".indexOf(text.charAt(at)) < 0) {
-      at++;
+  private Object literal() {
+    int from = position;
+    while (position < text.length() && ",]}".indexOf(text.charAt(position)) < 0) {
+      position++;
     }
-    String word = text.substring(from, at);
-    return switch (word) {
+    String token = text.substring(from, position);
+    return switch (token) {
       case "true" -> true;
       case "false" -> false;
       case "null" -> "null";
-      default -> Long.valueOf(word);
+      default -> Long.valueOf(token);
     };
   }
 
   private void expect(char c) {
-    if (text.charAt(at++) != c) {
-      throw new IllegalArgumentException("no " + c + " at " + (at - 1) + " of " + text);
+    if (text.charAt(position++) != c) {
+      throw new IllegalArgumentException("no " + c + " at " + (position - 1) + " of " + text);
     }
   }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class JsonLineTest {
 
   @Test
-  void of_writesWhatAStrictReaderReadsBack() {
+  void of_roundTripsThroughAStrictParser() {
     Map<String, Object> value = new LinkedHashMap<>();
     value.put("text", "a \"quoted\" \\ back\nslash\ttab \u0001 größe \uD83D\uDD12");
     value.put("number", 1839142199937024000L);

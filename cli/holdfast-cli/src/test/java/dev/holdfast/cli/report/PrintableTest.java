@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PrintableTest {
 
   @Test
-  void text_staysOnItsLine_andTellsTheTerminalNothing() {
+  void text_escapesLineBreaksAndControlCharacters() {
     assertThat(Printable.text("größe \uD83D\uDD12")).isEqualTo("größe \uD83D\uDD12");
     assertThat(Printable.text("a\nb\u001b[31m\u202e")).isEqualTo("a\\u{a}b\\u{1b}[31m\\u{202e}");
   }
@@ -27,10 +27,10 @@ class PrintableTest {
         "holding 'etcd://app:%s@h' as bob@host",
         "'redis-sentinel://h/m?sentinelPassword=%s' is busy"
       })
-  void passwordInAUrl_isMasked(String form) {
-    String text = form.formatted("s3cret'@/s3cret");
-    assertThat(Printable.text(text)).isEqualTo(form.formatted("***"));
-    assertThat(Printable.word(text + "\n")).doesNotContain("s3cret");
+  void passwordInAUrl_isMasked(String template) {
+    String text = template.formatted("s3cret'@/s3cret");
+    assertThat(Printable.text(text)).isEqualTo(template.formatted("***"));
+    assertThat(Printable.shellQuoted(text + "\n")).doesNotContain("s3cret");
   }
 
   @ParameterizedTest
@@ -46,12 +46,12 @@ class PrintableTest {
   }
 
   @Test
-  void word_withALineBreak_staysOnOneLine() {
-    assertThat(Printable.word("a\n'1")).isEqualTo("$'a\\012\\0471'");
+  void shellQuoted_withALineBreak_staysOnOneLine() {
+    assertThat(Printable.shellQuoted("a\n'1")).isEqualTo("$'a\\012\\0471'");
   }
 
   @Test
-  void lines_stayLines_andTellTheTerminalNothing() {
+  void lines_keepsLineBreaks_andEscapesControlCharacters() {
     assertThat(Printable.lines("a\u0007\r\nb\tc")).isEqualTo("a\\u{7}\nb\\u{9}c");
   }
 
@@ -72,7 +72,7 @@ class PrintableTest {
   }
 
   @Test
-  void time_hasItsDay_unlessItIsToday() {
+  void time_includesTheDate_unlessItIsToday() {
     LocalDate day = LocalDate.of(2026, 5, 4);
     Instant now = day.atTime(12, 0).atZone(ZoneId.systemDefault()).toInstant();
     assertThat(Printable.time(now.minusSeconds(60), now)).isEqualTo("11:59:00");
@@ -91,7 +91,7 @@ class PrintableTest {
         "it's     | 'it'\\''s'",
         "-n       | '-n'"
       })
-  void word_isReadBackByTheShell(String name, String word) {
-    assertThat(Printable.word(name)).isEqualTo(word);
+  void shellQuoted_quotesOnlyWhenNeeded(String name, String quoted) {
+    assertThat(Printable.shellQuoted(name)).isEqualTo(quoted);
   }
 }

@@ -35,7 +35,7 @@ class CommandCheckTest {
   }
 
   @Test
-  void found_isNoProblem() throws IOException {
+  void executableFile_hasNoProblem() throws IOException {
     Path program = file(second.resolve("tool"), "#! /bin/sh -e\n", true);
     assertThat(codeOf("tool")).isNull();
     assertThat(codeOf(program.toString())).isNull();
@@ -57,7 +57,7 @@ class CommandCheckTest {
   }
 
   @Test
-  void notExecutable_saysWhereItWasFound_unlessThatWasGiven() throws IOException {
+  void notExecutable_showsThePath_ifResolvedThroughPath() throws IOException {
     Path program = file(first.resolve("tool"), "text", false);
     assertThat(messageOf("tool"))
         .isEqualTo("command can't be executed: tool: permission denied (" + program + ")");
@@ -66,10 +66,10 @@ class CommandCheckTest {
   }
 
   @Test
-  void refusedBySystem_saysWhy_withoutTheProgramThatJavaNames() {
+  void spawnFailure_reportsTheSystemError_withoutTheWrapperProgram() {
     IOException failure =
         new IOException("Cannot run program \"/bin/setpriv\": error=7, Argument list too long");
-    assertThat(CommandCheck.refused("tool", failure))
+    assertThat(CommandCheck.spawnFailure("tool", failure))
         .isEqualTo(
             new CommandCheck.Problem(
                 ExitCode.NOT_EXECUTABLE,
@@ -77,7 +77,7 @@ class CommandCheckTest {
   }
 
   @Test
-  void notExecutableFirst_laterOneInThePathServes() throws IOException {
+  void notExecutable_laterPathEntryIsUsed() throws IOException {
     file(first.resolve("tool"), "text", false);
     file(second.resolve("tool"), "\0binary", true);
     assertThat(codeOf("tool")).isNull();

@@ -13,7 +13,7 @@ class CommandEnvironmentTest {
   private final Map<String, String> environment = new HashMap<>();
 
   @Test
-  void put_winsOverInherited_andAddsToTheList() {
+  void put_overridesInheritedValues_andAppendsToTheLockList() {
     environment.put("HOLDFAST_LOCK", "outer");
     environment.put("HOLDFAST_TOKEN", "12");
     environment.put("HOLDFAST_LOCKS", "outer=12");
@@ -30,7 +30,7 @@ class CommandEnvironmentTest {
   }
 
   @Test
-  void put_fixedLease_saysWhenItEnds() {
+  void put_withLeaseTime_setsExpiresIn() {
     CommandEnvironment.put(
         environment, new SettableLease(), "memory:", Optional.of(Duration.ofSeconds(30)));
     assertThat(environment).containsEntry("HOLDFAST_EXPIRES_IN", "30000");

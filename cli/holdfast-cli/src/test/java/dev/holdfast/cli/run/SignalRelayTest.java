@@ -4,7 +4,7 @@ import static dev.holdfast.cli.run.SignalRelay.WINDOW_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.cli.posix.Signal;
-import dev.holdfast.cli.tree.Reach;
+import dev.holdfast.cli.tree.SignalScope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -16,32 +16,32 @@ class SignalRelayTest {
   private final AtomicLong inside = new AtomicLong();
   private final SignalRelay relay =
       new SignalRelay(() -> OptionalLong.of(inside.getAndSet(0)), () -> OptionalLong.of(0));
-  private final List<Reach> delivered = new ArrayList<>();
+  private final List<SignalScope> delivered = new ArrayList<>();
 
-  private void hangUp(long nanos, boolean toGroup) {
+  private void sendHup(long nanos, boolean toGroup) {
     inside.set(toGroup ? 1 : 0);
     relay.add(Signal.HUP, nanos);
     advance(nanos);
   }
 
   private void advance(long nanos) {
-    relay.deliver(nanos, (signal, reach) -> delivered.add(reach));
+    relay.deliver(nanos, (signal, scope) -> delivered.add(scope));
   }
 
   @Test
   void pidThenGroup_isOneSignal() {
-    hangUp(0, false);
-    hangUp(WINDOW_NANOS - 1, true);
+    sendHup(0, false);
+    sendHup(WINDOW_NANOS - 1, true);
     advance(2 * WINDOW_NANOS);
-    assertThat(delivered).containsExactly(Reach.GROUP);
+    assertThat(delivered).containsExactly(SignalScope.GROUP);
   }
 
   @Test
   void laterSignalsToThePid_areAllForwarded() {
-    hangUp(0, true);
-    hangUp(WINDOW_NANOS + 1, false);
-    hangUp(WINDOW_NANOS + 2, false);
+    sendHup(0, true);
+    sendHup(WINDOW_NANOS + 1, false);
+    sendHup(WINDOW_NANOS + 2, false);
     advance(3 * WINDOW_NANOS);
-    assertThat(delivered).containsExactly(Reach.GROUP, Reach.NONE, Reach.NONE);
+    assertThat(delivered).containsExactly(SignalScope.GROUP, SignalScope.PID, SignalScope.PID);
   }
 }

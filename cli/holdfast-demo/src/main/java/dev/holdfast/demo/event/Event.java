@@ -8,14 +8,14 @@ import java.time.temporal.ChronoUnit;
  *
  * @param micros since 1970
  * @param lane the process or server
- * @param what it was
+ * @param type it was
  * @param detail what belongs to it, or nothing
  */
-public record Event(long micros, String lane, What what, String detail) {
+public record Event(long micros, String lane, EventType type, String detail) {
 
   /** What happens now. */
-  public static Event now(String lane, What what, String detail) {
-    return new Event(nowMicros(), lane, what, detail);
+  public static Event now(String lane, EventType type, String detail) {
+    return new Event(nowMicros(), lane, type, detail);
   }
 
   /** The time now. */
@@ -25,7 +25,7 @@ public record Event(long micros, String lane, What what, String detail) {
 
   /** The line by which a worker reports it; the lane is the worker. */
   public String line() {
-    return micros + " " + what + " " + detail;
+    return micros + " " + type + " " + detail;
   }
 
   /**
@@ -34,11 +34,11 @@ public record Event(long micros, String lane, What what, String detail) {
    * @throws IllegalArgumentException if it is none
    */
   public static Event parse(String lane, String line) {
-    String[] words = line.split(" ", 3);
-    if (words.length < 3) {
+    String[] fields = line.split(" ", 3);
+    if (fields.length < 3) {
       throw new IllegalArgumentException("Not an event: " + line);
     }
-    return new Event(Long.parseLong(words[0]), lane, What.valueOf(words[1]), words[2]);
+    return new Event(Long.parseLong(fields[0]), lane, EventType.valueOf(fields[1]), fields[2]);
   }
 
   /** One of the numbers in the detail. */

@@ -50,38 +50,39 @@ public final class EventLog {
    *
    * @throws DemoFailedException if it does not in time
    */
-  public synchronized Event await(String lane, Duration max, What first, What... others)
+  public synchronized Event await(
+      String lane, Duration timeout, EventType first, EventType... others)
       throws InterruptedException {
-    Set<What> wanted = EnumSet.of(first, others);
-    long endNanos = System.nanoTime() + max.toNanos();
+    Set<EventType> wanted = EnumSet.of(first, others);
+    long endNanos = System.nanoTime() + timeout.toNanos();
     while (true) {
       if (failure != null) {
         throw failure;
       }
       for (Event event : events) {
-        if (event.lane().equals(lane) && wanted.contains(event.what())) {
+        if (event.lane().equals(lane) && wanted.contains(event.type())) {
           return event;
         }
       }
       long leftMillis = (endNanos - System.nanoTime()) / 1_000_000;
       if (leftMillis <= 0) {
         throw new DemoFailedException(
-            "timed out after %ds waiting for %s: %s".formatted(max.toSeconds(), lane, wanted));
+            "timed out after %ds waiting for %s: %s".formatted(timeout.toSeconds(), lane, wanted));
       }
       wait(leftMillis);
     }
   }
 
   /** How often something has happened. */
-  public synchronized int count(What what) {
-    return (int) events.stream().filter(event -> event.what() == what).count();
+  public synchronized int count(EventType type) {
+    return (int) events.stream().filter(event -> event.type() == type).count();
   }
 
   /** Waits until something has happened so many times, in whichever lanes. */
-  public synchronized void awaitCount(What what, int count, Duration max)
+  public synchronized void awaitCount(EventType type, int count, Duration timeout)
       throws InterruptedException {
-    long endNanos = System.nanoTime() + max.toNanos();
-    while (count(what) < count) {
+    long endNanos = System.nanoTime() + timeout.toNanos();
+    while (count(type) < count) {
       if (failure != null) {
         throw failure;
       }
@@ -89,7 +90,7 @@ public final class EventLog {
       if (leftMillis <= 0) {
         throw new DemoFailedException(
             "timed out after %ds with %d of %d events %s"
-                .formatted(max.toSeconds(), count(what), count, what));
+                .formatted(timeout.toSeconds(), count(type), count, type));
       }
       wait(leftMillis);
     }

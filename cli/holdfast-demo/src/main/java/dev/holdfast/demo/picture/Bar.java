@@ -12,11 +12,11 @@ record Bar(Kind kind, double from, double to, String label) {
 
   enum Kind {
     /** A worker waits for the lock. */
-    WAITS,
+    WAITING,
     /** It believes that it has the lock. */
-    BELIEVES,
+    BELIEVES_HELD,
     /** Its process is stopped. */
-    STOPPED,
+    PAUSED,
     /** The store says who has the lock. */
     HOLDER
   }

@@ -10,13 +10,13 @@ package dev.holdfast.demo.picture;
 record Mark(Kind kind, double at, String label) {
 
   enum Kind {
-    WRITES('W'),
+    WRITE('W'),
     /** A write over another that the writer did not know of. */
-    DAMAGES('D'),
-    REFUSED('R'),
+    STALE_WRITE('D'),
+    WRITE_REJECTED('R'),
     LOST('L'),
-    TURNED_DOWN('N'),
-    CLEARS('C'),
+    NOT_GRANTED('N'),
+    CLEARED('C'),
     KILLED('X'),
     PROMOTED('P');
 

@@ -36,7 +36,7 @@ final class Style {
       """;
 
   /** How many colours there are for holders. */
-  static final int HOLDERS = 3;
+  static final int HOLDER_COLOURS = 3;
 
   private Style() {}
 }

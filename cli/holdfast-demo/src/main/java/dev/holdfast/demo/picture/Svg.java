@@ -37,7 +37,7 @@ final class Svg {
   }
 
   /** The whole file. */
-  String file(double width, double height, String title, String style) {
+  String document(double width, double height, String title, String style) {
     return format(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%.0f\" height=\"%.0f\" ",
             width, height)

@@ -10,14 +10,14 @@ public final class SvgPicture {
   private static final double WIDTH = 900;
   private static final double LEFT = 90;
   private static final double RIGHT = 40;
-  private static final double HEAD = 40;
-  private static final double LANE = 40;
-  private static final double BAR = 18;
-  private static final double DOT = 6;
-  private static final double ABOVE = 46;
-  private static final double BELOW = 42;
-  private static final double LEGEND = 40;
-  private static final double LETTER = 6.2;
+  private static final double HEADER_HEIGHT = 40;
+  private static final double LANE_HEIGHT = 40;
+  private static final double BAR_HEIGHT = 18;
+  private static final double DOT_RADIUS = 6;
+  private static final double PANEL_TOP_MARGIN = 46;
+  private static final double PANEL_BOTTOM_MARGIN = 42;
+  private static final double LEGEND_HEIGHT = 40;
+  private static final double CHAR_WIDTH = 6.2;
 
   private final Svg svg = new Svg();
   private final List<Timeline> timelines;
@@ -35,23 +35,23 @@ public final class SvgPicture {
   }
 
   private String draw(String title) {
-    double height = HEAD + LEGEND;
+    double height = HEADER_HEIGHT + LEGEND_HEIGHT;
     for (Timeline timeline : timelines) {
       height += height(timeline);
     }
     svg.rect(0, 0, WIDTH, height, "ground");
     svg.text(10, 25, "title", title);
-    double top = HEAD;
+    double top = HEADER_HEIGHT;
     for (Timeline timeline : timelines) {
       panel(timeline, top);
       top += height(timeline);
     }
     legend(top + 8);
-    return svg.file(WIDTH, height, title, Style.CSS);
+    return svg.document(WIDTH, height, title, Style.CSS);
   }
 
   private static double height(Timeline timeline) {
-    return ABOVE + LANE * timeline.lanes().size() + BELOW;
+    return PANEL_TOP_MARGIN + LANE_HEIGHT * timeline.lanes().size() + PANEL_BOTTOM_MARGIN;
   }
 
   private double x(double seconds) {
@@ -60,73 +60,73 @@ public final class SvgPicture {
 
   private void panel(Timeline timeline, double top) {
     svg.text(10, top + 14, "half", timeline.title());
-    svg.text(10, top + 32, timeline.good() ? "good" : "bad", timeline.verdict());
-    double lanesTop = top + ABOVE;
-    double lanesEnd = lanesTop + LANE * timeline.lanes().size();
+    svg.text(10, top + 32, timeline.passed() ? "good" : "bad", timeline.verdict());
+    double lanesTop = top + PANEL_TOP_MARGIN;
+    double lanesEnd = lanesTop + LANE_HEIGHT * timeline.lanes().size();
     for (int second = 0; second <= timeline.seconds(); second++) {
       svg.line(x(second), lanesTop - 4, x(second), lanesEnd, "grid");
       svg.text(x(second), lanesEnd + 13, "small middle", second + " s");
     }
-    svg.text(LEFT, lanesEnd + 28, "small", timeline.legendOfTokens());
-    for (Bar both : timeline.overlaps()) {
+    svg.text(LEFT, lanesEnd + 28, "small", timeline.tokenLegend());
+    for (Bar overlap : timeline.overlaps()) {
       svg.rect(
-          x(both.from()),
+          x(overlap.from()),
           lanesTop - 4,
-          (both.to() - both.from()) * scale,
+          (overlap.to() - overlap.from()) * scale,
           lanesEnd - lanesTop + 4,
           "both");
     }
     double y = lanesTop;
-    for (Lane lane : timeline.lanes()) {
+    for (Swimlane lane : timeline.lanes()) {
       lane(lane, y);
-      y += LANE;
+      y += LANE_HEIGHT;
     }
   }
 
-  private void lane(Lane lane, double top) {
-    double middle = top + LANE - BAR / 2 - 4;
+  private void lane(Swimlane lane, double top) {
+    double middle = top + LANE_HEIGHT - BAR_HEIGHT / 2 - 4;
     svg.text(LEFT - 8, middle + 4, "end", lane.name());
     for (Bar bar : lane.bars()) {
       bar(bar, middle);
     }
-    double free = 0;
+    double nextFreeX = 0;
     for (int i = 0; i < lane.marks().size(); i++) {
       Mark mark = lane.marks().get(i);
       mark(mark, middle);
       String label = mark.label();
-      double width = label.length() * LETTER;
-      double at = x(mark.at()) - width / 2;
+      double width = label.length() * CHAR_WIDTH;
+      double labelX = x(mark.at()) - width / 2;
       // The end of a lease has one text, over the time before: behind it another may begin.
-      if (i + 1 < lane.marks().size() && endTogether(mark, lane.marks().get(i + 1))) {
+      if (i + 1 < lane.marks().size() && shareLabel(mark, lane.marks().get(i + 1))) {
         i++;
         Mark last = lane.marks().get(i);
         mark(last, middle);
         label += ", " + last.label();
-        width = label.length() * LETTER;
-        at = x(last.at()) + DOT - width;
+        width = label.length() * CHAR_WIDTH;
+        labelX = x(last.at()) + DOT_RADIUS - width;
       }
-      at = Math.max(at, free);
-      svg.text(at, middle - BAR / 2 - 4, "small", label);
-      free = at + width + LETTER;
+      labelX = Math.max(labelX, nextFreeX);
+      svg.text(labelX, middle - BAR_HEIGHT / 2 - 4, "small", label);
+      nextFreeX = labelX + width + CHAR_WIDTH;
     }
   }
 
-  private boolean endTogether(Mark mark, Mark next) {
-    Set<Mark.Kind> ends = EnumSet.of(Mark.Kind.LOST, Mark.Kind.REFUSED);
-    return ends.contains(mark.kind())
-        && ends.contains(next.kind())
-        && x(next.at()) - x(mark.at()) < mark.label().length() * LETTER;
+  private boolean shareLabel(Mark mark, Mark next) {
+    Set<Mark.Kind> lossKinds = EnumSet.of(Mark.Kind.LOST, Mark.Kind.WRITE_REJECTED);
+    return lossKinds.contains(mark.kind())
+        && lossKinds.contains(next.kind())
+        && x(next.at()) - x(mark.at()) < mark.label().length() * CHAR_WIDTH;
   }
 
   private void bar(Bar bar, double middle) {
     double width = (bar.to() - bar.from()) * scale;
     double left = x(bar.from());
-    if (bar.kind() == Bar.Kind.WAITS) {
+    if (bar.kind() == Bar.Kind.WAITING) {
       svg.line(left, middle, left + width, middle, "waits");
       return;
     }
-    svg.rect(left, middle - BAR / 2, Math.max(width, 1), BAR, style(bar));
-    double text = bar.label().length() * LETTER;
+    svg.rect(left, middle - BAR_HEIGHT / 2, Math.max(width, 1), BAR_HEIGHT, style(bar));
+    double text = bar.label().length() * CHAR_WIDTH;
     if (text < width) {
       // At the beginning, which nothing else covers.
       svg.text(left + Math.min(width, text + 14) / 2, middle + 4, "in", bar.label());
@@ -140,26 +140,26 @@ public final class SvgPicture {
       svg.line(x - 6, middle + 6, x + 6, middle - 6, "killed");
       return;
     }
-    svg.circle(x, middle, DOT, style(mark.kind()));
+    svg.circle(x, middle, DOT_RADIUS, style(mark.kind()));
   }
 
   /** One holder after the other: each has a colour of its own. */
   private static String style(Bar bar) {
     return switch (bar.kind()) {
-      case HOLDER -> "holder" + bar.label().charAt(0) % Style.HOLDERS;
-      case STOPPED -> "stopped";
-      case BELIEVES, WAITS -> "believes";
+      case HOLDER -> "holder" + bar.label().charAt(0) % Style.HOLDER_COLOURS;
+      case PAUSED -> "stopped";
+      case BELIEVES_HELD, WAITING -> "believes";
     };
   }
 
   private static String style(Mark.Kind kind) {
     return switch (kind) {
-      case WRITES -> "writes";
-      case DAMAGES -> "damages";
-      case REFUSED -> "refused";
+      case WRITE -> "writes";
+      case STALE_WRITE -> "damages";
+      case WRITE_REJECTED -> "refused";
       case LOST -> "lost";
-      case TURNED_DOWN -> "turned";
-      case CLEARS -> "clears";
+      case NOT_GRANTED -> "turned";
+      case CLEARED -> "clears";
       case KILLED -> "killed";
       case PROMOTED -> "promoted";
     };
@@ -168,10 +168,10 @@ public final class SvgPicture {
   private void legend(double top) {
     double x = 10;
     x = legendBar(x, top, "believes", "believes that it has the lock");
-    for (int i = 1; i < Style.HOLDERS; i++) {
-      svg.rect(x + 8 * (i - 1), top - 9, 7, 11, "holder" + ('A' + i) % Style.HOLDERS);
+    for (int i = 1; i < Style.HOLDER_COLOURS; i++) {
+      svg.rect(x + 8 * (i - 1), top - 9, 7, 11, "holder" + ('A' + i) % Style.HOLDER_COLOURS);
     }
-    x = legendBar(x + 16, top, "holder" + 'A' % Style.HOLDERS, "holder, per lock store");
+    x = legendBar(x + 16, top, "holder" + 'A' % Style.HOLDER_COLOURS, "holder, per lock store");
     x = legendBar(x, top, "stopped", "process stopped");
     legendBar(x, top, "both", "two holders at once");
     x = legendMark(10, top + 20, "writes", "write");
@@ -182,12 +182,12 @@ public final class SvgPicture {
   private double legendBar(double x, double y, String style, String text) {
     svg.rect(x, y - 9, 22, 11, style);
     svg.text(x + 28, y, "small", text);
-    return x + 28 + text.length() * LETTER + 16;
+    return x + 28 + text.length() * CHAR_WIDTH + 16;
   }
 
   private double legendMark(double x, double y, String style, String text) {
-    svg.circle(x + 11, y - 4, DOT, style);
+    svg.circle(x + 11, y - 4, DOT_RADIUS, style);
     svg.text(x + 28, y, "small", text);
-    return x + 28 + text.length() * LETTER + 16;
+    return x + 28 + text.length() * CHAR_WIDTH + 16;
   }
 }

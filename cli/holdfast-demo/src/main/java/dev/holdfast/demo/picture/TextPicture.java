@@ -17,15 +17,15 @@ public final class TextPicture {
     List<String> lines = new ArrayList<>();
     lines.add(timeline.title() + ": " + timeline.verdict());
     lines.add(LEFT.formatted("seconds", axis(timeline)));
-    for (Lane lane : timeline.lanes()) {
+    for (Swimlane lane : timeline.lanes()) {
       lines.add(LEFT.formatted(lane.name(), row(timeline, lane)).stripTrailing());
     }
-    String both = overlaps(timeline);
-    if (!both.isBlank()) {
-      lines.add(LEFT.formatted("overlap", both).stripTrailing());
+    String overlapRow = overlaps(timeline);
+    if (!overlapRow.isBlank()) {
+      lines.add(LEFT.formatted("overlap", overlapRow).stripTrailing());
     }
     if (!timeline.tokens().isEmpty()) {
-      lines.add("  " + timeline.legendOfTokens());
+      lines.add("  " + timeline.tokenLegend());
     }
     return lines;
   }
@@ -56,26 +56,26 @@ public final class TextPicture {
     return new String(cells).stripTrailing();
   }
 
-  private static String row(Timeline timeline, Lane lane) {
+  private static String row(Timeline timeline, Swimlane lane) {
     char[] cells = new char[COLUMNS];
     for (int i = 0; i < COLUMNS; i++) {
       cells[i] = cell(lane, time(timeline, i));
     }
-    int free = 0;
+    int nextFreeColumn = 0;
     for (Mark mark : lane.marks()) {
       // Two at once stand beside each other.
-      int column = Math.min(COLUMNS - 1, Math.max(free, column(timeline, mark.at())));
+      int column = Math.min(COLUMNS - 1, Math.max(nextFreeColumn, column(timeline, mark.at())));
       cells[column] = mark.kind().letter();
-      free = column + 1;
+      nextFreeColumn = column + 1;
     }
     return new String(cells);
   }
 
-  private static char cell(Lane lane, double time) {
-    if (lane.isIn(Bar.Kind.STOPPED, time)) {
+  private static char cell(Swimlane lane, double time) {
+    if (lane.isIn(Bar.Kind.PAUSED, time)) {
       return 'z';
     }
-    if (lane.isIn(Bar.Kind.BELIEVES, time)) {
+    if (lane.isIn(Bar.Kind.BELIEVES_HELD, time)) {
       return '=';
     }
     for (Bar bar : lane.bars()) {
@@ -83,7 +83,7 @@ public final class TextPicture {
         return bar.label().contains(" ") ? 'a' : bar.label().charAt(0);
       }
     }
-    return lane.isIn(Bar.Kind.WAITS, time) ? '.' : ' ';
+    return lane.isIn(Bar.Kind.WAITING, time) ? '.' : ' ';
   }
 
   private static String overlaps(Timeline timeline) {

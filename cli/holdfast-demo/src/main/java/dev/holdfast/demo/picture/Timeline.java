@@ -9,7 +9,7 @@ import java.util.TreeSet;
  *
  * @param title of this half
  * @param verdict what came of it
- * @param good whether that is as it should be
+ * @param passed whether that is as it should be
  * @param seconds how long it took
  * @param lanes from top to bottom
  * @param tokens all tokens, in rising order: in the picture they are numbered from 1
@@ -17,9 +17,9 @@ import java.util.TreeSet;
 public record Timeline(
     String title,
     String verdict,
-    boolean good,
+    boolean passed,
     double seconds,
-    List<Lane> lanes,
+    List<Swimlane> lanes,
     List<Long> tokens) {
 
   /** Copies. */
@@ -29,7 +29,7 @@ public record Timeline(
   }
 
   /** The tokens in full; empty if there is none. */
-  String legendOfTokens() {
+  String tokenLegend() {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < tokens.size(); i++) {
       text.append(i == 0 ? "token " : ", ").append(i + 1).append(" = ").append(tokens.get(i));
@@ -40,7 +40,7 @@ public record Timeline(
   /** When at least two workers believed that they had the lock. */
   List<Bar> overlaps() {
     TreeSet<Double> times = new TreeSet<>();
-    for (Lane lane : lanes) {
+    for (Swimlane lane : lanes) {
       for (Bar bar : lane.bars()) {
         times.add(bar.from());
         times.add(bar.to());
@@ -49,20 +49,21 @@ public record Timeline(
     List<Bar> overlaps = new ArrayList<>();
     for (double from : times) {
       Double to = times.higher(from);
-      if (to != null && believers((from + to) / 2) > 1) {
+      if (to != null && believedHolders((from + to) / 2) > 1) {
         Bar last = overlaps.isEmpty() ? null : overlaps.get(overlaps.size() - 1);
-        boolean goesOn = last != null && last.to() == from;
-        if (goesOn) {
+        boolean extendsLast = last != null && last.to() == from;
+        if (extendsLast) {
           overlaps.remove(overlaps.size() - 1);
         }
         overlaps.add(
-            new Bar(Bar.Kind.BELIEVES, goesOn && last != null ? last.from() : from, to, ""));
+            new Bar(
+                Bar.Kind.BELIEVES_HELD, extendsLast && last != null ? last.from() : from, to, ""));
       }
     }
     return overlaps;
   }
 
-  private long believers(double time) {
-    return lanes.stream().filter(lane -> lane.isIn(Bar.Kind.BELIEVES, time)).count();
+  private long believedHolders(double time) {
+    return lanes.stream().filter(lane -> lane.isIn(Bar.Kind.BELIEVES_HELD, time)).count();
   }
 }

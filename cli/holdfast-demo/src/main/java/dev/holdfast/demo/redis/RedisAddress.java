@@ -15,7 +15,7 @@ import java.util.List;
  */
 public record RedisAddress(String host, int port, String user, String password, int database) {
 
-  private static final int USUAL_PORT = 6379;
+  private static final int DEFAULT_PORT = 6379;
 
   /**
    * Reads {@code redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]}.
@@ -24,7 +24,7 @@ public record RedisAddress(String host, int port, String user, String password, 
    */
   public static RedisAddress parse(String text) {
     StoreAddress address = StoreAddress.parse(text);
-    List<Endpoint> servers = address.endpoints(USUAL_PORT);
+    List<Endpoint> servers = address.endpoints(DEFAULT_PORT);
     String database = address.options().getOrDefault("db", address.path());
     if (!address.scheme().equals("redis")
         || address.hosts().isEmpty()

@@ -44,7 +44,7 @@ final class Counter implements AutoCloseable {
   }
 
   /** Gives the number of the write in the order of all writes. */
-  long write(long token, long read) throws SQLException {
+  long write(long token, long readValue) throws SQLException {
     return transaction(
         token,
         () -> {
@@ -54,12 +54,12 @@ final class Counter implements AutoCloseable {
                   connection.prepareStatement(
                       "INSERT INTO history (worker, token, was, became) VALUES (?, ?, ?, ?)",
                       Statement.RETURN_GENERATED_KEYS)) {
-            update.setLong(1, read + 1);
+            update.setLong(1, readValue + 1);
             update.executeUpdate();
             insert.setString(1, worker);
             insert.setLong(2, token);
-            insert.setLong(3, read);
-            insert.setLong(4, read + 1);
+            insert.setLong(3, readValue);
+            insert.setLong(4, readValue + 1);
             insert.executeUpdate();
             try (ResultSet keys = insert.getGeneratedKeys()) {
               keys.next();
@@ -70,17 +70,17 @@ final class Counter implements AutoCloseable {
   }
 
   /** What is done in a transaction. */
-  private interface Step {
-    long take() throws SQLException;
+  private interface TransactionBody {
+    long execute() throws SQLException;
   }
 
-  private long transaction(long token, Step step) throws SQLException {
+  private long transaction(long token, TransactionBody body) throws SQLException {
     boolean committed = false;
     try {
       if (guarded) {
         guard.check(connection, resource, token);
       }
-      long result = step.take();
+      long result = body.execute();
       connection.commit();
       committed = true;
       return result;

@@ -1,7 +1,7 @@
 package dev.holdfast.demo.worker;
 
 import dev.holdfast.demo.event.Event;
-import dev.holdfast.demo.event.What;
+import dev.holdfast.demo.event.EventType;
 import java.io.PrintStream;
 
 /** Reports events on standard output, a line for each. Thread-safe. */
@@ -15,13 +15,13 @@ final class Reporter {
     this.out = out;
   }
 
-  void report(What what) {
-    report(what, "");
+  void report(EventType type) {
+    report(type, "");
   }
 
-  void report(What what, Object detail) {
+  void report(EventType type, Object detail) {
     // One call, so that lines of two threads do not mix.
-    out.print(Event.now(lane, what, detail.toString()).line() + "\n");
+    out.print(Event.now(lane, type, detail.toString()).line() + "\n");
     out.flush();
   }
 }

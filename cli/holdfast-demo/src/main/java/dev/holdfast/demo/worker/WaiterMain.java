@@ -1,7 +1,7 @@
 package dev.holdfast.demo.worker;
 
 import dev.holdfast.cli.report.DriverLog;
-import dev.holdfast.demo.event.What;
+import dev.holdfast.demo.event.EventType;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -23,36 +23,36 @@ public final class WaiterMain {
   /** The program. */
   public static void main(String[] arguments) throws Exception {
     DriverLog.install();
-    WorkerOptions options = WorkerOptions.read(System.getenv());
+    WorkerOptions options = WorkerOptions.fromEnvironment(System.getenv());
     List<Thread> threads = new ArrayList<>();
     Reporter reporter = new Reporter(options.name(), System.out);
-    try (Claims claims = new Claims(options, reporter)) {
+    try (LockFactory locks = new LockFactory(options, reporter)) {
       for (int i = 0; i < Integer.parseInt(arguments[0]); i++) {
-        Claim claim = claims.next();
-        threads.add(new Thread(() -> waitOnce(claim, reporter), "waiter-" + i));
+        DemoLock lock = locks.next();
+        threads.add(new Thread(() -> acquireOnce(lock, reporter), "waiter-" + i));
       }
       warmUp(options);
-      reporter.report(What.READY);
+      reporter.report(EventType.READY);
       System.in.read(); // Until all processes are ready.
       threads.forEach(Thread::start);
       for (Thread thread : threads) {
         thread.join();
       }
-      reporter.report(What.DONE);
+      reporter.report(EventType.DONE);
     }
   }
 
   /** A JVM loads its classes at their first use, which is not what is to be measured. */
   private static void warmUp(WorkerOptions options) throws IOException, InterruptedException {
-    Reporter nobody =
+    Reporter silent =
         new Reporter(
             "", new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
-    WorkerOptions elsewhere = options.ofLock(options.lock() + ":" + options.name());
-    try (Claims claims = new Claims(elsewhere, nobody)) {
+    WorkerOptions warmUpOptions = options.withLock(options.lock() + ":" + options.name());
+    try (LockFactory locks = new LockFactory(warmUpOptions, silent)) {
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        Claim claim = claims.next();
-        threads.add(new Thread(() -> warmUp(claim), "warm-up-" + i));
+        DemoLock lock = locks.next();
+        threads.add(new Thread(() -> warmUp(lock), "warm-up-" + i));
       }
       threads.forEach(Thread::start);
       for (Thread thread : threads) {
@@ -61,57 +61,57 @@ public final class WaiterMain {
     }
   }
 
-  private static void warmUp(Claim claim) {
+  private static void warmUp(DemoLock lock) {
     try {
       for (int i = 0; i < WARM_UPS; i++) {
-        claim.acquire();
-        claim.release();
+        lock.acquire();
+        lock.release();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private static void waitOnce(Claim claim, Reporter reporter) {
+  private static void acquireOnce(DemoLock lock, Reporter reporter) {
     try {
-      reporter.report(What.ASKS);
-      claim.acquire();
-      reporter.report(What.HOLDS, claim.token());
+      reporter.report(EventType.REQUESTED);
+      lock.acquire();
+      reporter.report(EventType.ACQUIRED, lock.token());
       Thread.sleep(HOLD_MILLIS);
-      claim.release();
+      lock.release();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   /** The claims of the threads: all on one client with Holdfast, each on a connection otherwise. */
-  private static final class Claims implements AutoCloseable {
+  private static final class LockFactory implements AutoCloseable {
 
     private final WorkerOptions options;
     private final Reporter reporter;
-    private final List<Claim> all = new ArrayList<>();
+    private final List<DemoLock> all = new ArrayList<>();
 
-    Claims(WorkerOptions options, Reporter reporter) {
+    LockFactory(WorkerOptions options, Reporter reporter) {
       this.options = options;
       this.reporter = reporter;
     }
 
-    Claim next() throws IOException {
-      Claim claim;
+    DemoLock next() throws IOException {
+      DemoLock lock;
       if (options.naive()) {
-        claim = new NaiveClaim(options, reporter);
+        lock = new NaiveDemoLock(options, reporter);
       } else if (all.isEmpty()) {
-        claim = new HoldfastClaim(options, reporter);
+        lock = new HoldfastDemoLock(options, reporter);
       } else {
-        claim = ((HoldfastClaim) all.get(0)).sibling();
+        lock = ((HoldfastDemoLock) all.get(0)).sibling();
       }
-      all.add(claim);
-      return claim;
+      all.add(lock);
+      return lock;
     }
 
     @Override
     public void close() {
-      all.forEach(Claim::close);
+      all.forEach(DemoLock::close);
     }
   }
 }

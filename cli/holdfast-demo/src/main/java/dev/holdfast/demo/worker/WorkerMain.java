@@ -1,7 +1,7 @@
 package dev.holdfast.demo.worker;
 
 import dev.holdfast.cli.report.DriverLog;
-import dev.holdfast.demo.event.What;
+import dev.holdfast.demo.event.EventType;
 import dev.holdfast.guard.StaleTokenException;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -22,16 +22,16 @@ import java.sql.SQLException;
  */
 public final class WorkerMain {
 
-  private final Claim claim;
+  private final DemoLock lock;
   private final Counter counter;
   private final Reporter reporter;
   private final BufferedReader commands;
 
   /** Whether the next look at the lock is followed by a wait for "go"; used by one thread only. */
-  private boolean waits;
+  private boolean waitForGo;
 
-  private WorkerMain(Claim claim, Counter counter, Reporter reporter, BufferedReader commands) {
-    this.claim = claim;
+  private WorkerMain(DemoLock lock, Counter counter, Reporter reporter, BufferedReader commands) {
+    this.lock = lock;
     this.counter = counter;
     this.reporter = reporter;
     this.commands = commands;
@@ -40,64 +40,64 @@ public final class WorkerMain {
   /** The program. */
   public static void main(String[] arguments) throws Exception {
     DriverLog.install();
-    WorkerOptions options = WorkerOptions.read(System.getenv());
+    WorkerOptions options = WorkerOptions.fromEnvironment(System.getenv());
     Reporter reporter = new Reporter(options.name(), System.out);
     BufferedReader commands =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     try (Counter counter = new Counter(options);
-        Claim claim =
+        DemoLock lock =
             options.naive()
-                ? new NaiveClaim(options, reporter)
-                : new HoldfastClaim(options, reporter)) {
-      new WorkerMain(claim, counter, reporter, commands).obey();
+                ? new NaiveDemoLock(options, reporter)
+                : new HoldfastDemoLock(options, reporter)) {
+      new WorkerMain(lock, counter, reporter, commands).runCommands();
     }
   }
 
-  private void obey() throws IOException, InterruptedException, SQLException {
-    reporter.report(What.READY);
+  private void runCommands() throws IOException, InterruptedException, SQLException {
+    reporter.report(EventType.READY);
     for (String line = commands.readLine(); line != null; line = commands.readLine()) {
-      String[] words = line.split(" ", -1);
-      if (words[0].equals("clear")) {
-        claim.clear();
+      String[] args = line.split(" ", -1);
+      if (args[0].equals("clear")) {
+        lock.clear();
       } else {
-        waits = words.length > 2;
-        round(Long.parseLong(words[1]));
+        waitForGo = args.length > 2;
+        round(Long.parseLong(args[1]));
       }
     }
   }
 
   private void round(long workMillis) throws IOException, InterruptedException, SQLException {
-    while (!isWritten(workMillis)) {
+    while (!tryIncrement(workMillis)) {
       // Until it has written, with the lock taken anew.
     }
-    reporter.report(What.DONE);
+    reporter.report(EventType.DONE);
   }
 
-  private boolean isWritten(long workMillis)
+  private boolean tryIncrement(long workMillis)
       throws IOException, InterruptedException, SQLException {
-    reporter.report(What.ASKS);
-    claim.acquire();
-    reporter.report(What.HOLDS, claim.token());
+    reporter.report(EventType.REQUESTED);
+    lock.acquire();
+    reporter.report(EventType.ACQUIRED, lock.token());
     try {
-      long value = counter.read(claim.token());
-      reporter.report(What.READS, value);
+      long value = counter.read(lock.token());
+      reporter.report(EventType.READ, value);
       Thread.sleep(workMillis);
-      if (!claim.believes()) {
+      if (!lock.isHeld()) {
         return false;
       }
-      reporter.report(What.CHECKS);
-      if (waits) {
-        waits = false;
+      reporter.report(EventType.CHECKED);
+      if (waitForGo) {
+        waitForGo = false;
         commands.readLine();
       }
-      long write = counter.write(claim.token(), value);
-      reporter.report(What.WRITES, write + " " + value + " " + (value + 1));
+      long writeNumber = counter.write(lock.token(), value);
+      reporter.report(EventType.WROTE, writeNumber + " " + value + " " + (value + 1));
       return true;
     } catch (StaleTokenException stale) {
-      reporter.report(What.REFUSED, stale.acceptedToken());
+      reporter.report(EventType.WRITE_REJECTED, stale.acceptedToken());
       return false;
     } finally {
-      claim.release();
+      lock.release();
     }
   }
 }

@@ -26,12 +26,12 @@ public record WorkerOptions(
   private static final String PREFIX = "HOLDFAST_DEMO_";
 
   /** The same for another lock. */
-  WorkerOptions ofLock(String other) {
+  WorkerOptions withLock(String other) {
     return new WorkerOptions(name, naive, guarded, store, database, other, ttlMillis);
   }
 
   /** As variables of an environment. */
-  public Map<String, String> environment() {
+  public Map<String, String> toEnvironment() {
     return Map.of(
         PREFIX + "NAME", name,
         PREFIX + "NAIVE", Boolean.toString(naive),
@@ -42,7 +42,7 @@ public record WorkerOptions(
         PREFIX + "TTL", Long.toString(ttlMillis));
   }
 
-  static WorkerOptions read(Map<String, String> environment) {
+  static WorkerOptions fromEnvironment(Map<String, String> environment) {
     return new WorkerOptions(
         value(environment, "NAME"),
         Boolean.parseBoolean(value(environment, "NAIVE")),

@@ -3,7 +3,7 @@ package dev.holdfast.demo.picture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.demo.event.Event;
-import dev.holdfast.demo.event.What;
+import dev.holdfast.demo.event.EventType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -14,30 +14,38 @@ class TimelineTest {
 
   private final List<Event> events = new ArrayList<>();
 
-  private TimelineTest at(double seconds, String lane, What what, String detail) {
-    events.add(new Event(1_000_000 + Math.round(seconds * 1e6), lane, what, detail));
+  private TimelineTest at(double seconds, String lane, EventType type, String detail) {
+    events.add(new Event(1_000_000 + Math.round(seconds * 1e6), lane, type, detail));
     return this;
   }
 
   private Timeline timeline() {
-    return new TimelineMaker(events, 1_000_000, number -> number == 2)
-        .make("Half", "2 updates written", false, List.of("A", "B", "store"));
+    return new TimelineBuilder(events, 1_000_000, number -> number == 2)
+        .build("Variant", "2 updates written", false, List.of("A", "B", "store"));
   }
 
   /** A is stopped past the end of its lock, B gets in, A writes late. */
   private Timeline pausedHolder() {
-    at(0, "A", What.ASKS, "").at(0, "A", What.HOLDS, "1001").at(0, "store", What.HOLDER, "A");
-    at(1, "A", What.STOPPED, "").at(1, "B", What.ASKS, "").at(2, "store", What.HOLDER, "B");
-    at(2, "B", What.HOLDS, "1007").at(3, "B", What.WRITES, "1 0 1").at(3, "B", What.RELEASES, "");
-    at(3, "store", What.HOLDER, "").at(4, "A", What.WOKEN, "").at(4, "A", What.WRITES, "2 0 1");
-    return at(5, "A", What.RELEASES, "").timeline();
+    at(0, "A", EventType.REQUESTED, "")
+        .at(0, "A", EventType.ACQUIRED, "1001")
+        .at(0, "store", EventType.HOLDER, "A");
+    at(1, "A", EventType.PAUSED, "")
+        .at(1, "B", EventType.REQUESTED, "")
+        .at(2, "store", EventType.HOLDER, "B");
+    at(2, "B", EventType.ACQUIRED, "1007")
+        .at(3, "B", EventType.WROTE, "1 0 1")
+        .at(3, "B", EventType.RELEASING, "");
+    at(3, "store", EventType.HOLDER, "")
+        .at(4, "A", EventType.RESUMED, "")
+        .at(4, "A", EventType.WROTE, "2 0 1");
+    return at(5, "A", EventType.RELEASING, "").timeline();
   }
 
   @Test
-  void terminal_showsWhoBelievesAndWhoHas() {
+  void textPicture_showsBelievedAndActualHolders() {
     List<String> lines = TextPicture.draw(pausedHolder());
 
-    assertThat(lines.get(0)).isEqualTo("Half: 2 updates written");
+    assertThat(lines.get(0)).isEqualTo("Variant: 2 updates written");
     assertThat(lines.get(2)).matches("  A +={12,13}z+D=+");
     assertThat(lines.get(3)).matches("  B {22,24}\\.+=+W");
     assertThat(lines.get(4)).matches("  store +A+B+");
@@ -57,7 +65,7 @@ class TimelineTest {
   }
 
   @Test
-  void overlap_isOnePieceAndEndsWithTheFirstToLeave() {
+  void overlap_isOneIntervalThatEndsAtTheFirstRelease() {
     assertThat(pausedHolder().overlaps())
         .singleElement()
         .satisfies(
@@ -68,31 +76,37 @@ class TimelineTest {
   }
 
   @Test
-  void killedAndRefusedHolders_believeNoMore() {
-    at(0, "A", What.HOLDS, "5").at(1, "A", What.KILLED, "").at(1, "B", What.HOLDS, "6");
-    at(2, "B", What.REFUSED, "7").at(3, "B", What.LOST, "");
+  void killOrRejectedWrite_endsTheHold() {
+    at(0, "A", EventType.ACQUIRED, "5")
+        .at(1, "A", EventType.KILLED, "")
+        .at(1, "B", EventType.ACQUIRED, "6");
+    at(2, "B", EventType.WRITE_REJECTED, "7").at(3, "B", EventType.LOST, "");
     Timeline timeline = timeline();
 
     assertThat(timeline.overlaps()).isEmpty();
     assertThat(timeline.lanes().get(1).marks())
         .extracting(Mark::kind)
-        .containsExactly(Mark.Kind.REFUSED, Mark.Kind.LOST);
+        .containsExactly(Mark.Kind.WRITE_REJECTED, Mark.Kind.LOST);
   }
 
   /** The refusal is what the picture is about, so the loss at the same time does not cover it. */
   @Test
-  void marksAtOnce_standBesideEachOther() {
-    at(0, "A", What.HOLDS, "5").at(1, "A", What.REFUSED, "7").at(1, "A", What.LOST, "");
-    at(2, "A", What.WRITES, "1 0 1");
+  void simultaneousMarks_areDrawnSideBySide() {
+    at(0, "A", EventType.ACQUIRED, "5")
+        .at(1, "A", EventType.WRITE_REJECTED, "7")
+        .at(1, "A", EventType.LOST, "");
+    at(2, "A", EventType.WROTE, "1 0 1");
 
     assertThat(TextPicture.draw(timeline()).get(2)).matches("  A +=+RL +W");
   }
 
   /** The lease that begins at the same moment is not the refused one. */
   @Test
-  void textsOfMarksAtOnce_areOneBeforeTheNextLease() {
-    at(0, "A", What.HOLDS, "5").at(2, "A", What.LOST, "").at(2, "A", What.REFUSED, "7");
-    at(2.01, "A", What.HOLDS, "8").at(3, "A", What.WRITES, "1 0 1");
+  void simultaneousLossMarks_shareALabelLeftOfTheNextLease() {
+    at(0, "A", EventType.ACQUIRED, "5")
+        .at(2, "A", EventType.LOST, "")
+        .at(2, "A", EventType.WRITE_REJECTED, "7");
+    at(2.01, "A", EventType.ACQUIRED, "8").at(3, "A", EventType.WROTE, "1 0 1");
 
     Matcher text =
         Pattern.compile("<text x=\"([0-9.]+)\"[^>]*>lease lost, refused<")
@@ -103,15 +117,15 @@ class TimelineTest {
   }
 
   @Test
-  void killedServer_holdsNothingForAnybody() {
-    at(0, "store", What.HOLDER, "A").at(1, "store", What.KILLED, "");
-    at(2, "store", What.PROMOTED, "").at(3, "store", What.HOLDER, "");
+  void killedServer_showsNoHolder() {
+    at(0, "store", EventType.HOLDER, "A").at(1, "store", EventType.KILLED, "");
+    at(2, "store", EventType.PROMOTED, "").at(3, "store", EventType.HOLDER, "");
 
     assertThat(TextPicture.draw(timeline()).get(4)).matches("  store +A+X +P");
   }
 
   @Test
-  void svg_hasEveryLaneAndEscapesItsTexts() {
+  void svg_hasEveryLaneAndEscapesText() {
     String svg = SvgPicture.draw("pause: <A & B>", List.of(pausedHolder(), pausedHolder()));
 
     assertThat(svg)

@@ -15,10 +15,10 @@ class FailuresTest {
 
   @TempDir Path folder;
 
-  private Demo demo;
+  private DemoProcess demo;
 
   @AfterEach
-  void end() {
+  void tearDown() {
     if (demo != null) {
       demo.close();
     }
@@ -26,9 +26,9 @@ class FailuresTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"crash", "overrun", "failover"})
-  void failure_damagesOnlyTheNaiveHalf(String name) throws Exception {
-    demo = Demo.start(folder, name, "--out", "pictures");
-    assertThat(demo.end()).as(demo.output() + demo.errors()).isZero();
+  void failure_losesUpdatesOnlyWithTheNaiveLock(String name) throws Exception {
+    demo = DemoProcess.start(folder, name, "--out", "pictures");
+    assertThat(demo.awaitExit()).as(demo.output() + demo.errors()).isZero();
 
     assertThat(demo.output())
         .contains(

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class PauseAndQueueTest {
 
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path folder;
 
@@ -24,26 +24,27 @@ class PauseAndQueueTest {
    * a server of the user's, of which it shows no password.
    */
   @Test
-  void pause_isRefusedByTheGuard_andWithoutItThePromiseIsBroken() throws Exception {
+  void pause_guardRejectsTheStaleWrite_andWithoutItTheDemoFails() throws Exception {
     try (RedisServer redis = RedisServer.builder().password("secret").start();
-        Demo guarded = Demo.start(folder, "pause", "--out", "pictures");
-        Demo alone = Demo.start(folder, "pause", "--no-guard", "--url", redis.uri())) {
-      assertThat(guarded.end()).as(guarded.output() + guarded.errors()).isZero();
-      assertThat(alone.end()).as(alone.output() + alone.errors()).isEqualTo(80);
+        DemoProcess guarded = DemoProcess.start(folder, "pause", "--out", "pictures");
+        DemoProcess unguarded =
+            DemoProcess.start(folder, "pause", "--no-guard", "--url", redis.uri())) {
+      assertThat(guarded.awaitExit()).as(guarded.output() + guarded.errors()).isZero();
+      assertThat(unguarded.awaitExit()).as(unguarded.output() + unguarded.errors()).isEqualTo(80);
 
       assertThat(guarded.output()).contains("LOST", "is refused by the database", "1 stale write");
       assertThat(guarded.errors()).isEmpty();
       Pictures.check(folder.resolve("pictures/pause.svg"), "pause");
-      assertThat(alone.output())
+      assertThat(unguarded.output())
           .contains("FAILED with Holdfast")
           .doesNotContain("secret", "none lost");
     }
   }
 
   @Test
-  void queue_costsTheStoreLess() throws Exception {
-    try (Demo demo = Demo.start(folder, "queue", "--out", "pictures")) {
-      assertThat(demo.end()).as(demo.output() + demo.errors()).isZero();
+  void queue_sendsFewerCommandsWithHoldfast() throws Exception {
+    try (DemoProcess demo = DemoProcess.start(folder, "queue", "--out", "pictures")) {
+      assertThat(demo.awaitExit()).as(demo.output() + demo.errors()).isZero();
 
       assertThat(demo.output().lines().filter(line -> line.contains("20 acquired"))).hasSize(2);
       assertThat(demo.errors()).isEmpty();
@@ -52,16 +53,16 @@ class PauseAndQueueTest {
   }
 
   @Test
-  void ctrlC_endsAllThatItHasStarted() throws Exception {
-    try (Demo demo = Demo.start(folder, "overrun")) {
-      demo.process().await(line -> line.contains("reads 0"), SOON);
+  void ctrlC_killsAllChildProcesses() throws Exception {
+    try (DemoProcess demo = DemoProcess.start(folder, "overrun")) {
+      demo.process().await(line -> line.contains("reads 0"), TIMEOUT);
       List<ProcessHandle> children = demo.children();
       assertThat(children).hasSizeGreaterThanOrEqualTo(4);
 
       demo.pressCtrlC();
 
-      assertThat(demo.end()).isEqualTo(130);
-      await().atMost(SOON).until(() -> children.stream().noneMatch(ProcessHandle::isAlive));
+      assertThat(demo.awaitExit()).isEqualTo(130);
+      await().atMost(TIMEOUT).until(() -> children.stream().noneMatch(ProcessHandle::isAlive));
       assertThat(demo.errors()).isEmpty();
       assertThat(demo.leftovers()).allMatch(name -> name.startsWith("holdfast-pictures-"));
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RedisAddressTest {
 
   @Test
-  void everyPart_isRead() {
+  void parse_readsEveryPart() {
     assertThat(RedisAddress.parse("redis://me:a%40b@cache:7000/3?minReplicas=1"))
         .isEqualTo(new RedisAddress("cache", 7000, "me", "a@b", 3));
     assertThat(RedisAddress.parse("redis://:word@cache"))
@@ -18,14 +18,14 @@ class RedisAddressTest {
   }
 
   @Test
-  void thePassword_isNotShown() {
+  void toString_omitsThePassword() {
     assertThat(RedisAddress.parse("redis://me:secret@cache").toString())
         .isEqualTo("redis://cache:6379");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"memory:", "rediss://:secret@cache", "redis://", "redis://a b", "x"})
-  void anotherAddress_isRefusedWithoutItsPassword(String text) {
+  void parse_unsupportedAddress_throwsWithoutThePassword(String text) {
     assertThatThrownBy(() -> RedisAddress.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("secret")

@@ -17,10 +17,10 @@ class MemoryLocksTest {
           .withConfiguration(
               AutoConfigurations.of(
                   MemoryLocksAutoConfiguration.class, HoldfastAutoConfiguration.class))
-          .withPropertyValues("holdfast.url=memory://of-the-application");
+          .withPropertyValues("holdfast.url=memory://application-store");
 
   @Test
-  void eachContext_hasAMemoryOfItsOwn() {
+  void eachContext_hasItsOwnInMemoryStore() {
     runner.run(
         one ->
             runner.run(
@@ -31,18 +31,18 @@ class MemoryLocksTest {
   }
 
   @Test
-  void testsThatWantAStore_getIt() {
+  void propertyOrConnectionDetails_overrideTheInMemoryStore() {
     runner
         .withPropertyValues("holdfast.test.memory=false")
         .run(
             context ->
                 assertThat(context.getBean(LockClient.class).store())
-                    .isEqualTo("memory://of-the-application"));
+                    .isEqualTo("memory://application-store"));
     runner
-        .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://of-the-test")
+        .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://custom-store")
         .run(
             context ->
                 assertThat(context.getBean(LockClient.class).store())
-                    .isEqualTo("memory://of-the-test"));
+                    .isEqualTo("memory://custom-store"));
   }
 }

@@ -46,7 +46,7 @@ public class RedisDetailsAutoConfiguration {
     }
     DataRedisConnectionDetails.Cluster cluster = details.getCluster();
     if (cluster != null) {
-      return plain(
+      return withoutSentinel(
           Kind.CLUSTER,
           cluster.getNodes().stream().map(it -> RedisAddress.node(it.host(), it.port())).toList(),
           0,
@@ -64,14 +64,14 @@ public class RedisDetailsAutoConfiguration {
           "The application's Redis is not configured as standalone, Sentinel or Cluster.",
           "Set the property holdfast.url.");
     }
-    return plain(
+    return withoutSentinel(
         Kind.STANDALONE,
         List.of(RedisAddress.node(standalone.getHost(), standalone.getPort())),
         standalone.getDatabase(),
         details);
   }
 
-  private static RedisAddress plain(
+  private static RedisAddress withoutSentinel(
       Kind kind, List<String> nodes, int database, DataRedisConnectionDetails details) {
     return new RedisAddress(
         kind,

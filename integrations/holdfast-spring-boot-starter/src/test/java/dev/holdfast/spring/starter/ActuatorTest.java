@@ -35,7 +35,7 @@ import org.springframework.web.bind.annotation.RestControllerAdvice;
 class ActuatorTest {
 
   private static final String NAME = "order/42 {ü}";
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static RedisServer redis;
   private static Instance instance;
@@ -99,7 +99,7 @@ class ActuatorTest {
   @BeforeAll
   static void start() {
     redis = RedisServer.start();
-    instance = Instance.serving(Application.class, redis);
+    instance = Instance.startWithWebServer(Application.class, redis);
   }
 
   @AfterAll
@@ -109,11 +109,11 @@ class ActuatorTest {
   }
 
   @Test
-  void locks_showWhatThisInstanceHolds_andWhatTheStoreKnows() throws Exception {
+  void locks_showLocalLeases_andTheStoresView() throws Exception {
     HttpResponse<String> free = instance.get("/actuator/locks?name=" + encoded(NAME));
     assertThat(free.statusCode()).isEqualTo(404);
     assertThat(free.body()).contains("\"reason\":\"nobody holds '" + NAME + "' or waits for it");
-    try (Lease lease = instance.bean(LockClient.class).lock(NAME).acquire(LONG)) {
+    try (Lease lease = instance.bean(LockClient.class).lock(NAME).acquire(TIMEOUT)) {
       String token = "\"token\":\"" + lease.fencingToken() + "\"";
       assertThat(instance.get("/actuator/locks").body()).contains(NAME, token, "\"VALID\"");
       assertThat(instance.get("/actuator/locks?name=" + encoded(NAME)).body())
@@ -122,21 +122,21 @@ class ActuatorTest {
   }
 
   @Test
-  void release_needsTheRight_andTheToken() throws Exception {
-    try (Instance open =
-        Instance.serving(
+  void release_needsWriteAccessAndTheToken() throws Exception {
+    try (Instance unrestricted =
+        Instance.startWithWebServer(
             Application.class, redis, "management.endpoint.locks.access=unrestricted")) {
-      Lease lease = open.bean(LockClient.class).lock(NAME + "2").acquire(LONG);
+      Lease lease = unrestricted.bean(LockClient.class).lock(NAME + "2").acquire(TIMEOUT);
       String path = "/actuator/locks?name=" + encoded(NAME + "2") + "&token=";
       assertThat(instance.send("DELETE", path + lease.fencingToken()).statusCode()).isEqualTo(405);
-      assertThat(open.send("DELETE", path + 1).body()).contains("\"released\":false");
+      assertThat(unrestricted.send("DELETE", path + 1).body()).contains("\"released\":false");
       for (String malformed : List.of("x", "", "-1", "0", "9223372036854775808")) {
-        assertThat(open.send("DELETE", path + malformed))
+        assertThat(unrestricted.send("DELETE", path + malformed))
             .satisfies(it -> assertThat(it.statusCode()).isEqualTo(400))
             .satisfies(it -> assertThat(it.body()).contains("\"reason\"", "token"));
       }
       assertThat(lease.isHeld()).isTrue();
-      assertThat(open.send("DELETE", path + lease.fencingToken()).body())
+      assertThat(unrestricted.send("DELETE", path + lease.fencingToken()).body())
           .contains("\"released\":true");
       assertThat(lease.isHeld()).isFalse();
     }
@@ -147,8 +147,8 @@ class ActuatorTest {
   }
 
   @Test
-  void health_andMeters_areThere() throws Exception {
-    instance.bean(LockClient.class).lock("metered").acquire(LONG).close();
+  void healthAndMeters_areExposed() throws Exception {
+    instance.bean(LockClient.class).lock("metered").acquire(TIMEOUT).close();
     HttpResponse<String> health = instance.get("/actuator/health/holdfast");
     assertThat(health.statusCode()).isEqualTo(200);
     assertThat(health.body()).contains("\"UP\"", "\"session\":\"VALID\"", "\"degraded\":false");
@@ -157,11 +157,11 @@ class ActuatorTest {
   }
 
   @Test
-  void busyLock_isAConflict_whereTheApplicationSaysSo() throws Exception {
-    try (Lease busy = instance.bean(LockClient.class).lock("order:8").acquire(LONG)) {
-      HttpResponse<String> answer = instance.get("/ship");
-      assertThat(answer.statusCode()).isEqualTo(409);
-      assertThat(answer.body()).contains("somebody else works on it");
+  void busyLock_canBeMappedToHttp409() throws Exception {
+    try (Lease busy = instance.bean(LockClient.class).lock("order:8").acquire(TIMEOUT)) {
+      HttpResponse<String> response = instance.get("/ship");
+      assertThat(response.statusCode()).isEqualTo(409);
+      assertThat(response.body()).contains("somebody else works on it");
       assertThat(busy.isHeld()).isTrue();
     }
     assertThat(instance.get("/ship").body()).isEqualTo("shipped");
@@ -172,7 +172,9 @@ class ActuatorTest {
     assertThat(instance.get("/pay").body()).isEqualTo("paid");
     Collection<SimpleSpan> spans = instance.bean(SimpleTracer.class).getSpans();
     // The request's own span ends when the answer is on its way.
-    await().atMost(LONG).until(() -> spans.stream().anyMatch(it -> it.getName().contains("/pay")));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> spans.stream().anyMatch(it -> it.getName().contains("/pay")));
     SimpleSpan request =
         spans.stream().filter(it -> it.getName().contains("/pay")).findFirst().orElseThrow();
     SimpleSpan wait =

@@ -14,10 +14,10 @@ import org.springframework.context.annotation.Import;
 /** An application whose store and lock are known only where it runs, not where it is built. */
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import(AheadOfTimeApplication.Guarded.class)
+@Import(AheadOfTimeApplication.LockedService.class)
 class AheadOfTimeApplication {
 
-  static class Guarded {
+  static class LockedService {
     @Locked(name = "${name}", waitFor = "0", fallback = "busy")
     public String run(@Nullable Lease lease) {
       return lease == null ? "no lock" : lease.name();
@@ -32,11 +32,11 @@ class AheadOfTimeApplication {
   public static void main(String[] args) throws Exception {
     try (ConfigurableApplicationContext context =
         SpringApplication.run(AheadOfTimeApplication.class, args)) {
-      Guarded guarded = context.getBean(Guarded.class);
-      System.out.println("free: " + guarded.run(null));
+      LockedService service = context.getBean(LockedService.class);
+      System.out.println("free: " + service.run(null));
       LockClient client = context.getBean(LockClient.class);
-      try (Lease taken = client.lock("at-run-time").acquire(Duration.ofSeconds(5))) {
-        System.out.println("taken: " + guarded.run(taken));
+      try (Lease held = client.lock("at-run-time").acquire(Duration.ofSeconds(5))) {
+        System.out.println("taken: " + service.run(held));
       }
     }
   }

@@ -39,8 +39,8 @@ class CounterTest {
     @Locked("counter")
     @Transactional
     public void increment() {
-      int present = database.queryForObject("SELECT n FROM counter", Integer.class);
-      database.update("UPDATE counter SET n = ?", present + 1);
+      int current = database.queryForObject("SELECT n FROM counter", Integer.class);
+      database.update("UPDATE counter SET n = ?", current + 1);
     }
   }
 
@@ -66,8 +66,8 @@ class CounterTest {
                     }
                   }));
         }
-        for (Future<?> one : running) {
-          one.get();
+        for (Future<?> future : running) {
+          future.get();
         }
         assertThat(database.queryForObject("SELECT n FROM counter", Integer.class))
             .isEqualTo(THREADS * CALLS);

@@ -15,17 +15,18 @@ import org.springframework.context.ConfigurableApplicationContext;
 record Instance(ConfigurableApplicationContext context) implements AutoCloseable {
 
   /** Starts one that serves HTTP on a free port. */
-  static Instance serving(Class<?> application, RedisServer redis, String... more) {
+  static Instance startWithWebServer(
+      Class<?> application, RedisServer redis, String... properties) {
     return start(
         builder(application, redis)
             .properties("server.port=0", "management.endpoints.web.exposure.include=*")
             .properties("management.endpoint.health.show-details=always"),
-        more);
+        properties);
   }
 
   /** Starts one without a web server. */
-  static Instance start(Class<?> application, RedisServer redis, String... more) {
-    return start(builder(application, redis).web(WebApplicationType.NONE), more);
+  static Instance start(Class<?> application, RedisServer redis, String... properties) {
+    return start(builder(application, redis).web(WebApplicationType.NONE), properties);
   }
 
   private static SpringApplicationBuilder builder(Class<?> application, RedisServer redis) {
@@ -35,8 +36,8 @@ record Instance(ConfigurableApplicationContext context) implements AutoCloseable
         .properties("spring.data.redis.port=" + redis.port());
   }
 
-  private static Instance start(SpringApplicationBuilder builder, String... more) {
-    return new Instance(builder.properties(more).run());
+  private static Instance start(SpringApplicationBuilder builder, String... properties) {
+    return new Instance(builder.properties(properties).run());
   }
 
   <T> T bean(Class<T> type) {

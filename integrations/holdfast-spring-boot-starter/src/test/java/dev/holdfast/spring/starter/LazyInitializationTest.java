@@ -21,7 +21,7 @@ class LazyInitializationTest {
   @EnableAutoConfiguration
   static class Application {}
 
-  static class Guarded {
+  static class LockedService {
     @Locked("guarded")
     public String name() {
       return Locks.currentLease().orElseThrow().name();
@@ -42,15 +42,15 @@ class LazyInitializationTest {
   }
 
   @Test
-  void lazyBean_isGuarded_andWaitedForAtTheEnd() {
-    try (ConfigurableApplicationContext context = start(Guarded.class)) {
+  void lazyBean_isLocked_andTrackedForShutdown() {
+    try (ConfigurableApplicationContext context = start(LockedService.class)) {
       assertThat(context.getBean(GuardedCalls.class).isRunning()).isTrue();
-      assertThat(context.getBean(Guarded.class).name()).isEqualTo("guarded");
+      assertThat(context.getBean(LockedService.class).name()).isEqualTo("guarded");
     }
   }
 
   @Test
-  void faultOfALazyBean_isToldAtTheStart() {
+  void invalidAnnotationOnALazyBean_failsStartup() {
     assertThatThrownBy(() -> start(Faulty.class).close())
         .isInstanceOf(LockedDeclarationException.class);
   }

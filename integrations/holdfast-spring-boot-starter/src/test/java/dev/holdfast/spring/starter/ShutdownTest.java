@@ -61,23 +61,23 @@ class ShutdownTest {
   }
 
   @Test
-  void requestUnderWay_isAnswered_andItsLockIsFree() throws Exception {
+  void requestInFlight_completes_andItsLockIsReleased() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try (RedisServer redis = RedisServer.start();
-        LockClient outside = LockClient.connect(redis.uri())) {
-      Instance instance = Instance.serving(Application.class, redis);
-      Future<HttpResponse<String>> answer = threads.submit(() -> instance.get("/slow"));
+        LockClient otherClient = LockClient.connect(redis.uri())) {
+      Instance instance = Instance.startWithWebServer(Application.class, redis);
+      Future<HttpResponse<String>> response = threads.submit(() -> instance.get("/slow"));
       ENTERED.await();
-      CountDownLatch ending = new CountDownLatch(1);
-      instance.context().addApplicationListener((ContextClosedEvent event) -> ending.countDown());
-      Future<?> end = threads.submit(instance::close);
-      ending.await();
-      assertThat(outside.lock("slow").tryAcquire(Duration.ZERO)).isEmpty();
+      CountDownLatch closing = new CountDownLatch(1);
+      instance.context().addApplicationListener((ContextClosedEvent event) -> closing.countDown());
+      Future<?> closed = threads.submit(instance::close);
+      closing.await();
+      assertThat(otherClient.lock("slow").tryAcquire(Duration.ZERO)).isEmpty();
       LEAVE.countDown();
-      assertThat(answer.get().body()).isEqualTo("in order");
-      end.get();
+      assertThat(response.get().body()).isEqualTo("in order");
+      closed.get();
       // At once, not when the session has died.
-      try (Lease lease = outside.lock("slow").acquire(Duration.ofSeconds(5))) {
+      try (Lease lease = otherClient.lock("slow").acquire(Duration.ofSeconds(5))) {
         assertThat(lease.isHeld()).isTrue();
       }
     } finally {

@@ -26,7 +26,7 @@ class SslBundleTest {
   static class Application {}
 
   @Test
-  void locks_useTheBundleOfTheRedis_andItsReloads(@TempDir Path folder, @TempDir Path next)
+  void locks_useTheRedisSslBundle_andFollowItsReloads(@TempDir Path folder, @TempDir Path next)
       throws Exception {
     TestCertificates certificates = TestCertificates.create(folder, "IP:127.0.0.1");
     String bundle = "spring.ssl.bundle.pem.redis.";
@@ -38,7 +38,7 @@ class SslBundleTest {
                 "spring.data.redis.ssl.bundle=redis",
                 "spring.ssl.bundle.watch.file.quiet-period=100ms",
                 bundle + "reload-on-update=true",
-                bundle + "truststore.certificate=" + certificates.authority(),
+                bundle + "truststore.certificate=" + certificates.caCertificate(),
                 bundle + "keystore.certificate=" + certificates.clientCertificate(),
                 bundle + "keystore.private-key=" + certificates.clientKey());
         Lease lease = instance.bean(LockClient.class).lock("n").acquire(Duration.ofSeconds(20))) {
@@ -50,8 +50,8 @@ class SslBundleTest {
         Files.write(
             certificates.serverCertificate(), Files.readAllBytes(renewed.serverCertificate()));
         // Redis reads all of its files again when one setting changes.
-        raw.command("CONFIG", "SET", "tls-ca-cert-file", renewed.authority().toString());
-        Files.write(certificates.authority(), Files.readAllBytes(renewed.authority()));
+        raw.command("CONFIG", "SET", "tls-ca-cert-file", renewed.caCertificate().toString());
+        Files.write(certificates.caCertificate(), Files.readAllBytes(renewed.caCertificate()));
         Files.write(certificates.clientKey(), Files.readAllBytes(renewed.clientKey()));
         Files.write(
             certificates.clientCertificate(), Files.readAllBytes(renewed.clientCertificate()));

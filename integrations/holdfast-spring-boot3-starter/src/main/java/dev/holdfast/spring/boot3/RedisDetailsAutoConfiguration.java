@@ -48,7 +48,7 @@ public class RedisDetailsAutoConfiguration {
     }
     RedisConnectionDetails.Cluster cluster = details.getCluster();
     if (cluster != null) {
-      return plain(
+      return withoutSentinel(
           Kind.CLUSTER,
           cluster.getNodes().stream().map(it -> RedisAddress.node(it.host(), it.port())).toList(),
           0,
@@ -61,7 +61,7 @@ public class RedisDetailsAutoConfiguration {
           "The application's Redis is not configured as standalone, Sentinel or Cluster.",
           "Set the property holdfast.url.");
     }
-    return plain(
+    return withoutSentinel(
         Kind.STANDALONE,
         List.of(RedisAddress.node(standalone.getHost(), standalone.getPort())),
         standalone.getDatabase(),
@@ -69,7 +69,7 @@ public class RedisDetailsAutoConfiguration {
         standalone.getSslBundle());
   }
 
-  private static RedisAddress plain(
+  private static RedisAddress withoutSentinel(
       Kind kind,
       List<String> nodes,
       int database,

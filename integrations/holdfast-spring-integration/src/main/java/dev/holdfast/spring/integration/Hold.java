@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 final class Hold {
 
   /** Longer than any release takes. */
-  private static final Duration WHILE_CLOSING = Duration.ofMinutes(1);
+  private static final Duration RELEASE_GRACE = Duration.ofMinutes(1);
 
   private final Lease lease;
-  private final long sinceNanos = System.nanoTime();
+  private final long acquiredNanos = System.nanoTime();
   // Written by the owner.
   private volatile boolean timed;
   private Duration ttl = Expiry.NEVER;
-  private long ttlSinceNanos = sinceNanos;
+  private long ttlStartNanos = acquiredNanos;
   private long count = 1;
   private boolean lossObserved;
   // The TTL that a re-entry without one has suspended, and the count at which it restarts.
@@ -39,12 +39,12 @@ final class Hold {
   }
 
   /** Whether it can't be held again; after a suspension of the machine that may be unknown. */
-  boolean over() {
+  boolean hasEnded() {
     return lease.lossReason().isPresent() || (timed && !lease.isHeld());
   }
 
   long ageNanos() {
-    return System.nanoTime() - sinceNanos;
+    return System.nanoTime() - acquiredNanos;
   }
 
   Duration ttl() {
@@ -61,12 +61,12 @@ final class Hold {
    * @return false if the lock is no longer held
    */
   boolean reenter(Duration atLeast) {
-    Duration before = ttl;
+    Duration previousTtl = ttl;
     if (!lease.isHeld() || (atLeast.compareTo(remaining()) > 0 && !expireAfter(atLeast))) {
       return false;
     }
-    if (ttl.equals(Expiry.NEVER) && !before.equals(Expiry.NEVER)) {
-      suspendedTtl = before;
+    if (ttl.equals(Expiry.NEVER) && !previousTtl.equals(Expiry.NEVER)) {
+      suspendedTtl = previousTtl;
       suspendedAtCount = count;
     }
     count++;
@@ -91,12 +91,12 @@ final class Hold {
     }
     timed = true;
     ttl = newTtl;
-    ttlSinceNanos = nowNanos;
+    ttlStartNanos = nowNanos;
     return true;
   }
 
   private Duration remaining() {
-    return ttl.minusNanos(System.nanoTime() - ttlSinceNanos);
+    return ttl.minusNanos(System.nanoTime() - ttlStartNanos);
   }
 
   /** Call when throwing to the owner. A lease that is only in doubt may still be lost later. */
@@ -141,7 +141,7 @@ final class Hold {
       return;
     }
     // Stops the clock first: close() would not tell that the time had come.
-    boolean expired = timed && !lease.closeAfter(WHILE_CLOSING);
+    boolean expired = timed && !lease.closeAfter(RELEASE_GRACE);
     closeLease();
     if (loss != null) {
       throw new ConcurrentModificationException(loss.getMessage(), loss);

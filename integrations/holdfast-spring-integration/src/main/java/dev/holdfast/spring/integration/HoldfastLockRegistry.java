@@ -36,7 +36,7 @@ import org.springframework.util.ClassUtils;
 @SuppressWarnings("rawtypes")
 public final class HoldfastLockRegistry implements ExpirableLockRegistry, RenewableLockRegistry {
 
-  private static final boolean TIMED_LOCKS_ARE_KNOWN =
+  private static final boolean TIMED_LOCK_API_PRESENT =
       ClassUtils.isPresent(
           "org.springframework.integration.support.locks.DistributedLock",
           HoldfastLockRegistry.class.getClassLoader());
@@ -82,7 +82,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   @Override
   public Lock obtain(Object lockKey) {
     dev.holdfast.DistributedLock lock = client.lock(name(lockKey));
-    return TIMED_LOCKS_ARE_KNOWN
+    return TIMED_LOCK_API_PRESENT
         ? TimedLock.of(lock, holds, expiry)
         : new RegistryLock(lock, holds, expiry);
   }
@@ -105,7 +105,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void expireUnusedOlderThan(long age) {
-    holds.forgetOver(age);
+    holds.removeEnded(age);
   }
 
   /**
@@ -116,7 +116,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void renewLock(Object lockKey) {
-    Hold hold = holds.owned(name(lockKey));
+    Hold hold = holds.requireOwned(name(lockKey));
     hold.renew(expiry.effective(hold.ttl()));
   }
 
@@ -129,7 +129,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void renewLock(Object lockKey, Duration ttl) {
-    holds.owned(name(lockKey)).renew(expiry.effective(ttl));
+    holds.requireOwned(name(lockKey)).renew(expiry.effective(ttl));
   }
 
   /**

@@ -13,17 +13,17 @@ final class Holds {
   /** Threads are told apart by identity. */
   private record Owner(Thread thread, String name) {}
 
-  private static Owner caller(String name) {
+  private static Owner currentOwner(String name) {
     return new Owner(Thread.currentThread(), name);
   }
 
   /** The calling thread's hold; null if it has none. */
   @Nullable Hold find(String name) {
-    return holds.get(caller(name));
+    return holds.get(currentOwner(name));
   }
 
   /** The calling thread's hold. */
-  Hold owned(String name) {
+  Hold requireOwned(String name) {
     Hold hold = find(name);
     if (hold == null) {
       throw new IllegalStateException(
@@ -33,15 +33,15 @@ final class Holds {
   }
 
   void begin(String name, Hold hold) {
-    holds.put(caller(name), hold);
+    holds.put(currentOwner(name), hold);
   }
 
   void end(String name) {
-    holds.computeIfPresent(caller(name), (owner, hold) -> hold.previous());
+    holds.computeIfPresent(currentOwner(name), (owner, hold) -> hold.previous());
   }
 
-  void forgetOver(long ageMillis) {
+  void removeEnded(long ageMillis) {
     long ageNanos = TimeUnit.MILLISECONDS.toNanos(ageMillis);
-    holds.values().removeIf(hold -> hold.over() && hold.ageNanos() >= ageNanos);
+    holds.values().removeIf(hold -> hold.hasEnded() && hold.ageNanos() >= ageNanos);
   }
 }

@@ -41,7 +41,7 @@ class RegistryLock implements Lock {
    * @param ttl after which time it ends
    */
   final void lockFor(Duration ttl) {
-    boolean unused = reentered(ttl) || own(uninterruptibly(FOREVER), ttl);
+    boolean unused = tryReenter(ttl) || registerHold(acquireUninterruptibly(FOREVER), ttl);
   }
 
   @Override
@@ -52,7 +52,7 @@ class RegistryLock implements Lock {
   @Override
   public final boolean tryLock() {
     Duration ttl = expiry.defaultTtl();
-    return reentered(ttl) || own(uninterruptibly(Duration.ZERO), ttl);
+    return tryReenter(ttl) || registerHold(acquireUninterruptibly(Duration.ZERO), ttl);
   }
 
   @Override
@@ -65,10 +65,10 @@ class RegistryLock implements Lock {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring '" + lock.name() + "'");
     }
-    return reentered(ttl) || own(acquire(wait.isNegative() ? Duration.ZERO : wait), ttl);
+    return tryReenter(ttl) || registerHold(acquire(wait.isNegative() ? Duration.ZERO : wait), ttl);
   }
 
-  private boolean reentered(Duration ttl) {
+  private boolean tryReenter(Duration ttl) {
     Hold hold = holds.find(lock.name());
     if (hold == null) {
       return false;
@@ -89,10 +89,10 @@ class RegistryLock implements Lock {
             + "': its work is no longer protected.");
   }
 
-  private boolean own(Optional<Lease> lease, Duration ttl) {
+  private boolean registerHold(Optional<Lease> lease, Duration ttl) {
     String name = lock.name();
     lease.ifPresent(
-        given -> holds.begin(name, new Hold(given, expiry.effective(ttl), holds.find(name))));
+        acquired -> holds.begin(name, new Hold(acquired, expiry.effective(ttl), holds.find(name))));
     return lease.isPresent();
   }
 
@@ -105,13 +105,13 @@ class RegistryLock implements Lock {
   }
 
   /** An interrupt costs the place in the queue, and stays pending. */
-  private Optional<Lease> uninterruptibly(Duration wait) {
+  private Optional<Lease> acquireUninterruptibly(Duration wait) {
     boolean interrupted = Thread.interrupted();
     try {
       while (true) {
         try {
           return acquire(wait);
-        } catch (InterruptedException again) {
+        } catch (InterruptedException ignored) {
           interrupted = true;
         }
       }
@@ -124,7 +124,7 @@ class RegistryLock implements Lock {
 
   @Override
   public final void unlock() {
-    Hold hold = holds.owned(lock.name());
+    Hold hold = holds.requireOwned(lock.name());
     if (hold.isLastUnlock()) {
       holds.end(lock.name());
     }

@@ -33,7 +33,7 @@ import org.springframework.messaging.Message;
 /** Components of Spring Integration in two processes, as it were, that share a registry's locks. */
 class ComponentsTest {
 
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final TwoProcesses PROCESSES = new TwoProcesses();
 
@@ -61,88 +61,88 @@ class ComponentsTest {
   }
 
   @Test
-  void leaderInitiator_leadsInOneProcess_andHandsOverWhenItStops() {
+  void leaderInitiator_leadsInOneProcess_andTheOtherTakesOverWhenItStops() {
     String role = UUID.randomUUID().toString();
     LockRegistryLeaderInitiator first = initiator(PROCESSES.one, new DefaultCandidate("one", role));
     LockRegistryLeaderInitiator second =
         initiator(PROCESSES.other, new DefaultCandidate("one", role));
     first.start();
-    await().atMost(SOON).until(() -> first.getContext().isLeader());
+    await().atMost(TIMEOUT).until(() -> first.getContext().isLeader());
     second.start();
     assertThat(PROCESSES.other.lock("leader:" + role).isLocked()).isTrue();
     assertThat(second.getContext().isLeader()).isFalse();
 
     first.stop();
 
-    await().atMost(SOON).until(() -> second.getContext().isLeader());
+    await().atMost(TIMEOUT).until(() -> second.getContext().isLeader());
     assertThat(first.getContext().isLeader()).isFalse();
     second.stop();
-    await().atMost(SOON).until(() -> !PROCESSES.other.lock("leader:" + role).isLocked());
+    await().atMost(TIMEOUT).until(() -> !PROCESSES.other.lock("leader:" + role).isLocked());
   }
 
   @Test
-  void leaderInitiator_whoseLockIsLost_stepsBack_andIsElectedAgain() throws Exception {
+  void leaderInitiator_whoseLockIsLost_stepsDown_andIsReelected() throws Exception {
     String role = UUID.randomUUID().toString();
-    List<String> told = new CopyOnWriteArrayList<>();
+    List<String> events = new CopyOnWriteArrayList<>();
     LockRegistryLeaderInitiator initiator =
         initiator(
             PROCESSES.one,
             new DefaultCandidate("one", role) {
               @Override
               public void onGranted(Context context) {
-                told.add("granted");
+                events.add("granted");
               }
 
               @Override
               public void onRevoked(Context context) {
-                told.add("revoked");
+                events.add("revoked");
               }
             });
     initiator.start();
-    await().atMost(SOON).until(() -> told.size() == 1);
+    await().atMost(TIMEOUT).until(() -> events.size() == 1);
     LockView leader = PROCESSES.other.lock("leader:" + role).inspect();
 
     var unused =
         PROCESSES.other.revoke(
-            leader.name(), leader.holders().get(0).fencingToken(), RevokeMode.FORCE, SOON);
+            leader.name(), leader.holders().get(0).fencingToken(), RevokeMode.FORCE, TIMEOUT);
 
-    await().atMost(SOON).until(() -> told.size() == 3);
-    assertThat(told).containsExactly("granted", "revoked", "granted");
+    await().atMost(TIMEOUT).until(() -> events.size() == 3);
+    assertThat(events).containsExactly("granted", "revoked", "granted");
     initiator.stop();
   }
 
   @Test
-  void aggregator_releasesEachGroupOnce_whenItsMessagesComeToTwoProcesses() {
+  void aggregator_releasesEachGroupOnce_whenTwoProcessesReceiveItsMessages() {
     int groups = 20;
     int size = 10;
     try (var context = new AnnotationConfigApplicationContext(Application.class)) {
       SimpleMessageStore shared = new SimpleMessageStore();
       QueueChannel released = new QueueChannel();
       List<CompletableFuture<Void>> senders = new ArrayList<>();
-      for (int half = 0; half < 2; half++) {
+      for (int process = 0; process < 2; process++) {
         AggregatingMessageHandler aggregator =
             new AggregatingMessageHandler(new DefaultAggregatingMessageGroupProcessor(), shared);
         aggregator.setLockRegistry(
-            half == 0
+            process == 0
                 ? context.getBean(LockRegistry.class)
                 : new HoldfastLockRegistry(PROCESSES.other, "groups"));
         aggregator.setOutputChannel(released);
         aggregator.setExpireGroupsUponCompletion(true);
         aggregator.setBeanFactory(context);
         aggregator.afterPropertiesSet();
-        int own = half;
+        int firstNumber = process;
         senders.add(
             CompletableFuture.runAsync(
                 () -> {
                   for (int group = 0; group < groups; group++) {
-                    for (int number = own; number < size; number += 2) {
+                    for (int number = firstNumber; number < size; number += 2) {
                       aggregator.handleMessage(message(group, number, size));
                     }
                   }
                 },
                 task -> new Thread(task).start()));
       }
-      senders.forEach(sender -> assertThat(sender).succeedsWithin(SOON));
+      senders.forEach(sender -> assertThat(sender).succeedsWithin(TIMEOUT));
 
       List<Message<?>> results = released.clear();
       assertThat(results).hasSize(groups);

@@ -34,7 +34,7 @@ class HoldfastLockRegistryTest {
   private final HoldfastLockRegistry registry = new HoldfastLockRegistry(PROCESSES.one, "test");
   private final HoldfastLockRegistry other = new HoldfastLockRegistry(PROCESSES.other, "test");
   private final Lock lock = registry.obtain(key);
-  private final Lock elsewhere = other.obtain(key);
+  private final Lock remoteLock = other.obtain(key);
 
   @AfterAll
   static void disconnect() {
@@ -66,11 +66,11 @@ class HoldfastLockRegistryTest {
     lock.unlock();
 
     inAnotherThread(() -> assertThat(lock.tryLock()).isFalse());
-    assertThat(elsewhere.tryLock(SHORT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
+    assertThat(remoteLock.tryLock(SHORT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
 
     lock.unlock();
-    assertThat(elsewhere.tryLock()).isTrue();
-    elsewhere.unlock();
+    assertThat(remoteLock.tryLock()).isTrue();
+    remoteLock.unlock();
   }
 
   @Test
@@ -104,10 +104,10 @@ class HoldfastLockRegistryTest {
     assertThatThrownBy(() -> registry.renewLock(key)).isInstanceOf(IllegalStateException.class);
 
     lock.lock();
-    assertThat(elsewhere.tryLock()).isFalse();
+    assertThat(remoteLock.tryLock()).isFalse();
     lock.unlock();
-    assertThat(elsewhere.tryLock()).isTrue();
-    elsewhere.unlock();
+    assertThat(remoteLock.tryLock()).isTrue();
+    remoteLock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
     assertThatThrownBy(lock::unlock).hasCauseInstanceOf(LockLostException.class);
     assertThatThrownBy(lock::unlock).isInstanceOf(IllegalStateException.class);
@@ -117,14 +117,14 @@ class HoldfastLockRegistryTest {
   void expiredTtl_letsTheThreadLockAgain_andAFailedAttemptHoldsNothing() {
     lock.lock();
     registry.renewLock(key, SHORT);
-    elsewhere.lock();
+    remoteLock.lock();
     assertThat(lock.tryLock()).isFalse();
-    elsewhere.unlock();
+    remoteLock.unlock();
 
     lock.lock();
     lock.unlock();
-    assertThat(elsewhere.tryLock()).isTrue();
-    elsewhere.unlock();
+    assertThat(remoteLock.tryLock()).isTrue();
+    remoteLock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
   }
 
@@ -133,14 +133,14 @@ class HoldfastLockRegistryTest {
     HoldfastLockRegistry expiring = new HoldfastLockRegistry(PROCESSES.one, "test", SHORT);
     Lock timed = expiring.obtain(key);
     timed.lock();
-    assertThat(elsewhere.tryLock(20, TimeUnit.SECONDS)).isTrue();
-    elsewhere.unlock();
+    assertThat(remoteLock.tryLock(20, TimeUnit.SECONDS)).isTrue();
+    remoteLock.unlock();
     assertThatThrownBy(timed::unlock).isInstanceOf(ConcurrentModificationException.class);
 
     expiring.setRenewalTaskScheduler(new ThreadPoolTaskScheduler());
     timed.lock();
     expiring.renewLock(key, SHORT);
-    assertThat(elsewhere.tryLock(3 * SHORT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
+    assertThat(remoteLock.tryLock(3 * SHORT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
     timed.unlock();
 
     assertThatThrownBy(() -> new HoldfastLockRegistry(PROCESSES.one, "test", Duration.ZERO))
@@ -152,10 +152,10 @@ class HoldfastLockRegistryTest {
     lock.lock();
     registry.renewLock(key, Duration.ofSeconds(1));
     lock.lock();
-    assertThat(elsewhere.tryLock(1_100, TimeUnit.MILLISECONDS)).isFalse();
+    assertThat(remoteLock.tryLock(1_100, TimeUnit.MILLISECONDS)).isFalse();
     lock.unlock();
-    assertThat(elsewhere.tryLock(30, TimeUnit.SECONDS)).isTrue();
-    elsewhere.unlock();
+    assertThat(remoteLock.tryLock(30, TimeUnit.SECONDS)).isTrue();
+    remoteLock.unlock();
   }
 
   @Test
@@ -183,20 +183,20 @@ class HoldfastLockRegistryTest {
   }
 
   @Test
-  void aTimeToLive_endsTheLock_andIsRenewed() throws Exception {
+  void ttl_expiresTheLock_andCanBeRenewed() throws Exception {
     lock.lock();
     registry.renewLock(key);
     registry.renewLock(key, Duration.ofMinutes(1));
     registry.renewLock(key);
-    assertThat(elsewhere.tryLock(SHORT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
+    assertThat(remoteLock.tryLock(SHORT.toMillis(), TimeUnit.MILLISECONDS)).isFalse();
 
     registry.renewLock(key, SHORT);
-    assertThat(elsewhere.tryLock(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(remoteLock.tryLock(20, TimeUnit.SECONDS)).isTrue();
     assertThatThrownBy(() -> registry.renewLock(key)).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(lock::unlock)
         .isInstanceOf(ConcurrentModificationException.class)
         .hasMessageContaining(key);
-    elsewhere.unlock();
+    remoteLock.unlock();
   }
 
   @Test
@@ -207,30 +207,30 @@ class HoldfastLockRegistryTest {
   }
 
   @Test
-  void expireUnusedOlderThan_forgetsWhatIsOver_andNothingThatIsHeld() {
+  void expireUnusedOlderThan_removesOnlyEndedHolds() {
     lock.lock();
     registry.expireUnusedOlderThan(-1000);
     registry.renewLock(key, SHORT);
-    elsewhere.lock();
+    remoteLock.lock();
 
     registry.expireUnusedOlderThan(Duration.ofHours(1).toMillis());
     assertThatThrownBy(() -> registry.renewLock(key)).hasMessageContaining("has expired");
     registry.expireUnusedOlderThan(0);
     assertThatThrownBy(() -> registry.renewLock(key)).hasMessageContaining("does not own");
     assertThat(lock.tryLock()).isFalse();
-    elsewhere.unlock();
+    remoteLock.unlock();
   }
 
   @Test
-  void anInterrupt_endsOnlyInterruptibleWaits() {
-    elsewhere.lock();
+  void interrupt_endsOnlyInterruptibleWaits() {
+    remoteLock.lock();
     Thread.currentThread().interrupt();
     assertThatThrownBy(lock::lockInterruptibly).isInstanceOf(InterruptedException.class);
 
     Thread.currentThread().interrupt();
     assertThat(lock.tryLock()).isFalse();
     assertThat(Thread.currentThread().isInterrupted()).isTrue();
-    elsewhere.unlock();
+    remoteLock.unlock();
     lock.lock();
     assertThat(Thread.interrupted()).isTrue();
     lock.unlock();
@@ -238,24 +238,24 @@ class HoldfastLockRegistryTest {
 
   @Test
   void executeLocked_runsUnderTheLock() throws Exception {
-    LockRegistry<?> asDeclared = registry;
+    LockRegistry<?> typedRegistry = registry;
     String result =
-        asDeclared.executeLocked(
+        typedRegistry.executeLocked(
             key,
             () -> {
-              assertThat(elsewhere.tryLock()).isFalse();
+              assertThat(remoteLock.tryLock()).isFalse();
               return "done";
             });
     assertThat(result).isEqualTo("done");
 
-    elsewhere.lock();
-    assertThatThrownBy(() -> asDeclared.executeLocked(key, SHORT, () -> "never"))
+    remoteLock.lock();
+    assertThatThrownBy(() -> typedRegistry.executeLocked(key, SHORT, () -> "never"))
         .isInstanceOf(TimeoutException.class);
-    elsewhere.unlock();
+    remoteLock.unlock();
   }
 
   @Test
-  void aKeyThatIsNoText_isRefused() {
+  void nonStringKey_isRefused() {
     assertThatThrownBy(() -> registry.obtain(42))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("java.lang.Integer");
@@ -263,7 +263,7 @@ class HoldfastLockRegistryTest {
   }
 
   @Test
-  void aClientThatCannotAsk_isToldInSpringsWords() {
+  void closedClient_throwsCannotAcquireLockException() {
     LockClient closed = LockClient.connect("memory:");
     Lock unreachable = new HoldfastLockRegistry(closed, "test").obtain(key);
     closed.close();

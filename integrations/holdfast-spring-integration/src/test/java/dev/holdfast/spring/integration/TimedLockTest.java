@@ -78,7 +78,7 @@ class TimedLockTest {
   }
 
   @Test
-  void aLockForATime_endsByItself_inAnApplication() throws Exception {
+  void timedLockFromAnInjectedRegistry_expires() throws Exception {
     try (var context = new AnnotationConfigApplicationContext(Application.class);
         LockClient other = LockClient.connect(URI)) {
       DistributedLock lock = context.getBean(Worker.class).locks().obtain("a");

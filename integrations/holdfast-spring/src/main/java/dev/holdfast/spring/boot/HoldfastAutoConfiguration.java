@@ -36,7 +36,7 @@ import org.springframework.core.env.Environment;
 @EnableLocked
 public class HoldfastAutoConfiguration {
 
-  private static final int NAME_MAX = 128;
+  private static final int MAX_NAME_LENGTH = 128;
 
   /** Called by Spring. */
   public HoldfastAutoConfiguration() {}
@@ -52,10 +52,10 @@ public class HoldfastAutoConfiguration {
   FencingTimeouts holdfastFencingTimeouts(HoldfastFencingProperties properties) {
     try {
       return new FencingTimeouts(properties.maxWait(), properties.idleTimeout());
-    } catch (IllegalArgumentException wrong) {
+    } catch (IllegalArgumentException invalid) {
       throw new HoldfastConfigurationException(
           "Invalid holdfast.fencing.max-wait or holdfast.fencing.idle-timeout: "
-              + wrong.getMessage(),
+              + invalid.getMessage(),
           "Give it a duration such as 5s.");
     }
   }
@@ -65,10 +65,10 @@ public class HoldfastAutoConfiguration {
   LockedSettings holdfastLockedSettings(HoldfastProperties properties) {
     return new LockedSettings(
         properties.keyPrefix(),
-        notNegative("default-wait", properties.defaultWait()),
+        requireNonNegative("default-wait", properties.defaultWait()),
         properties.spring().order(),
         properties.spring().warnOnUnproxied(),
-        notNegative("shutdown-timeout", properties.shutdownTimeout()));
+        requireNonNegative("shutdown-timeout", properties.shutdownTimeout()));
   }
 
   @Bean
@@ -82,7 +82,7 @@ public class HoldfastAutoConfiguration {
     return new DurationUnits(environment);
   }
 
-  private static Duration notNegative(String name, Duration value) {
+  private static Duration requireNonNegative(String name, Duration value) {
     if (value.isNegative()) {
       throw new HoldfastConfigurationException(
           "holdfast." + name + " is negative: " + DurationText.of(value),
@@ -122,10 +122,10 @@ public class HoldfastAutoConfiguration {
       try {
         builder
             .clientName(name(properties, environment))
-            .defaultWait(notNegative("default-wait", properties.defaultWait()))
+            .defaultWait(requireNonNegative("default-wait", properties.defaultWait()))
             // ClientShutdown does it, after the web server has answered its last requests.
             .shutdownHook(false)
-            .shutdownGrace(notNegative("shutdown-timeout", properties.shutdownTimeout()))
+            .shutdownGrace(requireNonNegative("shutdown-timeout", properties.shutdownTimeout()))
             .lazyConnect(!properties.failFast());
         Duration ttl = properties.session().ttl();
         if (ttl != null) {
@@ -146,9 +146,9 @@ public class HoldfastAutoConfiguration {
         listeners.orderedStream().forEach(builder::listener);
         customizers.orderedStream().forEach(it -> it.customize(builder));
         return builder.connect();
-      } catch (IllegalArgumentException wrong) {
+      } catch (IllegalArgumentException invalid) {
         throw new HoldfastConfigurationException(
-            "Invalid lock client configuration: " + wrong.getMessage(),
+            "Invalid lock client configuration: " + invalid.getMessage(),
             "Correct the properties holdfast.*, or spring.data.redis.* where no holdfast.url is"
                 + " set.");
       }
@@ -162,7 +162,7 @@ public class HoldfastAutoConfiguration {
       if (name == null || name.isBlank()) {
         return "holdfast";
       }
-      return name.length() > NAME_MAX ? name.substring(0, NAME_MAX) : name;
+      return name.length() > MAX_NAME_LENGTH ? name.substring(0, MAX_NAME_LENGTH) : name;
     }
   }
 }

@@ -19,7 +19,7 @@ public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
   @Override
   public @Nullable FailureAnalysis analyze(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      FailureAnalysis analysis = of(cause);
+      FailureAnalysis analysis = analyzeCause(cause);
       if (analysis != null) {
         return analysis;
       }
@@ -27,13 +27,13 @@ public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
     return null;
   }
 
-  private static @Nullable FailureAnalysis of(Throwable cause) {
-    if (cause instanceof HoldfastConfigurationException wrong) {
-      return new FailureAnalysis(wrong.getMessage(), wrong.action(), wrong);
+  private static @Nullable FailureAnalysis analyzeCause(Throwable cause) {
+    if (cause instanceof HoldfastConfigurationException invalid) {
+      return new FailureAnalysis(invalid.getMessage(), invalid.action(), invalid);
     }
-    if (cause instanceof LockedDeclarationException wrong) {
+    if (cause instanceof LockedDeclarationException invalid) {
       return new FailureAnalysis(
-          wrong.getMessage(), "Correct the @Locked method as described above.", wrong);
+          invalid.getMessage(), "Correct the @Locked method as described above.", invalid);
     }
     if (cause instanceof StoreUnavailableException || cause instanceof StoreRefusedException) {
       String store = ((LockFailure) cause).store();

@@ -6,7 +6,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.micrometer.LockMetrics;
 import dev.holdfast.micrometer.LockObservations;
 import dev.holdfast.micrometer.LockWaitConvention;
-import dev.holdfast.spring.intercept.LockTaker;
+import dev.holdfast.spring.intercept.LockAcquirer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -85,33 +85,33 @@ public class HoldfastMetricsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LockTaker holdfastLockTaker(
+    LockAcquirer holdfastLockTaker(
         ObservationRegistry registry, ObjectProvider<LockWaitConvention> convention) {
-      return new ObservedTaker(
+      return new ObservedAcquirer(
           registry, convention.getIfAvailable(() -> LockWaitConvention.DEFAULT));
     }
   }
 
-  private record ObservedTaker(ObservationRegistry registry, LockWaitConvention convention)
-      implements LockTaker {
+  private record ObservedAcquirer(ObservationRegistry registry, LockWaitConvention convention)
+      implements LockAcquirer {
 
-    private LockObservations of(LockClient client) {
+    private LockObservations observationsFor(LockClient client) {
       return new LockObservations(registry, StoreChoice.kind(client.store()), convention);
     }
 
     @Override
     public Optional<Lease> tryAcquire(LockClient client, DistributedLock lock, Duration wait)
         throws InterruptedException {
-      return of(client).tryAcquire(lock, wait);
+      return observationsFor(client).tryAcquire(lock, wait);
     }
 
     @Override
     public CompletableFuture<Lease> observe(
         LockClient client,
         String lockName,
-        CompletableFuture<Lease> asked,
+        CompletableFuture<Lease> acquisition,
         @Nullable Object parent) {
-      return of(client).observe(lockName, asked, (Observation) parent);
+      return observationsFor(client).observe(lockName, acquisition, (Observation) parent);
     }
   }
 }

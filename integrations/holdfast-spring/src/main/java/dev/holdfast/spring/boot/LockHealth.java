@@ -27,12 +27,12 @@ public record LockHealth(boolean up, Map<String, Object> details) {
    * @return its health
    */
   public static LockHealth of(LockClient client) {
-    String failure = failure(client);
+    String failure = probeFailure(client);
     ClientStatus status = client.status();
-    String reason = failure != null ? failure : suspicion(status);
+    String reason = failure != null ? failure : sessionProblem(status);
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("store", client.store());
-    details.put("session", session(status));
+    details.put("session", sessionState(status));
     status.validity().ifPresent(it -> details.put("remaining", it.toString()));
     details.put("held", status.held().size());
     details.put("degraded", reason != null);
@@ -46,7 +46,7 @@ public record LockHealth(boolean up, Map<String, Object> details) {
     return new LockHealth(failure == null || !status.sessions().isEmpty(), details);
   }
 
-  private static @Nullable String failure(LockClient client) {
+  private static @Nullable String probeFailure(LockClient client) {
     try {
       var unused = client.lock(PROBE).isLocked();
       return null;
@@ -55,7 +55,7 @@ public record LockHealth(boolean up, Map<String, Object> details) {
     }
   }
 
-  private static @Nullable String suspicion(ClientStatus status) {
+  private static @Nullable String sessionProblem(ClientStatus status) {
     if (status.sessions().stream().anyMatch(Session::suspect)) {
       return "a session has had no confirmed renewal for half of its TTL";
     }
@@ -64,7 +64,7 @@ public record LockHealth(boolean up, Map<String, Object> details) {
         : "a session is disconnected";
   }
 
-  private static String session(ClientStatus status) {
+  private static String sessionState(ClientStatus status) {
     if (status.sessions().isEmpty()) {
       return "NONE";
     }

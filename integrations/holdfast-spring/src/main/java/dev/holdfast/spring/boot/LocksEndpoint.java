@@ -27,7 +27,7 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 public class LocksEndpoint {
 
   private static final Logger LOGGER = System.getLogger(LocksEndpoint.class.getName());
-  private static final int LISTED_MAX = 200;
+  private static final int MAX_LISTED = 200;
   private static final Duration RELEASE_WAIT = Duration.ofSeconds(5);
 
   private final LockClient client;
@@ -51,16 +51,16 @@ public class LocksEndpoint {
   // Each line of Boot looks for another annotation to tell what may be left out.
   public @Nullable Map<String, Object> locks(
       @org.springframework.lang.Nullable @Nullable String name) {
-    return name == null ? own() : stored(name);
+    return name == null ? clientStatus() : inspect(name);
   }
 
-  private Map<String, Object> own() {
+  private Map<String, Object> clientStatus() {
     ClientStatus status = client.status();
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("client", Map.of("name", client.name(), "store", client.store()));
     body.put("sessions", status.sessions().stream().map(LocksEndpoint::session).toList());
-    list(body, "held", status.held(), LocksEndpoint::held);
-    list(
+    putTruncated(body, "held", status.held(), LocksEndpoint::held);
+    putTruncated(
         body,
         "waiting",
         status.waiting(),
@@ -68,39 +68,39 @@ public class LocksEndpoint {
     return body;
   }
 
-  private static <T> void list(
-      Map<String, Object> body, String key, List<T> all, Function<T, Map<String, Object>> shown) {
-    body.put(key, all.stream().limit(LISTED_MAX).map(shown).toList());
-    if (all.size() > LISTED_MAX) {
-      body.put(key + "Truncated", all.size() - LISTED_MAX);
+  private static <T> void putTruncated(
+      Map<String, Object> body, String key, List<T> all, Function<T, Map<String, Object>> json) {
+    body.put(key, all.stream().limit(MAX_LISTED).map(json).toList());
+    if (all.size() > MAX_LISTED) {
+      body.put(key + "Truncated", all.size() - MAX_LISTED);
     }
   }
 
   private static Map<String, Object> session(ClientStatus.Session session) {
-    Map<String, Object> shown = new LinkedHashMap<>();
-    shown.put("id", session.id());
-    shown.put("state", session.suspect() ? "SUSPECT" : "VALID");
-    shown.put("attached", session.attached());
-    shown.put("ttl", session.ttl().toString());
-    shown.put("remaining", session.remaining().toString());
-    return shown;
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("id", session.id());
+    json.put("state", session.suspect() ? "SUSPECT" : "VALID");
+    json.put("attached", session.attached());
+    json.put("ttl", session.ttl().toString());
+    json.put("remaining", session.remaining().toString());
+    return json;
   }
 
   private static Map<String, Object> held(ClientStatus.Held held) {
-    Map<String, Object> shown = new LinkedHashMap<>();
-    shown.put("name", held.name());
-    shown.put("kind", held.kind().toString());
-    shown.put("exclusive", held.exclusive());
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("name", held.name());
+    json.put("kind", held.kind().toString());
+    json.put("exclusive", held.exclusive());
     // As text: it is above what numbers of JavaScript can tell apart.
-    shown.put("token", Long.toString(held.fencingToken()));
-    shown.put("heldFor", held.since().toString());
-    shown.put("remaining", held.remaining().toString());
-    shown.put("thread", held.thread());
-    shown.put("note", held.note());
-    return shown;
+    json.put("token", Long.toString(held.fencingToken()));
+    json.put("heldFor", held.since().toString());
+    json.put("remaining", held.remaining().toString());
+    json.put("thread", held.thread());
+    json.put("note", held.note());
+    return json;
   }
 
-  private @Nullable Map<String, Object> stored(String name) {
+  private @Nullable Map<String, Object> inspect(String name) {
     List<LockView> views = client.inspect(name);
     if (views.isEmpty()) {
       return null;
@@ -112,10 +112,10 @@ public class LocksEndpoint {
   }
 
   private static Map<String, Object> view(LockView view) {
-    Map<String, Object> shown = new LinkedHashMap<>();
-    shown.put("kind", view.kind().toString());
-    list(
-        shown,
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("kind", view.kind().toString());
+    putTruncated(
+        json,
         "holders",
         view.holders(),
         it -> {
@@ -128,18 +128,18 @@ public class LocksEndpoint {
           holder.put("token", Long.toString(it.fencingToken()));
           return holder;
         });
-    list(shown, "queue", view.queue(), it -> party(it.party()));
-    return shown;
+    putTruncated(json, "queue", view.queue(), it -> party(it.party()));
+    return json;
   }
 
   private static Map<String, Object> party(LockView.Party party) {
-    Map<String, Object> shown = new LinkedHashMap<>();
-    shown.put("client", party.client());
-    shown.put("host", party.host());
-    shown.put("pid", party.pid());
-    shown.put("thread", party.thread());
-    shown.put("note", party.note());
-    return shown;
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("client", party.client());
+    json.put("host", party.host());
+    json.put("pid", party.pid());
+    json.put("thread", party.thread());
+    json.put("note", party.note());
+    return json;
   }
 
   /**
@@ -153,13 +153,13 @@ public class LocksEndpoint {
    */
   @DeleteOperation
   public Map<String, Object> release(String name, String token) throws InterruptedException {
-    long number = number(token);
+    long fencingToken = parseToken(token);
     LOGGER.log(
         Level.WARNING,
         "Revoking lock ''{0}'' with token {1} through the Actuator endpoint",
         name,
         token);
-    RevokeOutcome outcome = client.revoke(name, number, RevokeMode.LEASE, RELEASE_WAIT);
+    RevokeOutcome outcome = client.revoke(name, fencingToken, RevokeMode.LEASE, RELEASE_WAIT);
     return Map.of(
         "released",
         outcome == RevokeOutcome.RELEASED,
@@ -169,12 +169,12 @@ public class LocksEndpoint {
         token);
   }
 
-  private static long number(String token) {
+  private static long parseToken(String token) {
     try {
       return Long.parseLong(token.strip());
-    } catch (NumberFormatException other) {
+    } catch (NumberFormatException malformed) {
       throw new IllegalArgumentException(
-          "'" + token + "' is not a fencing token: use the number shown for the holder", other);
+          "'" + token + "' is not a fencing token: use the number shown for the holder", malformed);
     }
   }
 }

@@ -41,11 +41,11 @@ public class LocksEndpointWebExtension {
   @ReadOperation
   public WebEndpointResponse<Map<String, Object>> locks(
       @org.springframework.lang.Nullable @Nullable String name) throws InterruptedException {
-    return answer(
+    return respond(
         () -> {
           Map<String, Object> body = endpoint.locks(name);
           return body == null
-              ? refusal(
+              ? errorResponse(
                   WebEndpointResponse.STATUS_NOT_FOUND,
                   "nobody holds '" + name + "' or waits for it")
               : new WebEndpointResponse<>(body);
@@ -63,22 +63,22 @@ public class LocksEndpointWebExtension {
   @DeleteOperation
   public WebEndpointResponse<Map<String, Object>> release(String name, String token)
       throws InterruptedException {
-    return answer(() -> new WebEndpointResponse<>(endpoint.release(name, token)));
+    return respond(() -> new WebEndpointResponse<>(endpoint.release(name, token)));
   }
 
-  private static WebEndpointResponse<Map<String, Object>> answer(Operation operation)
+  private static WebEndpointResponse<Map<String, Object>> respond(Operation operation)
       throws InterruptedException {
     try {
       return operation.run();
-    } catch (IllegalArgumentException wrong) {
-      return refusal(WebEndpointResponse.STATUS_BAD_REQUEST, wrong.getMessage());
-    } catch (HoldfastException failed) {
-      return refusal(WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE, failed.getMessage());
+    } catch (IllegalArgumentException invalid) {
+      return errorResponse(WebEndpointResponse.STATUS_BAD_REQUEST, invalid.getMessage());
+    } catch (HoldfastException failure) {
+      return errorResponse(WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE, failure.getMessage());
     }
   }
 
-  private static WebEndpointResponse<Map<String, Object>> refusal(
-      int status, @Nullable String why) {
-    return new WebEndpointResponse<>(Map.of("reason", String.valueOf(why)), status);
+  private static WebEndpointResponse<Map<String, Object>> errorResponse(
+      int status, @Nullable String reason) {
+    return new WebEndpointResponse<>(Map.of("reason", String.valueOf(reason)), status);
   }
 }

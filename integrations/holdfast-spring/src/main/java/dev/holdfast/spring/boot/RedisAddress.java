@@ -50,8 +50,8 @@ public record RedisAddress(
    * @return both, as they are written in an address
    */
   public static String node(String host, int port) {
-    boolean bare = host.indexOf(':') >= 0 && !host.startsWith("[");
-    return (bare ? "[" + host + "]" : host) + ":" + port;
+    boolean needsBrackets = host.indexOf(':') >= 0 && !host.startsWith("[");
+    return (needsBrackets ? "[" + host + "]" : host) + ":" + port;
   }
 
   /**

@@ -22,7 +22,7 @@ import org.springframework.boot.ssl.SslManagerBundle;
  */
 final class ReloadingTls {
 
-  private record Factories(KeyManagerFactory keys, TrustManagerFactory issuers) {
+  private record Factories(KeyManagerFactory keys, TrustManagerFactory trust) {
     static Factories of(SslBundle bundle) {
       SslManagerBundle managers = bundle.getManagers();
       return new Factories(managers.getKeyManagerFactory(), managers.getTrustManagerFactory());
@@ -51,15 +51,16 @@ final class ReloadingTls {
       }
     }
     KeyManagerFactory keys = initial.keys();
-    TrustManagerFactory issuers = initial.issuers();
+    TrustManagerFactory trust = initial.trust();
     builder.tls(
         keys == null
             ? null
-            : new KeyManagerFactory(tls.new Keys(), keys.getProvider(), keys.getAlgorithm()) {},
-        issuers == null
+            : new KeyManagerFactory(
+                tls.new ReloadingKeySpi(), keys.getProvider(), keys.getAlgorithm()) {},
+        trust == null
             ? null
             : new TrustManagerFactory(
-                tls.new Issuers(), issuers.getProvider(), issuers.getAlgorithm()) {});
+                tls.new ReloadingTrustSpi(), trust.getProvider(), trust.getAlgorithm()) {});
   }
 
   private void reload(String name, SslBundle updated) {
@@ -75,11 +76,11 @@ final class ReloadingTls {
     }
   }
 
-  private static UnsupportedOperationException initialized() {
+  private static UnsupportedOperationException alreadyInitialized() {
     return new UnsupportedOperationException("The SSL bundle has initialized this factory");
   }
 
-  private final class Keys extends KeyManagerFactorySpi {
+  private final class ReloadingKeySpi extends KeyManagerFactorySpi {
     @Override
     protected KeyManager[] engineGetKeyManagers() {
       return current.keys().getKeyManagers();
@@ -87,29 +88,29 @@ final class ReloadingTls {
 
     @Override
     protected void engineInit(KeyStore store, char[] password) {
-      throw initialized();
+      throw alreadyInitialized();
     }
 
     @Override
     protected void engineInit(ManagerFactoryParameters parameters) {
-      throw initialized();
+      throw alreadyInitialized();
     }
   }
 
-  private final class Issuers extends TrustManagerFactorySpi {
+  private final class ReloadingTrustSpi extends TrustManagerFactorySpi {
     @Override
     protected TrustManager[] engineGetTrustManagers() {
-      return current.issuers().getTrustManagers();
+      return current.trust().getTrustManagers();
     }
 
     @Override
     protected void engineInit(KeyStore store) {
-      throw initialized();
+      throw alreadyInitialized();
     }
 
     @Override
     protected void engineInit(ManagerFactoryParameters parameters) {
-      throw initialized();
+      throw alreadyInitialized();
     }
   }
 }

@@ -77,9 +77,9 @@ final class StoreChoice {
    * @throws HoldfastConfigurationException if nothing says so
    */
   Store get() {
-    HoldfastConnectionDetails named = details.getIfAvailable();
-    if (named != null) {
-      return new Store(named.url(), named.sslBundle());
+    HoldfastConnectionDetails connectionDetails = details.getIfAvailable();
+    if (connectionDetails != null) {
+      return new Store(connectionDetails.url(), connectionDetails.sslBundle());
     }
     String url = properties.url();
     if (url != null && !url.isBlank()) {
@@ -87,9 +87,9 @@ final class StoreChoice {
       return new Store(
           withLogin(url.strip()), bundle == null ? null : bundles.getObject().getBundle(bundle));
     }
-    RedisDetails application = redis.getIfAvailable();
-    if (application != null) {
-      return Store.of(application.address());
+    RedisDetails applicationRedis = redis.getIfAvailable();
+    if (applicationRedis != null) {
+      return Store.of(applicationRedis.address());
     }
     return new RedisSettings(environment, bundles)
         .store()

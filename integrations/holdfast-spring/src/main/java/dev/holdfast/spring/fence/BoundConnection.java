@@ -93,9 +93,9 @@ final class BoundConnection extends ConnectionHolder {
       if (connection != null) {
         try {
           DataSourceUtils.doCloseConnection(connection, source);
-        } catch (SQLException broken) {
+        } catch (SQLException closeFailure) {
           System.getLogger(BoundConnection.class.getName())
-              .log(System.Logger.Level.DEBUG, "Cannot close the connection", broken);
+              .log(System.Logger.Level.DEBUG, "Cannot close the connection", closeFailure);
         }
       }
     }

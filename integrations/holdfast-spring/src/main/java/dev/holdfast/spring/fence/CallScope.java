@@ -76,7 +76,7 @@ final class CallScope implements AutoCloseable {
     if (fence.open.stream().anyMatch(open -> open.fence == fence)) {
       throw fence.refuse(FencedMethod.LEFT_OPEN, null);
     }
-    fence.returned();
+    fence.checkNormalReturn();
     returned = true;
   }
 

@@ -33,7 +33,7 @@ interface CommitCheck {
    *     then lead to a replica, which must not be written to even if it would allow it
    * @param writing the statement that waits to run may write
    */
-  record Use(
+  record FirstUse(
       Connection connection,
       DataSource source,
       boolean readOnly,
@@ -49,7 +49,7 @@ interface CommitCheck {
   void beforeRouting(Fence fence, DataSource source) throws SQLException;
 
   /** Shuts out earlier holders. The connection has no transaction, before or afterwards. */
-  Access admit(Fence fence, Use use) throws SQLException;
+  Access admit(Fence fence, FirstUse use) throws SQLException;
 
   /** Shuts out earlier holders within a transaction that has switched to another schema. */
   void admitInTransaction(Fence fence, Connection connection) throws SQLException;

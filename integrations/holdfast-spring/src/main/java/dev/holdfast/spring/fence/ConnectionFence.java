@@ -1,7 +1,7 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.spring.fence.CommitCheck.Access;
-import dev.holdfast.spring.fence.CommitCheck.Use;
+import dev.holdfast.spring.fence.CommitCheck.FirstUse;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
@@ -42,7 +42,7 @@ final class ConnectionFence {
   private @Nullable Fence owner;
 
   /** The call whose {@link Fence#connections} contain this one. */
-  private @Nullable Fence user;
+  private @Nullable Fence trackingCall;
 
   private SqlDialect.@Nullable Reset idleLimit;
 
@@ -86,7 +86,7 @@ final class ConnectionFence {
     if (effect == SqlKind.NONE) {
       managed = FencedMethod.isTransactionOpen();
     }
-    if (fence != null && !belongsToCaller(fence)) {
+    if (fence != null && !isCallersTransaction(fence)) {
       owner = fence;
       // SET TRANSACTION must come first, and settings lock nothing.
       if (idleLimit == null && !kind.isSetting() && access != Access.UNGUARDED) {
@@ -97,7 +97,7 @@ final class ConnectionFence {
   }
 
   /** The call has suspended this transaction, but can reach it through an entity's lazy loading. */
-  private boolean belongsToCaller(Fence fence) {
+  private boolean isCallersTransaction(Fence fence) {
     return managed && effect != SqlKind.NONE && owner != fence;
   }
 
@@ -107,7 +107,7 @@ final class ConnectionFence {
     if (fence != null) {
       fence.requireLeases();
       fence.connections.add(this);
-      user = fence.chain.get(0);
+      trackingCall = fence.chain.get(0);
     }
     if (kind == SqlKind.SCHEMA_SWITCH || kind == SqlKind.LOCAL_SCHEMA_SWITCH) {
       if (owner != null && effect.mayWrite()) {
@@ -127,15 +127,15 @@ final class ConnectionFence {
     CommitCheck check = fence.setup.check();
     if (connection.getAutoCommit()) {
       // A JPA provider without a proxy ends its transactions unobserved.
-      ended();
+      transactionEnded();
     }
-    if (belongsToCaller(fence) && !writing) {
+    if (isCallersTransaction(fence) && !writing) {
       for (FencedManager manager : fence.setup.managers()) {
         manager.admitOwnTransaction(fence, this);
       }
       return;
     }
-    if (belongsToCaller(fence) || (owner != fence && effect.mayWrite())) {
+    if (isCallersTransaction(fence) || (owner != fence && effect.mayWrite())) {
       throw fence.refuse(
           "it uses a connection whose transaction began before the lock was acquired. Commit that"
               + " transaction before the call",
@@ -143,8 +143,8 @@ final class ConnectionFence {
     }
     if (owner != fence || effect == SqlKind.NONE || effect == SqlKind.SCHEMA_SWITCH) {
       // Ends a transaction that has only read, and with it any snapshot from before the lock.
-      ended();
-      Use use = new Use(connection, source, readOnly, routedBy, writing);
+      transactionEnded();
+      FirstUse use = new FirstUse(connection, source, readOnly, routedBy, writing);
       access = Fence.unfenced(() -> check.admit(fence, use));
     } else if ((readOnly || routedBy != null) && !writing) {
       access = Access.READ_ONLY;
@@ -160,7 +160,7 @@ final class ConnectionFence {
     try {
       connection.commit();
     } finally {
-      ended();
+      transactionEnded();
     }
   }
 
@@ -202,7 +202,7 @@ final class ConnectionFence {
       // With the rows locked, this shuts out a holder whose successor has not recorded its token.
       fence.requireLeasesAtCommit();
       if (wrote && committing) {
-        fence.committing();
+        fence.markMayHaveCommitted();
       }
     } catch (SQLException | RuntimeException | Error failure) {
       rollBackQuietly();
@@ -216,8 +216,8 @@ final class ConnectionFence {
     if (dialect == null) {
       return false;
     }
-    boolean meantToWrite = access == Access.WRITABLE && !readOnly;
-    if (!(effect.writes() && meantToWrite) && !dialect.mayHaveWritten(connection)) {
+    boolean writeIntended = access == Access.WRITABLE && !readOnly;
+    if (!(effect.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
       return false;
     }
     // The others cannot confirm a write, and a query's function is most likely a built-in one.
@@ -229,14 +229,14 @@ final class ConnectionFence {
       fence
           .setup
           .check()
-          .beforeCommit(fence, connection, it -> !meantToWrite || anotherHasSnapshot(it));
+          .beforeCommit(fence, connection, it -> !writeIntended || anotherHasSnapshot(it));
     } catch (SQLException error) {
       if (dialect.provesThatNothingWasWritten(error)) {
         return false;
       }
       throw error;
     }
-    return wrote || meantToWrite;
+    return wrote || writeIntended;
   }
 
   private boolean anotherHasSnapshot(Fence fence) {
@@ -248,7 +248,7 @@ final class ConnectionFence {
       return owner != null
           && owner.chain.contains(fence)
           && connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
-    } catch (SQLException failed) {
+    } catch (SQLException failure) {
       // That transaction cannot commit any more.
       return false;
     }
@@ -257,8 +257,8 @@ final class ConnectionFence {
   void rollBackQuietly() {
     try {
       rollback();
-    } catch (SQLException broken) {
-      LOGGER.log(Level.DEBUG, "Cannot roll back", broken);
+    } catch (SQLException failure) {
+      LOGGER.log(Level.DEBUG, "Cannot roll back", failure);
     }
   }
 
@@ -266,7 +266,7 @@ final class ConnectionFence {
     try {
       connection.rollback();
     } finally {
-      ended();
+      transactionEnded();
     }
   }
 
@@ -278,7 +278,7 @@ final class ConnectionFence {
         commitUnobserved(fence);
       }
     } finally {
-      ended();
+      transactionEnded();
       connection.setAutoCommit(true);
     }
   }
@@ -299,7 +299,7 @@ final class ConnectionFence {
     }
   }
 
-  private void ended() {
+  private void transactionEnded() {
     effect = SqlKind.NONE;
     owner = null;
     resetIdleLimit();
@@ -311,8 +311,8 @@ final class ConnectionFence {
     if (reset != null) {
       try {
         Fence.runUnfenced(reset::close);
-      } catch (SQLException broken) {
-        LOGGER.log(Level.DEBUG, "Cannot restore the connection's idle timeout", broken);
+      } catch (SQLException failure) {
+        LOGGER.log(Level.DEBUG, "Cannot restore the connection's idle timeout", failure);
       }
     }
   }
@@ -326,14 +326,14 @@ final class ConnectionFence {
     if (admitted == fence) {
       admitted = null;
     }
-    if (user == fence) {
-      user = null;
+    if (trackingCall == fence) {
+      trackingCall = null;
     }
     if (owner != fence) {
       return;
     }
     if (!effect.mayWrite()) {
-      ended();
+      transactionEnded();
     } else if (!returned) {
       rollBackQuietly();
     } else if (inCallback || !effect.writes()) {
@@ -358,12 +358,12 @@ final class ConnectionFence {
       // Some pools would leave the transaction to the connection's next user.
       rollBackQuietly();
     }
-    ended();
+    transactionEnded();
     admitted = null;
     routedBy = null;
-    if (user != null) {
-      user.connections.remove(this);
-      user = null;
+    if (trackingCall != null) {
+      trackingCall.connections.remove(this);
+      trackingCall = null;
     }
   }
 }

@@ -52,26 +52,26 @@ final class Fence {
   final Set<ConnectionFence> connections;
 
   /** The unfinished Spring transactions, innermost first. Shared by the chain. */
-  final Deque<FencedManager.Open> open;
+  final Deque<FencedManager.OpenTransaction> open;
 
   /** The guard row as this call last saw it in a writable database. */
   GuardTable.@Nullable Row recorded;
 
-  private final String where;
+  private final String methodName;
   private final String store;
   private boolean reachedCommit;
   private boolean mayHaveCommitted;
   private @Nullable RuntimeException rejection;
 
   Fence(
-      String where,
+      String methodName,
       Lease lease,
       String store,
       boolean exclusive,
       Duration maxWait,
       Fencing.Setup setup) {
     Fence outer = current();
-    this.where = where;
+    this.methodName = methodName;
     this.lease = lease;
     this.store = store;
     this.exclusive = exclusive;
@@ -112,7 +112,7 @@ final class Fence {
   }
 
   /** Recorded before the commit, because a commit that fails may still have taken effect. */
-  void committing() {
+  void markMayHaveCommitted() {
     chain.forEach(fence -> fence.mayHaveCommitted = true);
   }
 
@@ -140,7 +140,7 @@ final class Fence {
 
   private void throwIfRejected() {
     if (rejection != null) {
-      throw outcome(rejection);
+      throw toCallerException(rejection);
     }
   }
 
@@ -152,12 +152,12 @@ final class Fence {
     if (rejection == null) {
       rejection = cause;
     }
-    return outcome(rejection);
+    return toCallerException(rejection);
   }
 
   /** Rejects the call because it cannot be fenced. */
   RuntimeException refuse(String reason, @Nullable Throwable cause) {
-    LockedDeclarationException refusal = FencedMethod.refusal(where, reason);
+    LockedDeclarationException refusal = FencedMethod.refusal(methodName, reason);
     if (cause != null) {
       refusal.initCause(cause);
     }
@@ -168,27 +168,27 @@ final class Fence {
   RuntimeException timeOut(String reason) {
     String message =
         "%s could not use lock '%s' within %s: %s"
-            .formatted(where, lease.name(), DurationText.of(maxWait), reason);
+            .formatted(methodName, lease.name(), DurationText.of(maxWait), reason);
     return reject(new LockNotAcquiredException(message, lease.name(), store, null));
   }
 
-  private RuntimeException outcome(RuntimeException cause) {
+  private RuntimeException toCallerException(RuntimeException cause) {
     boolean unchanged =
         cause instanceof LockedDeclarationException
             || cause instanceof DataAccessException
             || (cause instanceof LockNotAcquiredException && !chain.get(0).mayHaveCommitted);
-    return unchanged ? cause : lost(lease.name(), cause);
+    return unchanged ? cause : lossException(lease.name(), cause);
   }
 
   /** Judged by the outermost call, whose caller may be the one that retries. */
-  private RuntimeException lost(String lockName, Throwable cause) {
+  private RuntimeException lossException(String lockName, Throwable cause) {
     return chain.get(0).mayHaveCommitted
-        ? new PartialCommitException(where, lockName, store, cause)
-        : new FencedRollbackException(where, lockName, store, cause);
+        ? new PartialCommitException(methodName, lockName, store, cause)
+        : new FencedRollbackException(methodName, lockName, store, cause);
   }
 
   /** The method has returned. That counts as success only if it has not swallowed a rejection. */
-  void returned() {
+  void checkNormalReturn() {
     throwIfRejected();
     if (!reachedCommit && !mayHaveCommitted) {
       // Nothing else would report that the method ran without its lock.
@@ -197,24 +197,24 @@ final class Fence {
   }
 
   /** The exception for the caller of a method that has failed. */
-  Throwable failed(Throwable failure) {
+  Throwable translateFailure(Throwable failure) {
     if (failure instanceof FencedRollbackException inner && mayHaveCommitted) {
-      return lost(inner.lockName(), Objects.requireNonNull(inner.getCause()));
+      return lossException(inner.lockName(), Objects.requireNonNull(inner.getCause()));
     }
     // To the caller this exception would mean that nothing was committed.
     if (failure instanceof LockNotAcquiredException busy && mayHaveCommitted) {
-      return lost(busy.lockName(), busy);
+      return lossException(busy.lockName(), busy);
     }
     if (isFromDataAccess(failure)) {
       // Frameworks wrap our exception, or replace it with that of a failed rollback.
       for (Fence fence : chain) {
         if (fence.rejection != null) {
-          return fence.outcome(fence.rejection);
+          return fence.toCallerException(fence.rejection);
         }
       }
       // The database may have ended the session of a paused holder.
       if (!mayHaveCommitted && !lease.isHeld()) {
-        return lost(lease.name(), failure);
+        return lossException(lease.name(), failure);
       }
     }
     return failure;

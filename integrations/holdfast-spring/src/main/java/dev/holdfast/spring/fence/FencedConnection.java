@@ -130,8 +130,8 @@ final class FencedConnection implements InvocationHandler {
       throws SQLException {
     String name = method.getName();
     Object first = args == null ? null : args[0];
-    if (isAboutProxy(proxy, name, first)) {
-      return answerAboutProxy(proxy, name, first);
+    if (isProxyIdentityMethod(proxy, name, first)) {
+      return invokeProxyIdentityMethod(proxy, name, first);
     }
     switch (name) {
       case "commit" -> completed = true;
@@ -150,7 +150,7 @@ final class FencedConnection implements InvocationHandler {
       default -> {}
     }
     return passive
-        ? call(target, method, args)
+        ? invokeTarget(target, method, args)
         : intercept((Connection) proxy, method, args, first);
   }
 
@@ -184,7 +184,7 @@ final class FencedConnection implements InvocationHandler {
         fence.join(SqlKind.FUNCTION_CALL);
         Fence call = Fence.current();
         if (call != null && target.getAutoCommit()) {
-          call.committing();
+          call.markMayHaveCommitted();
         }
       }
       case "setCatalog" -> fence.prepare(SqlKind.SCHEMA_SWITCH);
@@ -195,10 +195,10 @@ final class FencedConnection implements InvocationHandler {
       }
       default -> {}
     }
-    return call(target, method, args);
+    return invokeTarget(target, method, args);
   }
 
-  static boolean isAboutProxy(Object proxy, String name, @Nullable Object first) {
+  static boolean isProxyIdentityMethod(Object proxy, String name, @Nullable Object first) {
     return switch (name) {
       case "equals", "hashCode" -> true;
       case "unwrap", "isWrapperFor" -> first instanceof Class<?> type && type.isInstance(proxy);
@@ -206,7 +206,7 @@ final class FencedConnection implements InvocationHandler {
     };
   }
 
-  static Object answerAboutProxy(Object proxy, String name, @Nullable Object first) {
+  static Object invokeProxyIdentityMethod(Object proxy, String name, @Nullable Object first) {
     return switch (name) {
       case "equals" -> proxy == first;
       case "hashCode" -> System.identityHashCode(proxy);
@@ -215,8 +215,8 @@ final class FencedConnection implements InvocationHandler {
     };
   }
 
-  static @Nullable Object call(Object target, Method method, @Nullable Object @Nullable [] args)
-      throws SQLException {
+  static @Nullable Object invokeTarget(
+      Object target, Method method, @Nullable Object @Nullable [] args) throws SQLException {
     try {
       return method.invoke(target, args);
     } catch (InvocationTargetException wrapped) {

@@ -65,8 +65,8 @@ final class FencedManager implements TransactionExecutionListener {
         proxy.resolve().prepare(SqlKind.READ);
       }
     } else if (expectsQueries) {
-      try (Connection own = source.getConnection()) {
-        FencedConnection.require(own).resolve().prepare(SqlKind.READ);
+      try (Connection ownConnection = source.getConnection()) {
+        FencedConnection.require(ownConnection).resolve().prepare(SqlKind.READ);
       }
     }
   }
@@ -77,9 +77,9 @@ final class FencedManager implements TransactionExecutionListener {
 
   /** Records the tokens in the call's own transaction, ahead of a read on another connection. */
   void admitOwnTransaction(Fence fence, ConnectionFence other) throws SQLException {
-    Open open = fence.open.peek();
+    OpenTransaction open = fence.open.peek();
     FencedConnection connection =
-        open != null && open.fence == fence && open.isOf(this) && !routesLazily()
+        open != null && open.fence == fence && open.belongsTo(this) && !routesLazily()
             ? connection(fence)
             : null;
     if (connection != null && connection.resolve() != other) {
@@ -106,7 +106,7 @@ final class FencedManager implements TransactionExecutionListener {
     if (fence == null || !transaction.isNewTransaction()) {
       return;
     }
-    Open suspended = fence.open.peek();
+    OpenTransaction suspended = fence.open.peek();
     if (suspended != null) {
       suspended.uncovered = false;
     }
@@ -118,12 +118,13 @@ final class FencedManager implements TransactionExecutionListener {
           null);
     }
     fence.open.push(
-        new Open(fence, (DefaultTransactionStatus) transaction, BoundConnection.suspend(source)));
+        new OpenTransaction(
+            fence, (DefaultTransactionStatus) transaction, BoundConnection.suspend(source)));
   }
 
   @Override
   public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-    Open open = find(transaction);
+    OpenTransaction open = find(transaction);
     if (open == null) {
       return;
     }
@@ -132,7 +133,7 @@ final class FencedManager implements TransactionExecutionListener {
       open.resumeBound();
     } else if (bypassable) {
       try {
-        cover(open);
+        fenceTransaction(open);
       } catch (RuntimeException | Error rejected) {
         abort(open.status, rejected);
         throw rejected;
@@ -140,7 +141,7 @@ final class FencedManager implements TransactionExecutionListener {
     }
   }
 
-  private void cover(Open open) {
+  private void fenceTransaction(OpenTransaction open) {
     FencedConnection connection = connection(open.fence);
     if (connection == null) {
       return;
@@ -178,7 +179,7 @@ final class FencedManager implements TransactionExecutionListener {
    * The copy rolls it back without resuming that scope a second time.
    */
   private void abort(DefaultTransactionStatus status, Throwable failure) {
-    forget(status);
+    untrack(status);
     try {
       manager.rollback(
           new DefaultTransactionStatus(
@@ -198,7 +199,7 @@ final class FencedManager implements TransactionExecutionListener {
   /** Must throw no {@code TransactionException}, after which Spring would not roll back. */
   @Override
   public void beforeCommit(TransactionExecution transaction) {
-    Open open = find(transaction);
+    OpenTransaction open = find(transaction);
     if (open == null || open.status.isRollbackOnly()) {
       return;
     }
@@ -219,7 +220,7 @@ final class FencedManager implements TransactionExecutionListener {
 
   @Override
   public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-    Open open = forget(transaction);
+    OpenTransaction open = untrack(transaction);
     if (open != null && failure != null) {
       // JPA has wrapped our exception, which the method may want to catch.
       open.fence.throwIfChainRejected();
@@ -228,18 +229,18 @@ final class FencedManager implements TransactionExecutionListener {
 
   @Override
   public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-    forget(transaction);
+    untrack(transaction);
   }
 
-  private static @Nullable Open forget(TransactionExecution transaction) {
-    Open open = find(transaction);
+  private static @Nullable OpenTransaction untrack(TransactionExecution transaction) {
+    OpenTransaction open = find(transaction);
     if (open != null) {
       open.fence.open.remove(open);
     }
     return open;
   }
 
-  private static @Nullable Open find(TransactionExecution transaction) {
+  private static @Nullable OpenTransaction find(TransactionExecution transaction) {
     Fence fence = Fence.current();
     return fence == null
         ? null
@@ -247,7 +248,7 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /** A transaction that a fenced call has begun. Confined to its thread. */
-  final class Open implements TransactionSynchronization {
+  final class OpenTransaction implements TransactionSynchronization {
 
     final Fence fence;
     private final DefaultTransactionStatus status;
@@ -256,13 +257,14 @@ final class FencedManager implements TransactionExecutionListener {
     /** It is suspended, and no other transaction has begun since. */
     private boolean uncovered;
 
-    private Open(Fence fence, DefaultTransactionStatus status, @Nullable BoundConnection bound) {
+    private OpenTransaction(
+        Fence fence, DefaultTransactionStatus status, @Nullable BoundConnection bound) {
       this.fence = fence;
       this.status = status;
       this.bound = bound;
     }
 
-    private boolean isOf(FencedManager other) {
+    private boolean belongsTo(FencedManager other) {
       return other == FencedManager.this;
     }
 
@@ -289,7 +291,7 @@ final class FencedManager implements TransactionExecutionListener {
     @Override
     public void resume() {
       if (uncovered) {
-        fence.committing();
+        fence.markMayHaveCommitted();
         RuntimeException unused =
             fence.refuse(
                 "it suspended its transaction (NOT_SUPPORTED) on a data source that has no proxy,"

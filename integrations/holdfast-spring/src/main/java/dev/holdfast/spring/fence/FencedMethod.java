@@ -24,16 +24,16 @@ public final class FencedMethod {
   static final String LEFT_OPEN =
       "it returned with a transaction still open, which was rolled back";
 
-  private static final Duration WAIT_MIN = Duration.ofSeconds(1);
+  private static final Duration MIN_WAIT = Duration.ofSeconds(1);
 
   private final Fencing fencing;
-  private final String where;
+  private final String methodName;
   private final int propagation;
 
-  /** Reads the method's transaction attribute; {@code where} names it in messages. */
-  public FencedMethod(Fencing fencing, Method method, Class<?> type, String where) {
+  /** Reads the method's transaction attribute; {@code methodName} names it in messages. */
+  public FencedMethod(Fencing fencing, Method method, Class<?> type, String methodName) {
     this.fencing = fencing;
-    this.where = where;
+    this.methodName = methodName;
     TransactionDefinition declared =
         new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, type);
     this.propagation =
@@ -43,8 +43,8 @@ public final class FencedMethod {
   }
 
   /** The exception for a combination that cannot be fenced. */
-  public static LockedDeclarationException refusal(String where, String reason) {
-    return new LockedDeclarationException(where + " cannot be fenced: " + reason);
+  public static LockedDeclarationException refusal(String methodName, String reason) {
+    return new LockedDeclarationException(methodName + " cannot be fenced: " + reason);
   }
 
   /**
@@ -57,14 +57,14 @@ public final class FencedMethod {
 
   /** Does at startup what the first call would otherwise do. */
   public void prepare() {
-    fencing.prepare(where);
+    fencing.prepare(methodName);
   }
 
   /** Refuses to join the caller's transaction, unless it is a test's. */
   public void checkCaller() {
-    if (joinsCaller() && !fencing.setup(where).tests().isActive()) {
+    if (joinsCaller() && !fencing.setup(methodName).tests().isActive()) {
       throw refusal(
-          where,
+          methodName,
           "its caller's transaction is already open, so it may have read stale data and would"
               + " commit after the lock's release. Acquire the lock around that transaction. In a"
               + " commit callback, declare the method @Transactional(propagation = REQUIRES_NEW); in a"
@@ -74,10 +74,10 @@ public final class FencedMethod {
     if (!TransactionSynchronizationManager.isSynchronizationActive()
         && (propagation == TransactionDefinition.PROPAGATION_REQUIRED
             || propagation == TransactionDefinition.PROPAGATION_MANDATORY)
-        && fencing.setup(where).managers().stream()
+        && fencing.setup(methodName).managers().stream()
             .anyMatch(it -> it.jpa && Jpa.isInTransaction(it.manager))) {
       throw refusal(
-          where,
+          methodName,
           "it is called after its caller's JPA transaction has completed, and would join it."
               + " Declare it @Transactional(propagation = REQUIRES_NEW)");
     }
@@ -107,19 +107,19 @@ public final class FencedMethod {
       // The test decides the outcome of its transaction, after the lock's release.
       return body.run();
     }
-    Fencing.Setup setup = fencing.setup(where);
+    Fencing.Setup setup = fencing.setup(methodName);
     // A commit in progress is worth a short wait even if the lock itself is not.
     Duration wait =
         Collections.min(
-            List.of(setup.timeouts().maxWait(), Collections.max(List.of(waitFor, WAIT_MIN))));
-    Fence fence = new Fence(where, lease, store, exclusive, wait, setup);
+            List.of(setup.timeouts().maxWait(), Collections.max(List.of(waitFor, MIN_WAIT))));
+    Fence fence = new Fence(methodName, lease, store, exclusive, wait, setup);
     try (CallScope scope = new CallScope(fence)) {
       scope.open(propagation);
       Object result = body.run();
       scope.returned();
       return result;
     } catch (Throwable failure) {
-      throw fence.failed(failure);
+      throw fence.translateFailure(failure);
     }
   }
 }

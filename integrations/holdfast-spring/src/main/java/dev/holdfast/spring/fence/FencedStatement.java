@@ -1,8 +1,8 @@
 package dev.holdfast.spring.fence;
 
-import static dev.holdfast.spring.fence.FencedConnection.answerAboutProxy;
-import static dev.holdfast.spring.fence.FencedConnection.call;
-import static dev.holdfast.spring.fence.FencedConnection.isAboutProxy;
+import static dev.holdfast.spring.fence.FencedConnection.invokeProxyIdentityMethod;
+import static dev.holdfast.spring.fence.FencedConnection.invokeTarget;
+import static dev.holdfast.spring.fence.FencedConnection.isProxyIdentityMethod;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -68,7 +68,8 @@ final class FencedStatement implements InvocationHandler {
         args != null
             && args.length > concurrency
             && Objects.equals(args[concurrency], ResultSet.CONCUR_UPDATABLE);
-    Statement statement = (Statement) Objects.requireNonNull(call(fence.connection, method, args));
+    Statement statement =
+        (Statement) Objects.requireNonNull(invokeTarget(fence.connection, method, args));
     return proxy(
         method.getReturnType(), new FencedStatement(proxy, fence, statement, kind, updatable));
   }
@@ -83,8 +84,8 @@ final class FencedStatement implements InvocationHandler {
       throws SQLException {
     String name = method.getName();
     Object first = args == null ? null : args[0];
-    if (isAboutProxy(self, name, first)) {
-      return answerAboutProxy(self, name, first);
+    if (isProxyIdentityMethod(self, name, first)) {
+      return invokeProxyIdentityMethod(self, name, first);
     }
     if (name.equals("getConnection")) {
       return proxy;
@@ -96,8 +97,8 @@ final class FencedStatement implements InvocationHandler {
         name.startsWith("execute")
             ? execute(
                 first instanceof String sql ? prepared.and(fence.kindOf(sql)) : prepared,
-                () -> call(statement, method, args))
-            : call(statement, method, args);
+                () -> invokeTarget(statement, method, args))
+            : invokeTarget(statement, method, args);
     return updatable && result instanceof ResultSet rows ? fenceRowWrites(rows) : result;
   }
 
@@ -109,12 +110,12 @@ final class FencedStatement implements InvocationHandler {
           public @Nullable Object invoke(
               Object self, Method method, @Nullable Object @Nullable [] args) throws SQLException {
             Object first = args == null ? null : args[0];
-            if (isAboutProxy(self, method.getName(), first)) {
-              return answerAboutProxy(self, method.getName(), first);
+            if (isProxyIdentityMethod(self, method.getName(), first)) {
+              return invokeProxyIdentityMethod(self, method.getName(), first);
             }
             return ROW_WRITES.contains(method.getName())
-                ? execute(SqlKind.WRITE, () -> call(rows, method, args))
-                : call(rows, method, args);
+                ? execute(SqlKind.WRITE, () -> invokeTarget(rows, method, args))
+                : invokeTarget(rows, method, args);
           }
         });
   }
@@ -122,7 +123,7 @@ final class FencedStatement implements InvocationHandler {
   private @Nullable Object execute(SqlKind kind, Execution execution) throws SQLException {
     Fence call = Fence.current();
     if (call != null && connection.getAutoCommit()) {
-      return executeAlone(call, kind, execution);
+      return executeInOwnTransaction(call, kind, execution);
     }
     return executeInTransaction(kind, execution);
   }
@@ -150,7 +151,7 @@ final class FencedStatement implements InvocationHandler {
   }
 
   /** Gives a statement that may write a transaction, so that it commits only after the check. */
-  private @Nullable Object executeAlone(Fence call, SqlKind kind, Execution execution)
+  private @Nullable Object executeInOwnTransaction(Fence call, SqlKind kind, Execution execution)
       throws SQLException {
     if (kind == SqlKind.BEGIN) {
       throw call.refuse(
@@ -165,10 +166,10 @@ final class FencedStatement implements InvocationHandler {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
       // A query on a database of another kind, which may have no transactions.
-      call.committing();
+      call.markMayHaveCommitted();
       return execution.run();
     }
-    try (var unusedCursor = fetchWhole();
+    try (var unusedCursor = disableCursor();
         var unusedFlag = dialect.keepAutoCommitAccessMode(connection);
         var unusedMode = GuardTable.autoCommit(connection, false)) {
       try {
@@ -189,15 +190,15 @@ final class FencedStatement implements InvocationHandler {
     }
     // Maintenance, such as VACUUM, changes no data that a successor could lose.
     call.requireLeases();
-    call.committing();
+    call.markMayHaveCommitted();
     return execution.run();
   }
 
   /** The commit that follows the statement would close its cursor. */
-  private SqlDialect.Reset fetchWhole() throws SQLException {
+  private SqlDialect.Reset disableCursor() throws SQLException {
     int fetchSize = statement.getFetchSize();
     if (fetchSize == 0) {
-      return SqlDialect.NOTHING;
+      return SqlDialect.NO_RESET;
     }
     statement.setFetchSize(0);
     return () -> statement.setFetchSize(fetchSize);

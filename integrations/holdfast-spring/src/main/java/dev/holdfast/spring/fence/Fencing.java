@@ -67,7 +67,7 @@ public final class Fencing {
     SqlDialect.Reset limitIdleTime(Connection connection) throws SQLException {
       SqlDialect dialect = timeouts.idleTimeout().isZero() ? null : SqlDialect.of(connection);
       return dialect == null
-          ? SqlDialect.NOTHING
+          ? SqlDialect.NO_RESET
           : dialect.limitIdleTime(connection, timeouts.idleTimeout());
     }
   }
@@ -89,14 +89,14 @@ public final class Fencing {
     return known == null ? new UncategorizedSQLException(task, null, error) : known;
   }
 
-  Setup setup(String where) {
+  Setup setup(String methodName) {
     Setup known = setup;
-    return known == null ? attach(where) : known;
+    return known == null ? attach(methodName) : known;
   }
 
   /** Creates the guard table in the primary database, so that a failure shows at startup. */
-  void prepare(String where) {
-    FencedManager primary = setup(where).primary();
+  void prepare(String methodName) {
+    FencedManager primary = setup(methodName).primary();
     InitializeSchema mode = mode();
     if (primary == null || mode == InitializeSchema.NEVER || prepared.getAndSet(true)) {
       return;
@@ -128,7 +128,7 @@ public final class Fencing {
         beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create), mode());
   }
 
-  private Setup attach(String where) {
+  private Setup attach(String methodName) {
     // Looking up beans may create them, so it happens outside the monitor.
     TransactionManager primary = beans.getBeanProvider(TransactionManager.class).getIfUnique();
     List<FencedManager> managers = new ArrayList<>();
@@ -139,7 +139,7 @@ public final class Fencing {
     }
     if (managers.isEmpty()) {
       throw FencedMethod.refusal(
-          where, "the application has no JDBC or JPA transaction manager with a data source");
+          methodName, "the application has no JDBC or JPA transaction manager with a data source");
     }
     managers.sort(Comparator.comparing(it -> it.manager == primary));
     Setup created =
@@ -200,7 +200,7 @@ public final class Fencing {
   private static synchronized TransactionExecutionListener listen(
       ConfigurableTransactionManager manager) {
     for (TransactionExecutionListener listener : manager.getTransactionExecutionListeners()) {
-      if (listener instanceof FencedManager || listener instanceof Unsupported) {
+      if (listener instanceof FencedManager || listener instanceof UnsupportedManager) {
         return listener;
       }
     }
@@ -208,7 +208,7 @@ public final class Fencing {
         manager instanceof DataSourceTransactionManager jdbc
             ? jdbc.getDataSource()
             : DataSourcePostProcessor.JPA ? Jpa.dataSource(manager) : null;
-    TransactionExecutionListener listener = new Unsupported(manager.getClass().getName());
+    TransactionExecutionListener listener = new UnsupportedManager(manager.getClass().getName());
     // Without synchronization, a caller's open transaction could not be detected.
     if (source != null
         && ((AbstractPlatformTransactionManager) manager).getTransactionSynchronization()
@@ -226,7 +226,7 @@ public final class Fencing {
   }
 
   /** Keeps fenced methods away from a manager whose commits cannot be checked. */
-  private record Unsupported(String type) implements TransactionExecutionListener {
+  private record UnsupportedManager(String type) implements TransactionExecutionListener {
     @Override
     public void beforeBegin(TransactionExecution transaction) {
       Fence fence = Fence.current();

@@ -32,14 +32,14 @@ final class GuardTable implements CommitCheck {
 
   /** Creates the table if the settings say so for this database. Needs auto-commit. */
   boolean create(Connection connection) throws SQLException {
-    boolean wanted =
+    boolean enabled =
         mode == InitializeSchema.ALWAYS
             || (mode == InitializeSchema.EMBEDDED
                 && String.valueOf(connection.getMetaData().getURL()).startsWith("jdbc:h2:mem:"));
-    if (wanted) {
+    if (enabled) {
       guard.createTable(connection);
     }
-    return wanted;
+    return enabled;
   }
 
   @Override
@@ -48,16 +48,16 @@ final class GuardTable implements CommitCheck {
   }
 
   @Override
-  public Access admit(Fence fence, Use use) throws SQLException {
+  public Access admit(Fence fence, FirstUse use) throws SQLException {
     return admit(fence, use, true);
   }
 
   /** Records the tokens if the connection leads to a writable database with the table. */
   void recordIfWritable(Fence fence, Connection connection, DataSource source) throws SQLException {
-    admit(fence, new Use(connection, source, false, null, false), false);
+    admit(fence, new FirstUse(connection, source, false, null, false), false);
   }
 
-  private Access admit(Fence innermost, Use use, boolean willRead) throws SQLException {
+  private Access admit(Fence innermost, FirstUse use, boolean willRead) throws SQLException {
     Connection connection = use.connection();
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
@@ -86,12 +86,13 @@ final class GuardTable implements CommitCheck {
       }
       return access;
     } catch (SQLException error) {
-      throw explained(innermost, dialect, connection, error);
+      throw explain(innermost, dialect, connection, error);
     }
   }
 
   /** Null if the table is missing, and the statement only reads. */
-  private @Nullable Row readOrCreate(Fence fence, SqlDialect dialect, Use use) throws SQLException {
+  private @Nullable Row readOrCreate(Fence fence, SqlDialect dialect, FirstUse use)
+      throws SQLException {
     Connection connection = use.connection();
     try {
       return read(fence, dialect, connection);
@@ -113,7 +114,7 @@ final class GuardTable implements CommitCheck {
     }
   }
 
-  private boolean tryToCreate(SqlDialect dialect, Use use, SQLException missing) {
+  private boolean tryToCreate(SqlDialect dialect, FirstUse use, SQLException missing) {
     try {
       if (use.routed() || isReadOnlyPool(use) || dialect.isReadOnlyServer(use.connection())) {
         return false;
@@ -128,7 +129,7 @@ final class GuardTable implements CommitCheck {
   }
 
   /** The pool has set the read-only flag, as is usual for replicas. */
-  private static boolean isReadOnlyPool(Use use) throws SQLException {
+  private static boolean isReadOnlyPool(FirstUse use) throws SQLException {
     return !use.readOnly() && use.connection().isReadOnly();
   }
 
@@ -166,7 +167,8 @@ final class GuardTable implements CommitCheck {
   }
 
   /** Commits the token in a transaction of its own. False if this connection may not write. */
-  private boolean record(Fence fence, SqlDialect dialect, Use use, Row seen) throws SQLException {
+  private boolean record(Fence fence, SqlDialect dialect, FirstUse use, Row seen)
+      throws SQLException {
     Connection connection = use.connection();
     if (isReadOnlyPool(use)) {
       return false;
@@ -266,7 +268,7 @@ final class GuardTable implements CommitCheck {
             read(fence, dialect, connection);
           }
         }
-        throw explained(fence, dialect, connection, error);
+        throw explain(fence, dialect, connection, error);
       }
     }
   }
@@ -278,7 +280,7 @@ final class GuardTable implements CommitCheck {
         "it writes to " + product + ", not to PostgreSQL, MariaDB, MySQL, H2 or SQLite", null);
   }
 
-  private SQLException explained(
+  private SQLException explain(
       Fence fence, SqlDialect dialect, Connection connection, SQLException error)
       throws SQLException {
     if (dialect.isHiddenByTableLocks(error)) {
@@ -304,15 +306,15 @@ final class GuardTable implements CommitCheck {
 
   static SqlDialect.Reset autoCommit(Connection connection, boolean on) throws SQLException {
     if (connection.getAutoCommit() == on) {
-      return SqlDialect.NOTHING;
+      return SqlDialect.NO_RESET;
     }
     connection.setAutoCommit(on);
     return () -> connection.setAutoCommit(!on);
   }
 
-  private static SqlDialect.Reset writable(Use use) throws SQLException {
+  private static SqlDialect.Reset writable(FirstUse use) throws SQLException {
     if (!use.readOnly()) {
-      return SqlDialect.NOTHING;
+      return SqlDialect.NO_RESET;
     }
     use.connection().setReadOnly(false);
     return () -> use.connection().setReadOnly(true);

@@ -1,6 +1,6 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.spring.fence.CommitCheck.Use;
+import dev.holdfast.spring.fence.CommitCheck.FirstUse;
 import dev.holdfast.spring.fence.GuardTable.Row;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,8 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class Replicas {
 
   // The pause between polls doubles from 1 ms.
-  private static final long RECORD_AGAIN_MILLIS = 16;
-  private static final long POLL_MILLIS_MAX = 50;
+  private static final long RETRY_RECORD_AT_MILLIS = 16;
+  private static final long MAX_POLL_MILLIS = 50;
 
   private Replicas() {}
 
@@ -42,7 +42,7 @@ final class Replicas {
     return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRouter);
   }
 
-  private static List<DataSource> managersPrimaries(Fence fence, Use use) {
+  private static List<DataSource> primariesOfManagers(Fence fence, FirstUse use) {
     List<DataSource> primaries = new ArrayList<>();
     for (DataSource source : fence.setup.sources()) {
       DataSource primary = defaultTarget(source);
@@ -65,13 +65,13 @@ final class Replicas {
   }
 
   /** Returns once the replica shows what the call has recorded on the primary. */
-  static void await(GuardTable table, Fence fence, Use use, Row first, Fence.Sql<Row> read)
+  static void await(GuardTable table, Fence fence, FirstUse use, Row first, Fence.Sql<Row> read)
       throws SQLException {
     if (hasCaughtUp(fence, first)) {
       return;
     }
     if (!use.routed() || fence.recorded == null) {
-      for (DataSource primary : managersPrimaries(fence, use)) {
+      for (DataSource primary : primariesOfManagers(fence, use)) {
         recordOn(table, fence, primary);
       }
     }
@@ -95,19 +95,19 @@ final class Replicas {
         Thread.currentThread().interrupt();
         throw fence.timeOut("it was interrupted while it waited for the read replica");
       }
-      if (pause == RECORD_AGAIN_MILLIS && fence.exclusive && hasSeveralPrimaries(fence)) {
+      if (pause == RETRY_RECORD_AT_MILLIS && fence.exclusive && hasSeveralPrimaries(fence)) {
         // The primary that the call is connected to may be another database's.
         DataSource lazy = use.routedBy();
-        for (DataSource primary : lazy == null ? managersPrimaries(fence, use) : List.of(lazy)) {
+        for (DataSource primary : lazy == null ? primariesOfManagers(fence, use) : List.of(lazy)) {
           record(table, fence, primary);
         }
       }
-      pause = Math.min(2 * pause, POLL_MILLIS_MAX);
+      pause = Math.min(2 * pause, MAX_POLL_MILLIS);
       fence.requireLeases();
     }
   }
 
-  private static Row poll(Use use, Fence.Sql<Row> read) throws SQLException {
+  private static Row poll(FirstUse use, Fence.Sql<Row> read) throws SQLException {
     try {
       return read.run();
     } catch (SQLException error) {

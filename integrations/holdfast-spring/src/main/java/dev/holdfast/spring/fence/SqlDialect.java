@@ -15,11 +15,11 @@ enum SqlDialect {
     @Override
     Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
         throws SQLException {
-      String before = ownTransaction ? null : query(connection, "SHOW lock_timeout");
+      String previous = ownTransaction ? null : query(connection, "SHOW lock_timeout");
       execute(connection, "SET LOCAL lock_timeout = " + millis(wait));
-      return before == null
-          ? NOTHING
-          : () -> execute(connection, "SET LOCAL lock_timeout = '" + before + "'");
+      return previous == null
+          ? NO_RESET
+          : () -> execute(connection, "SET LOCAL lock_timeout = '" + previous + "'");
     }
 
     @Override
@@ -29,7 +29,7 @@ enum SqlDialect {
           ("SELECT set_config('%1$s', '%2$s', true)"
                   + " WHERE current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'")
               .formatted("idle_in_transaction_session_timeout", millis(idle)));
-      return NOTHING;
+      return NO_RESET;
     }
 
     /** By default, the driver applies the read-only flag only to explicit transactions. */
@@ -37,7 +37,7 @@ enum SqlDialect {
     Reset keepAutoCommitAccessMode(Connection connection) throws SQLException {
       if (!connection.isReadOnly()
           || "on".equals(query(connection, "SHOW transaction_read_only"))) {
-        return NOTHING;
+        return NO_RESET;
       }
       connection.setReadOnly(false);
       return () -> connection.setReadOnly(true);
@@ -95,9 +95,9 @@ enum SqlDialect {
     @Override
     Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
         throws SQLException {
-      String before = query(connection, "CALL LOCK_TIMEOUT()");
+      String previous = query(connection, "CALL LOCK_TIMEOUT()");
       execute(connection, "SET LOCK_TIMEOUT " + millis(wait));
-      return () -> execute(connection, "SET LOCK_TIMEOUT " + before);
+      return () -> execute(connection, "SET LOCK_TIMEOUT " + previous);
     }
 
     @Override
@@ -115,7 +115,7 @@ enum SqlDialect {
   SQLITE("0") {
     @Override
     Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction) {
-      return NOTHING;
+      return NO_RESET;
     }
 
     @Override
@@ -136,7 +136,7 @@ enum SqlDialect {
     void close() throws SQLException;
   }
 
-  static final Reset NOTHING = () -> {};
+  static final Reset NO_RESET = () -> {};
 
   /** An expression that is true if the server accepts no writes from applications. */
   final String serverIsReadOnly;
@@ -166,12 +166,12 @@ enum SqlDialect {
 
   /** Lets the server end the session if this transaction is idle. Never raises a lower limit. */
   Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
-    return NOTHING;
+    return NO_RESET;
   }
 
   /** Lets the next transaction write if a statement in auto-commit mode could. */
   Reset keepAutoCommitAccessMode(Connection connection) throws SQLException {
-    return NOTHING;
+    return NO_RESET;
   }
 
   /** False if the server confirms that the open transaction has written nothing. */

@@ -32,10 +32,10 @@ public final class GuardedCalls implements SmartLifecycle {
    *
    * @param thread runs the whole call; null if the work continues on other threads
    */
-  private record Running(long sinceNanos, @Nullable Thread thread) {
+  private record RunningCall(long startNanos, @Nullable Thread thread) {
 
     /** False if it is itself stopping the application, and so cannot end first. */
-    boolean canEnd() {
+    boolean canFinish() {
       return thread == null
           || (thread != Thread.currentThread()
               && Arrays.stream(thread.getStackTrace())
@@ -44,13 +44,13 @@ public final class GuardedCalls implements SmartLifecycle {
   }
 
   private final Supplier<Duration> shutdownTimeout;
-  private final ReentrantLock guard = new ReentrantLock();
-  private final Condition changed = guard.newCondition();
-  // Guarded by guard.
-  private final IdentityHashMap<Lease, Running> underWay = new IdentityHashMap<>();
-  // Guarded by guard.
+  private final ReentrantLock mutex = new ReentrantLock();
+  private final Condition changed = mutex.newCondition();
+  // Guarded by mutex.
+  private final IdentityHashMap<Lease, RunningCall> inFlight = new IdentityHashMap<>();
+  // Guarded by mutex.
   private boolean started;
-  // Guarded by guard.
+  // Guarded by mutex.
   private boolean stopping;
   // Written by stop(), which Spring skips after a failed start; read when beans are destroyed.
   private volatile Duration timeoutLeft = Duration.ZERO;
@@ -69,8 +69,8 @@ public final class GuardedCalls implements SmartLifecycle {
    *
    * @throws ClientClosedException if it does
    */
-  void refuseAtTheEnd(String lockName, String store) {
-    guard.lock();
+  void refuseIfStopping(String lockName, String store) {
+    mutex.lock();
     try {
       if (stopping) {
         throw new ClientClosedException(
@@ -80,7 +80,7 @@ public final class GuardedCalls implements SmartLifecycle {
             null);
       }
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -92,78 +92,78 @@ public final class GuardedCalls implements SmartLifecycle {
    * @throws ClientClosedException if the application stops and it is not nested
    */
   void begin(Lease lease, String store, boolean nested, boolean synchronous) {
-    guard.lock();
+    mutex.lock();
     try {
       if (!nested) {
-        refuseAtTheEnd(lease.name(), store);
+        refuseIfStopping(lease.name(), store);
       }
       Thread thread = synchronous ? Thread.currentThread() : null;
-      underWay.put(lease, new Running(System.nanoTime(), thread));
+      inFlight.put(lease, new RunningCall(System.nanoTime(), thread));
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** How long a method has been running under a lease; empty if it never began. */
   Optional<Duration> heldFor(Lease lease) {
-    guard.lock();
+    mutex.lock();
     try {
-      return Optional.ofNullable(underWay.get(lease))
-          .map(call -> Duration.ofNanos(System.nanoTime() - call.sinceNanos()));
+      return Optional.ofNullable(inFlight.get(lease))
+          .map(call -> Duration.ofNanos(System.nanoTime() - call.startNanos()));
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** It has ended, and the lease is released; nothing happens if it never began. */
   void end(Lease lease) {
-    guard.lock();
+    mutex.lock();
     try {
-      underWay.remove(lease);
+      inFlight.remove(lease);
       changed.signalAll();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   @Override
   public void start() {
-    set(true);
+    setRunning(true);
   }
 
-  private void set(boolean running) {
-    guard.lock();
+  private void setRunning(boolean running) {
+    mutex.lock();
     try {
       started = running;
       stopping = !running;
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   @Override
   public void stop() {
-    set(false);
-    guard.lock();
+    setRunning(false);
+    mutex.lock();
     try {
       long nanos = shutdownTimeout.get().toNanos();
-      while (nanos > 0 && underWay.values().stream().anyMatch(Running::canEnd)) {
+      while (nanos > 0 && inFlight.values().stream().anyMatch(RunningCall::canFinish)) {
         nanos = changed.awaitNanos(nanos);
       }
       timeoutLeft = Duration.ofNanos(Math.max(0, nanos));
-      if (nanos <= 0 && !underWay.isEmpty()) {
+      if (nanos <= 0 && !inFlight.isEmpty()) {
         LOGGER.log(
             Level.WARNING,
             "The application is shutting down with @Locked calls still running ({0})"
                 + " after {1}; their locks are left to expire unless they finish before the"
                 + " client shuts down",
-            underWay.size(),
+            inFlight.size(),
             DurationText.of(shutdownTimeout.get()));
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -174,11 +174,11 @@ public final class GuardedCalls implements SmartLifecycle {
 
   @Override
   public boolean isRunning() {
-    guard.lock();
+    mutex.lock();
     try {
       return started;
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 

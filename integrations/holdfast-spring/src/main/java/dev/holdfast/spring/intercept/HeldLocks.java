@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** The locks that guarded methods of the calling thread hold, the innermost first. */
 public final class HeldLocks {
 
-  private static final ThreadLocal<@Nullable Deque<Entry>> OF_THREAD = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Deque<Entry>> ENTRIES = new ThreadLocal<>();
 
   private record Entry(LockClient client, String name, boolean exclusive, Lease lease) {}
 
@@ -22,13 +22,13 @@ public final class HeldLocks {
    * @return the lease; empty if the thread holds none
    */
   public static Optional<Lease> current() {
-    Deque<Entry> entries = OF_THREAD.get();
+    Deque<Entry> entries = ENTRIES.get();
     return entries == null ? Optional.empty() : Optional.of(entries.getFirst().lease());
   }
 
   /** Whether the thread holds anything. */
-  static boolean any() {
-    return OF_THREAD.get() != null;
+  static boolean isAnyHeld() {
+    return ENTRIES.get() != null;
   }
 
   /**
@@ -37,20 +37,20 @@ public final class HeldLocks {
    * @throws dev.holdfast.ReentrantWaitException if it holds it only to read, and wants it alone
    */
   static @Nullable Lease find(LockClient client, String name, boolean exclusive) {
-    Deque<Entry> entries = OF_THREAD.get();
+    Deque<Entry> entries = ENTRIES.get();
     if (entries == null) {
       return null;
     }
-    Lease reading = null;
+    Lease readLease = null;
     for (Entry entry : entries) {
       if (entry.client() == client && entry.name().equals(name)) {
         if (entry.exclusive() || !exclusive) {
           return entry.lease();
         }
-        reading = entry.lease();
+        readLease = entry.lease();
       }
     }
-    if (reading != null) {
+    if (readLease != null) {
       throw new dev.holdfast.ReentrantWaitException(
           "Lock '"
               + name
@@ -64,20 +64,20 @@ public final class HeldLocks {
   }
 
   static void push(LockClient client, String name, boolean exclusive, Lease lease) {
-    Deque<Entry> entries = OF_THREAD.get();
+    Deque<Entry> entries = ENTRIES.get();
     if (entries == null) {
       entries = new ArrayDeque<>(2);
-      OF_THREAD.set(entries);
+      ENTRIES.set(entries);
     }
     entries.addFirst(new Entry(client, name, exclusive, lease));
   }
 
   static void pop() {
-    Deque<Entry> entries = OF_THREAD.get();
+    Deque<Entry> entries = ENTRIES.get();
     if (entries != null) {
       entries.removeFirst();
       if (entries.isEmpty()) {
-        OF_THREAD.remove();
+        ENTRIES.remove();
       }
     }
   }

@@ -35,13 +35,14 @@ import org.springframework.expression.spel.standard.SpelExpressionParser;
 final class LockName {
 
   private static final Logger LOGGER = System.getLogger(LockName.class.getName());
-  private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
+  private static final ParameterNameDiscoverer PARAMETER_NAMES =
+      new DefaultParameterNameDiscoverer();
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
   private static final Pattern VARIABLE = Pattern.compile("#([A-Za-z_][A-Za-z0-9_]*)");
-  private static final Pattern BY_POSITION = Pattern.compile("[pa](\\d+)");
+  private static final Pattern POSITIONAL_VARIABLE = Pattern.compile("[pa](\\d+)");
 
   private final String template;
-  private final String where;
+  private final String methodName;
   private final Method method;
   private final BeanFactory beans;
   private final List<Expression> parts;
@@ -54,14 +55,14 @@ final class LockName {
   /**
    * Reads a template.
    *
-   * @param where the method, for messages
+   * @param methodName the method, for messages
    * @param strict whether ambiguous values are rejected instead of logged
    * @throws LockedDeclarationException if it can't be read, or names what is not there
    */
-  LockName(String template, String where, Method method, BeanFactory beans, boolean strict) {
+  LockName(String template, String methodName, Method method, BeanFactory beans, boolean strict) {
     this.strict = strict;
     this.template = template;
-    this.where = where;
+    this.methodName = methodName;
     this.method = method;
     this.beans = beans;
     this.parts = parse();
@@ -70,37 +71,39 @@ final class LockName {
   private List<Expression> parse() {
     if (template.isBlank()) {
       throw new LockedDeclarationException(
-          where + ": @Locked has no name; add one, such as @Locked(\"order:#{#orderId}\")");
+          methodName + ": @Locked has no name; add one, such as @Locked(\"order:#{#orderId}\")");
     }
-    Expression whole;
+    Expression parsed;
     try {
-      whole = PARSER.parseExpression(template, new TemplateParserContext());
-    } catch (ParseException unreadable) {
+      parsed = PARSER.parseExpression(template, new TemplateParserContext());
+    } catch (ParseException malformed) {
       throw new LockedDeclarationException(
-          where + ": the name '" + template + "' cannot be parsed: " + unreadable.getMessage());
+          methodName + ": the name '" + template + "' cannot be parsed: " + malformed.getMessage());
     }
-    List<Expression> found =
-        whole instanceof CompositeStringExpression composite
+    List<Expression> expressions =
+        parsed instanceof CompositeStringExpression composite
             ? List.of(composite.getExpressions())
-            : List.of(whole);
-    for (Expression part : found) {
+            : List.of(parsed);
+    for (Expression part : expressions) {
       if (part instanceof LiteralExpression) {
         checkText(part.getExpressionString());
       } else if (part instanceof SpelExpression spel) {
         checkVariables(spel.getAST());
       }
     }
-    return found;
+    return expressions;
   }
 
   /** Text that looks like a forgotten expression would be one lock for all. */
   private void checkText(String text) {
     Matcher variable = VARIABLE.matcher(text);
     while (variable.find()) {
-      boolean begins = variable.start() == 0 && template.startsWith(text);
-      if (begins || names().contains(variable.group(1)) || byPosition(variable.group(1))) {
+      boolean startsTemplate = variable.start() == 0 && template.startsWith(text);
+      if (startsTemplate
+          || parameterNames().contains(variable.group(1))
+          || isPositional(variable.group(1))) {
         throw new LockedDeclarationException(
-            where
+            methodName
                 + ": the name '"
                 + template
                 + "' contains the literal text '"
@@ -110,10 +113,10 @@ final class LockName {
                 + "}");
       }
     }
-    for (String name : names()) {
+    for (String name : parameterNames()) {
       if (text.contains("{" + name + "}")) {
         throw new LockedDeclarationException(
-            where
+            methodName
                 + ": the name '"
                 + template
                 + "' contains the literal text '{"
@@ -138,33 +141,36 @@ final class LockName {
   }
 
   private void checkVariable(String name) {
-    if (name.equals("root") || name.equals("this") || byPosition(name) || names().contains(name)) {
+    if (name.equals("root")
+        || name.equals("this")
+        || isPositional(name)
+        || parameterNames().contains(name)) {
       return;
     }
-    String[] known = NAMES.getParameterNames(method);
+    String[] names = PARAMETER_NAMES.getParameterNames(method);
     throw new LockedDeclarationException(
-        where
+        methodName
             + ": the name '"
             + template
             + "' uses #"
             + name
             + ", and there is no such parameter; "
-            + (known == null
+            + (names == null
                 ? "the class file has no parameter names, so compile with -parameters,"
                     + " or write #p0 for the first one"
-                : "the parameters are " + Arrays.toString(known)));
+                : "the parameters are " + Arrays.toString(names)));
   }
 
-  private boolean byPosition(String name) {
-    Matcher position = BY_POSITION.matcher(name);
+  private boolean isPositional(String name) {
+    Matcher position = POSITIONAL_VARIABLE.matcher(name);
     return position.matches()
         && position.group(1).length() < 4
         && Integer.parseInt(position.group(1)) < method.getParameterCount();
   }
 
-  private List<String> names() {
-    String[] known = NAMES.getParameterNames(method);
-    return known == null ? List.of() : List.of(known);
+  private List<String> parameterNames() {
+    String[] names = PARAMETER_NAMES.getParameterNames(method);
+    return names == null ? List.of() : List.of(names);
   }
 
   /**
@@ -172,59 +178,69 @@ final class LockName {
    *
    * @throws IllegalArgumentException if a part is null or empty, or fails
    */
-  String of(Object target, @Nullable Object[] args, Class<?> targetClass) {
+  String evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
     MethodBasedEvaluationContext context =
         new MethodBasedEvaluationContext(
-            new Root(target, method, Arrays.asList(args), targetClass), method, args, NAMES);
+            new Root(target, method, Arrays.asList(args), targetClass),
+            method,
+            args,
+            PARAMETER_NAMES);
     context.setBeanResolver(new BeanFactoryResolver(beans));
     List<String> texts = new ArrayList<>(parts.size());
     for (Expression part : parts) {
-      texts.add(text(part, context));
+      texts.add(evaluatePart(part, context));
     }
     return String.join("", texts);
   }
 
-  private String text(Expression part, MethodBasedEvaluationContext context) {
+  private String evaluatePart(Expression part, MethodBasedEvaluationContext context) {
     if (part instanceof LiteralExpression) {
       return part.getExpressionString();
     }
     Object value;
     try {
       value = part.getValue(context);
-    } catch (EvaluationException failed) {
-      throw new IllegalArgumentException(told(part) + "failed: " + failed.getMessage(), failed);
+    } catch (EvaluationException failure) {
+      throw new IllegalArgumentException(
+          messagePrefix(part) + "failed: " + failure.getMessage(), failure);
     }
-    NameValues values = values(part, "");
-    values.check(value);
+    NameValueValidator validator = validator(part, "");
+    validator.check(value);
     String text = String.valueOf(value);
-    values.checkText(text, method.getDeclaringClass().getClassLoader());
+    validator.checkText(text, method.getDeclaringClass().getClassLoader());
     Map<String, @Nullable Object> operands = new LinkedHashMap<>();
     new NameOperands(new ExpressionState(context), text.contains("null"), operands::put)
         .visit(((SpelExpression) part).getAST(), false);
     operands.forEach(
         (source, operand) ->
-            values(part, "uses " + source + ", which ").checkOperand(operand, operands.values()));
+            validator(part, "uses " + source + ", which ")
+                .checkOperand(operand, operands.values()));
     return text;
   }
 
-  private NameValues values(Expression part, String subject) {
+  private NameValueValidator validator(Expression part, String subject) {
     Consumer<String> reject =
         problem -> {
-          throw new IllegalArgumentException(told(part) + subject + problem);
+          throw new IllegalArgumentException(messagePrefix(part) + subject + problem);
         };
     // Such a name stays as it is: changing it would split the lock during a rolling deploy.
     Consumer<String> warn =
         problem -> {
           if (!warned.getAndSet(true)) {
-            LOGGER.log(Level.WARNING, told(part) + subject + problem);
+            LOGGER.log(Level.WARNING, messagePrefix(part) + subject + problem);
           }
         };
-    return new NameValues(reject, strict ? reject : warn);
+    return new NameValueValidator(reject, strict ? reject : warn);
   }
 
   /** How messages about a part begin. */
-  private String told(Expression part) {
-    return where + ": #{" + part.getExpressionString() + "} in the lock's name '" + template + "' ";
+  private String messagePrefix(Expression part) {
+    return methodName
+        + ": #{"
+        + part.getExpressionString()
+        + "} in the lock's name '"
+        + template
+        + "' ";
   }
 
   @Override

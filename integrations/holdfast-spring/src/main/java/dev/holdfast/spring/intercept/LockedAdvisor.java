@@ -18,7 +18,7 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
 
   private final transient LockedInterceptor interceptor;
   private final transient IntSupplier order;
-  private final transient Pointcut pointcut = new Annotated();
+  private final transient Pointcut pointcut = new LockedPointcut();
 
   /**
    * Finds methods as they are asked for.
@@ -50,10 +50,10 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
    * Looks for the annotation and does not read it: what it names may be known only where the
    * application runs, not where it is processed ahead of time.
    */
-  private static final class Annotated extends StaticMethodMatcherPointcut {
+  private static final class LockedPointcut extends StaticMethodMatcherPointcut {
 
-    Annotated() {
-      setClassFilter(new Candidates());
+    LockedPointcut() {
+      setClassFilter(new CandidateFilter());
     }
 
     @Override
@@ -63,7 +63,7 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
     }
   }
 
-  private static final class Candidates implements ClassFilter {
+  private static final class CandidateFilter implements ClassFilter {
 
     @Override
     public boolean matches(Class<?> type) {

@@ -32,7 +32,7 @@ import org.springframework.util.ReflectionUtils;
 public final class LockedChecks implements SmartInitializingSingleton {
 
   private static final Logger LOGGER = System.getLogger(LockedChecks.class.getName());
-  private static final String TRANSACTIONS =
+  private static final String TRANSACTION_INTERCEPTOR =
       "org.springframework.transaction.interceptor.TransactionInterceptor";
 
   private final ConfigurableListableBeanFactory beans;
@@ -56,9 +56,9 @@ public final class LockedChecks implements SmartInitializingSingleton {
   @Override
   public void afterSingletonsInstantiated() {
     for (String name : beans.getBeanDefinitionNames()) {
-      Class<?> found = AutoProxyUtils.determineTargetClass(beans, name);
-      if (found != null && AnnotationUtils.isCandidateClass(found, Locked.class)) {
-        check(name, ClassUtils.getUserClass(found));
+      Class<?> targetClass = AutoProxyUtils.determineTargetClass(beans, name);
+      if (targetClass != null && AnnotationUtils.isCandidateClass(targetClass, Locked.class)) {
+        check(name, ClassUtils.getUserClass(targetClass));
       }
     }
   }
@@ -81,12 +81,12 @@ public final class LockedChecks implements SmartInitializingSingleton {
           for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
             Locked locked = LockedMethods.annotation(method, type);
             if (locked != null && locked.fenced()) {
-              return Optional.of(LockedMethods.where(method, type));
+              return Optional.of(LockedMethods.describe(method, type));
             }
           }
         }
-      } catch (RuntimeException unreadable) {
-        LOGGER.log(Level.DEBUG, "Cannot inspect bean " + name, unreadable);
+      } catch (RuntimeException failure) {
+        LOGGER.log(Level.DEBUG, "Cannot inspect bean " + name, failure);
       }
     }
     return Optional.empty();
@@ -153,11 +153,11 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  private void checkSelfCalls(Class<?> type, Set<String> guarded, boolean fenced) {
-    if (guarded.isEmpty()) {
+  private void checkSelfCalls(Class<?> type, Set<String> signatures, boolean fenced) {
+    if (signatures.isEmpty()) {
       return;
     }
-    for (String call : SelfCalls.in(type, guarded)) {
+    for (String call : SelfCalls.find(type, signatures)) {
       report(
           fenced,
           ("In %s, %s on an object of the same class: self-invocation bypasses the"
@@ -168,17 +168,17 @@ public final class LockedChecks implements SmartInitializingSingleton {
 
   private void checkModifiers(Method method, Class<?> type, boolean jdkProxy, boolean fenced) {
     int modifiers = method.getModifiers();
-    String why =
+    String modifier =
         Modifier.isStatic(modifiers)
             ? "static"
             : Modifier.isPrivate(modifiers)
                 ? "private"
                 : !jdkProxy && Modifier.isFinal(modifiers | type.getModifiers()) ? "final" : "";
-    if (!why.isEmpty()) {
+    if (!modifier.isEmpty()) {
       report(
           fenced,
           "%s is @Locked and %s, so it cannot be proxied: calls take no lock"
-              .formatted(LockedMethods.where(method, type), why));
+              .formatted(LockedMethods.describe(method, type), modifier));
     }
   }
 
@@ -197,7 +197,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
           "{0} is scheduled with fixedRate or fixedDelay and has no atLeast, so every instance runs"
               + " it in each period. Set atLeast to slightly less than the period, or to 0 if the"
               + " lock should only prevent overlapping runs",
-          locked.where());
+          locked.methodName());
     }
   }
 
@@ -207,7 +207,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
       for (Advisor advisor : advised.getAdvisors()) {
         if (advisor instanceof LockedAdvisor) {
           locked = true;
-        } else if (!locked && advisor.getAdvice().getClass().getName().equals(TRANSACTIONS)) {
+        } else if (!locked
+            && advisor.getAdvice().getClass().getName().equals(TRANSACTION_INTERCEPTOR)) {
           report(
               fenced,
               type.getName()

@@ -26,7 +26,7 @@ public final class LockedInterceptor implements MethodInterceptor {
   private final LockedMethods methods;
   private final GuardedCalls calls;
   private final Supplier<LockedSettings> settings;
-  private final Supplier<LockTaker> taker;
+  private final Supplier<LockAcquirer> acquirer;
   private final OpenTransactions transactions = new OpenTransactions();
 
   /**
@@ -36,19 +36,19 @@ public final class LockedInterceptor implements MethodInterceptor {
    * @param methods reads annotations
    * @param calls counts calls
    * @param settings what holds for all methods
-   * @param taker waits for locks
+   * @param acquirer waits for locks
    */
   public LockedInterceptor(
       BeanFactory beans,
       LockedMethods methods,
       GuardedCalls calls,
       Supplier<LockedSettings> settings,
-      Supplier<LockTaker> taker) {
+      Supplier<LockAcquirer> acquirer) {
     this.beans = beans;
     this.methods = methods;
     this.calls = calls;
     this.settings = settings;
-    this.taker = taker;
+    this.acquirer = acquirer;
   }
 
   @Override
@@ -69,50 +69,50 @@ public final class LockedInterceptor implements MethodInterceptor {
             : beans.getBean(method.client(), LockClient.class);
     String name =
         settings.get().keyPrefix()
-            + method.name().of(target, invocation.getArguments(), targetClass);
+            + method.name().evaluate(target, invocation.getArguments(), targetClass);
     Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
-    Call call = new Call(invocation, target, method, client, name, wait, false);
+    LockedCall call = new LockedCall(invocation, target, method, client, name, wait, false);
     return switch (method.result()) {
-      case VALUE -> value(call);
+      case VALUE -> invokeSync(call);
       case STAGE -> StageCalls.stage(this, call);
       case MONO -> ReactiveCalls.mono(this, call);
       case FLUX -> ReactiveCalls.flux(this, call);
     };
   }
 
-  private @Nullable Object value(Call call) throws Throwable {
+  private @Nullable Object invokeSync(LockedCall call) throws Throwable {
     Lease outer = HeldLocks.find(call.client(), call.name(), call.method().exclusive());
     if (outer != null) {
-      return call.proceed(outer);
+      return call.proceedReentrant(outer);
     }
-    Optional<Lease> taken = take(call);
-    if (taken.isEmpty()) {
-      return busy(call);
+    Optional<Lease> acquired = acquire(call);
+    if (acquired.isEmpty()) {
+      return handleBusy(call);
     }
-    Lease lease = taken.get();
-    Interruption interruption =
-        call.method().onLost() == OnLost.INTERRUPT ? new Interruption(lease) : null;
+    Lease lease = acquired.get();
+    InterruptOnLoss interruptOnLoss =
+        call.method().onLost() == OnLost.INTERRUPT ? new InterruptOnLoss(lease) : null;
     Object result;
     try {
       begin(call, lease);
-      result = call.inside(lease);
+      result = call.proceedHolding(lease);
     } catch (Throwable failure) {
-      if (interruption != null) {
-        interruption.end();
+      if (interruptOnLoss != null) {
+        interruptOnLoss.end();
       }
       release(call, lease, failure);
       throw failure;
     }
-    if (interruption != null) {
-      interruption.end();
+    if (interruptOnLoss != null) {
+      interruptOnLoss.end();
     }
     release(call, lease, null);
     return result;
   }
 
   /** Waits for the lock; empty if somebody else held it all the time. */
-  Optional<Lease> take(Call call) throws InterruptedException {
-    refuseAtTheEnd(call);
+  Optional<Lease> acquire(LockedCall call) throws InterruptedException {
+    refuseIfStopping(call);
     FencedMethod fenced = call.method().fenced();
     if (fenced != null) {
       fenced.checkCaller();
@@ -120,7 +120,7 @@ public final class LockedInterceptor implements MethodInterceptor {
       transactions.check(call);
     }
     try {
-      return taker.get().tryAcquire(call.client(), call.lock(), call.waitFor());
+      return acquirer.get().tryAcquire(call.client(), call.lock(), call.waitFor());
     } catch (InterruptedException interrupted) {
       if (Arrays.asList(call.invocation().getMethod().getExceptionTypes())
           .contains(InterruptedException.class)) {
@@ -129,36 +129,36 @@ public final class LockedInterceptor implements MethodInterceptor {
       Thread.currentThread().interrupt();
       CancellationException cancelled =
           new CancellationException(
-              call.method().where() + ": interrupted while waiting for '" + call.name() + "'");
+              call.method().methodName() + ": interrupted while waiting for '" + call.name() + "'");
       cancelled.initCause(interrupted);
       throw cancelled;
     }
   }
 
-  LockTaker taker() {
-    return taker.get();
+  LockAcquirer acquirer() {
+    return acquirer.get();
   }
 
   /**
    * Nothing begins any more when the application stops, but for what a call needs that is under
    * way.
    */
-  void refuseAtTheEnd(Call call) {
-    if (!call.nested() && !HeldLocks.any()) {
-      calls.refuseAtTheEnd(call.name(), call.client().store());
+  void refuseIfStopping(LockedCall call) {
+    if (!call.nested() && !HeldLocks.isAnyHeld()) {
+      calls.refuseIfStopping(call.name(), call.client().store());
     }
   }
 
   /** The method runs from now on, until {@link #release}. */
-  void begin(Call call, Lease lease) {
+  void begin(LockedCall call, Lease lease) {
     calls.begin(
         lease,
         call.client().store(),
-        call.nested() || HeldLocks.any(),
-        call.method().result() == LockedMethod.Result.VALUE);
+        call.nested() || HeldLocks.isAnyHeld(),
+        call.method().result() == LockedMethod.ResultKind.VALUE);
   }
 
-  static @Nullable Object busy(Call call) throws Throwable {
+  static @Nullable Object handleBusy(LockedCall call) throws Throwable {
     Method fallback = call.method().fallback();
     if (fallback == null && call.method().skip()) {
       return call.invocation().getMethod().getReturnType() == Optional.class
@@ -170,7 +170,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     if (fallback == null) {
       throw failure;
     }
-    return call.fallback(fallback, failure);
+    return call.invokeFallback(fallback, failure);
   }
 
   /**
@@ -178,7 +178,7 @@ public final class LockedInterceptor implements MethodInterceptor {
    *
    * @param failure what the work has thrown, which a loss is added to; null for nothing
    */
-  void release(Call call, Lease lease, @Nullable Throwable failure) {
+  void release(LockedCall call, Lease lease, @Nullable Throwable failure) {
     try {
       Releases.release(calls, call, lease, failure);
     } finally {
@@ -187,12 +187,12 @@ public final class LockedInterceptor implements MethodInterceptor {
   }
 
   /** Whether only {@link #release} can end the call, because that takes further blocking calls. */
-  boolean releaseBlocks(Call call, Lease lease) {
+  boolean releaseBlocks(LockedCall call, Lease lease) {
     return Releases.mustDropMinimum(calls, call, lease);
   }
 
   /** Like {@link #release}, without blocking. */
-  CompletableFuture<Void> releaseAsync(Call call, Lease lease, @Nullable Throwable failure) {
+  CompletableFuture<Void> releaseAsync(LockedCall call, Lease lease, @Nullable Throwable failure) {
     return CompletableFuture.completedFuture(lease)
         .thenCompose(held -> Releases.releaseAsync(calls, call, held, failure))
         .whenComplete((released, problem) -> calls.end(lease));

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the annotation of one method says, read and checked.
  *
- * @param where the method, for messages
+ * @param methodName the method, for messages
  * @param name the lock's name
  * @param waitFor how long to wait; empty for the default
  * @param lease the bound of the lease; empty for one that is renewed
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param fenced fences its transactions; null if it is not fenced
  */
 record LockedMethod(
-    String where,
+    String methodName,
     LockName name,
     Optional<Duration> waitFor,
     Optional<Duration> lease,
@@ -44,12 +44,12 @@ record LockedMethod(
     OnLost onLost,
     @Nullable Method fallback,
     int leaseParameter,
-    Result result,
+    ResultKind result,
     String client,
     @Nullable FencedMethod fenced) {
 
   /** When the work of a method has ended. */
-  enum Result {
+  enum ResultKind {
     /** When it returns. */
     VALUE,
     /** When what it returns completes. */

@@ -9,7 +9,7 @@ import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
-import dev.holdfast.spring.intercept.LockedMethod.Result;
+import dev.holdfast.spring.intercept.LockedMethod.ResultKind;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -40,7 +40,7 @@ public final class LockedMethods {
 
   private final ConfigurableBeanFactory beans;
   private final Supplier<Fencing> fencing;
-  private final Map<MethodClassKey, Optional<LockedMethod>> known = new ConcurrentHashMap<>();
+  private final Map<MethodClassKey, Optional<LockedMethod>> cache = new ConcurrentHashMap<>();
 
   /**
    * Reads nothing yet.
@@ -63,71 +63,77 @@ public final class LockedMethods {
       return Optional.empty();
     }
     MethodClassKey key = new MethodClassKey(method, targetClass);
-    Optional<LockedMethod> found = known.get(key);
+    Optional<LockedMethod> found = cache.get(key);
     if (found == null) {
       Method specific = AopUtils.getMostSpecificMethod(method, targetClass);
       found =
           Optional.ofNullable(annotation(specific, targetClass))
-              .map(locked -> read(locked, specific, targetClass));
-      known.put(key, found);
+              .map(locked -> parse(locked, specific, targetClass));
+      cache.put(key, found);
     }
     return found;
   }
 
   /** The annotation of a method, or of its class; null if there is none. */
   static @Nullable Locked annotation(Method method, Class<?> targetClass) {
-    Locked own = AnnotatedElementUtils.findMergedAnnotation(method, Locked.class);
-    if (own != null
+    Locked onMethod = AnnotatedElementUtils.findMergedAnnotation(method, Locked.class);
+    if (onMethod != null
         || !Modifier.isPublic(method.getModifiers())
         || method.isSynthetic()
         // A log that shows the object must not wait for its lock.
         || ReflectionUtils.isObjectMethod(method)) {
-      return own;
+      return onMethod;
     }
     return AnnotatedElementUtils.findMergedAnnotation(targetClass, Locked.class);
   }
 
-  private LockedMethod read(Locked locked, Method method, Class<?> targetClass) {
-    String where = where(method, targetClass);
+  private LockedMethod parse(Locked locked, Method method, Class<?> targetClass) {
+    String methodName = describe(method, targetClass);
     boolean scheduled =
         AnnotatedElementUtils.hasAnnotation(method, Scheduled.class)
             || AnnotatedElementUtils.hasAnnotation(
                 method, org.springframework.scheduling.annotation.Schedules.class);
-    Result result = result(method, where);
+    ResultKind result = resultKind(method, methodName);
     boolean skip = locked.ifBusy() == IfBusy.SKIP || (locked.ifBusy() == IfBusy.AUTO && scheduled);
     Class<?> type = method.getReturnType();
     if (skip && type.isPrimitive() && type != void.class) {
       throw new LockedDeclarationException(
-          where
+          methodName
               + ": a skipped call has no "
               + type
               + " to return; return an object or void, or use ifBusy = THROW");
     }
-    if (locked.onLost() == OnLost.INTERRUPT && result != Result.VALUE) {
+    if (locked.onLost() == OnLost.INTERRUPT && result != ResultKind.VALUE) {
       throw new LockedDeclarationException(
-          where
+          methodName
               + ": onLost = INTERRUPT has no thread to interrupt, because the method is"
               + " asynchronous");
     }
     if (!locked.client().isEmpty() && !beans.containsBean(locked.client())) {
       throw new LockedDeclarationException(
-          where + ": there is no bean '" + locked.client() + "' for its client");
+          methodName + ": there is no bean '" + locked.client() + "' for its client");
     }
-    Optional<Duration> wait = duration(locked.waitFor(), "waitFor", where);
+    Optional<Duration> wait = parseDuration(locked.waitFor(), "waitFor", methodName);
     Optional<Duration> lease =
-        duration(locked.lease(), "lease", where).map(it -> positive(it, where));
-    Optional<Duration> atLeast = duration(locked.atLeast(), "atLeast", where);
+        parseDuration(locked.lease(), "lease", methodName)
+            .map(it -> requirePositive(it, methodName));
+    Optional<Duration> atLeast = parseDuration(locked.atLeast(), "atLeast", methodName);
     if (lease.isPresent() && atLeast.isPresent() && atLeast.get().compareTo(lease.get()) > 0) {
       throw new LockedDeclarationException(
-          where
+          methodName
               + ": the lease time "
               + DurationText.of(lease.get())
               + " is shorter than atLeast "
               + DurationText.of(atLeast.get()));
     }
     return new LockedMethod(
-        where,
-        new LockName(resolved(locked.name(), where), where, method, beans, locked.fenced()),
+        methodName,
+        new LockName(
+            resolvePlaceholders(locked.name(), methodName),
+            methodName,
+            method,
+            beans,
+            locked.fenced()),
         wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait,
         lease,
         atLeast,
@@ -138,29 +144,29 @@ public final class LockedMethods {
         locked.refreshEntities(),
         locked.onLost(),
         fallback(locked, method, targetClass),
-        leaseParameter(method, where),
+        leaseParameter(method, methodName),
         result,
         locked.client(),
         locked.fenced() ? fenced(method, targetClass, result) : null);
   }
 
-  private FencedMethod fenced(Method method, Class<?> targetClass, Result result) {
-    String where = where(method, targetClass);
+  private FencedMethod fenced(Method method, Class<?> targetClass, ResultKind result) {
+    String methodName = describe(method, targetClass);
     if (!ClassUtils.isPresent(
         "org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
       throw new LockedDeclarationException(
-          where + " cannot be fenced: spring-jdbc is not on the class path");
+          methodName + " cannot be fenced: spring-jdbc is not on the class path");
     }
-    if (result != Result.VALUE) {
+    if (result != ResultKind.VALUE) {
       throw FencedMethod.refusal(
-          where,
+          methodName,
           "the work behind a future, Mono or Flux can run on other threads. Call a synchronous"
               + " fenced method from that work");
     }
-    return new FencedMethod(fencing.get(), method, targetClass, where);
+    return new FencedMethod(fencing.get(), method, targetClass, methodName);
   }
 
-  static String where(Method method, Class<?> targetClass) {
+  static String describe(Method method, Class<?> targetClass) {
     return targetClass.getSimpleName()
         + "."
         + method.getName()
@@ -169,53 +175,56 @@ public final class LockedMethods {
             .collect(Collectors.joining(", ", "(", ")"));
   }
 
-  private static Result result(Method method, String where) {
+  private static ResultKind resultKind(Method method, String methodName) {
     Class<?> type = method.getReturnType();
     if (Arrays.stream(method.getParameterTypes())
         .anyMatch(it -> it.getName().equals("kotlin.coroutines.Continuation"))) {
       throw new LockedDeclarationException(
-          where
+          methodName
               + ": @Locked does not support a suspend function, whose work continues after"
               + " it returns; call the lock's acquireAsync inside it");
     }
     if (CompletionStage.class.isAssignableFrom(type)) {
       if (!type.isAssignableFrom(CompletableFuture.class)) {
         throw new LockedDeclarationException(
-            where + ": return a CompletionStage or a CompletableFuture, not a " + type.getName());
+            methodName
+                + ": return a CompletionStage or a CompletableFuture, not a "
+                + type.getName());
       }
-      return Result.STAGE;
+      return ResultKind.STAGE;
     }
     if (Future.class.isAssignableFrom(type)) {
       if (AnnotatedElementUtils.hasAnnotation(method, Async.class)) {
-        return Result.STAGE;
+        return ResultKind.STAGE;
       }
       throw new LockedDeclarationException(
-          where
+          methodName
               + ": a "
               + type.getSimpleName()
               + " has no completion callback; return a CompletableFuture");
     }
     if (type.getName().equals("reactor.core.publisher.Mono")) {
-      return Result.MONO;
+      return ResultKind.MONO;
     }
     if (type.getName().equals("reactor.core.publisher.Flux")) {
-      return Result.FLUX;
+      return ResultKind.FLUX;
     }
     if (type != Object.class
         && ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null) {
       throw new LockedDeclarationException(
-          where + ": return a Mono or a Flux; " + type.getName() + " is not supported");
+          methodName + ": return a Mono or a Flux; " + type.getName() + " is not supported");
     }
-    return Result.VALUE;
+    return ResultKind.VALUE;
   }
 
-  private static int leaseParameter(Method method, String where) {
+  private static int leaseParameter(Method method, String methodName) {
     int found = -1;
     Class<?>[] types = method.getParameterTypes();
     for (int i = 0; i < types.length; i++) {
       if (types[i] == Lease.class) {
         if (found >= 0) {
-          throw new LockedDeclarationException(where + ": only one Lease parameter is allowed");
+          throw new LockedDeclarationException(
+              methodName + ": only one Lease parameter is allowed");
         }
         found = i;
       }
@@ -229,16 +238,16 @@ public final class LockedMethods {
     if (name.isEmpty()) {
       return null;
     }
-    Class<?>[] same = method.getParameterTypes();
-    Class<?>[] more = Arrays.copyOf(same, same.length + 1);
-    more[same.length] = LockNotAcquiredException.class;
-    Method found = ReflectionUtils.findMethod(targetClass, name, more);
+    Class<?>[] parameterTypes = method.getParameterTypes();
+    Class<?>[] withException = Arrays.copyOf(parameterTypes, parameterTypes.length + 1);
+    withException[parameterTypes.length] = LockNotAcquiredException.class;
+    Method found = ReflectionUtils.findMethod(targetClass, name, withException);
     if (found == null) {
-      found = ReflectionUtils.findMethod(targetClass, name, same);
+      found = ReflectionUtils.findMethod(targetClass, name, parameterTypes);
     }
     if (found == null || !method.getReturnType().isAssignableFrom(found.getReturnType())) {
       throw new LockedDeclarationException(
-          where(method, targetClass)
+          describe(method, targetClass)
               + ": there is no fallback '"
               + name
               + "' with the same parameters, optionally followed by a"
@@ -249,31 +258,31 @@ public final class LockedMethods {
     return found;
   }
 
-  private String resolved(String text, String where) {
+  private String resolvePlaceholders(String text, String methodName) {
     try {
       String resolved = beans.resolveEmbeddedValue(text);
       return resolved == null ? "" : resolved;
-    } catch (IllegalArgumentException unknown) {
-      throw new LockedDeclarationException(where + ": " + unknown.getMessage());
+    } catch (IllegalArgumentException unresolvable) {
+      throw new LockedDeclarationException(methodName + ": " + unresolvable.getMessage());
     }
   }
 
-  private Optional<Duration> duration(String text, String what, String where) {
-    String resolved = resolved(text, where);
+  private Optional<Duration> parseDuration(String text, String attribute, String methodName) {
+    String resolved = resolvePlaceholders(text, methodName);
     if (resolved.isBlank()) {
       return Optional.empty();
     }
     try {
-      return Optional.of(DurationText.parse(what, resolved));
+      return Optional.of(DurationText.parse(attribute, resolved));
     } catch (IllegalArgumentException malformed) {
-      throw new LockedDeclarationException(where + ": " + malformed.getMessage());
+      throw new LockedDeclarationException(methodName + ": " + malformed.getMessage());
     }
   }
 
-  private static Duration positive(Duration lease, String where) {
+  private static Duration requirePositive(Duration lease, String methodName) {
     if (lease.toMillis() < 1) {
       throw new LockedDeclarationException(
-          where + ": the lease time " + DurationText.of(lease) + " is too short");
+          methodName + ": the lease time " + DurationText.of(lease) + " is too short");
     }
     return lease;
   }

@@ -73,12 +73,12 @@ final class NameOperands {
       for (int i = 0;
           i < node.getChildCount() && !(node.getChild(i) instanceof BeanReference);
           i++) {
-        visit(node.getChild(i), joins(node));
+        visit(node.getChild(i), concatenates(node));
       }
     }
   }
 
-  private static boolean joins(SpelNode node) {
+  private static boolean concatenates(SpelNode node) {
     return node instanceof OpPlus
         || (node instanceof MethodReference method
             && TEXT_METHODS.contains(method.getName())
@@ -86,12 +86,12 @@ final class NameOperands {
             && !(method.getName().equals("toString") && node.getChildCount() > 1));
   }
 
-  private void evaluate(SpelNode node, Consumer<@Nullable Object> then) {
+  private void evaluate(SpelNode node, Consumer<@Nullable Object> action) {
     if (!callBeans && usesBean(node)) {
       return;
     }
     try {
-      then.accept(node.getValue(state));
+      action.accept(node.getValue(state));
     } catch (EvaluationException skipped) {
       // The whole expression succeeded, so it never reached this operand.
     }

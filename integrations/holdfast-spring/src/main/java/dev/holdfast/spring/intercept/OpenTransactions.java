@@ -19,7 +19,7 @@ import org.springframework.util.ClassUtils;
 final class OpenTransactions {
 
   private static final Logger LOGGER = System.getLogger(OpenTransactions.class.getName());
-  private static final boolean THERE =
+  private static final boolean SPRING_TX_PRESENT =
       ClassUtils.isPresent(
           "org.springframework.transaction.support.TransactionSynchronizationManager",
           OpenTransactions.class.getClassLoader());
@@ -27,18 +27,18 @@ final class OpenTransactions {
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
   /** Looks at the transaction of the calling thread, if the application has any. */
-  void check(Call call) {
-    if (THERE
+  void check(LockedCall call) {
+    if (SPRING_TX_PRESENT
         && TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
         && !call.method().suspendsTransaction()
-        && warned.add(call.method().where())) {
+        && warned.add(call.method().methodName())) {
       LOGGER.log(
           Level.WARNING,
           "{0} is called within a transaction, and its lock is released before that is"
               + " committed: the next holder may not see what was written. Acquire the lock"
               + " outside the transaction. REQUIRES_NEW also works, but needs a second connection",
-          call.method().where());
+          call.method().methodName());
     }
   }
 

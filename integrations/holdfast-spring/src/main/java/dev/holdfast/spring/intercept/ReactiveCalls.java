@@ -22,19 +22,19 @@ import reactor.core.scheduler.Schedulers;
 final class ReactiveCalls {
 
   /** Where Micrometer keeps the observation of a subscriber. */
-  private static final String OBSERVATION = "micrometer.observation";
+  private static final String OBSERVATION_KEY = "micrometer.observation";
 
   /** In the context of work under a lock, whose nested calls are admitted during a shutdown. */
-  private static final String LOCKED = "holdfast.locked";
+  private static final String LOCKED_KEY = "holdfast.locked";
 
   /** Tells a lock that was not to be had from the same failure within the work. */
-  private static final class Busy extends RuntimeException {
+  private static final class LockBusyException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     private final transient LockNotAcquiredException failure;
 
-    Busy(LockNotAcquiredException failure) {
+    LockBusyException(LockNotAcquiredException failure) {
       super(null, failure, false, false);
       this.failure = failure;
     }
@@ -46,31 +46,31 @@ final class ReactiveCalls {
    * A lease that is asked for. It is there before the lease is, so that a cancellation can't miss a
    * grant that arrives at the same moment.
    */
-  private static final class Asked {
+  private static final class LeaseRequest {
 
     private final CompletableFuture<Lease> lease;
     // Set by who is first: the method, which then runs, or the end, and then it never does.
-    private final AtomicBoolean decided = new AtomicBoolean();
+    private final AtomicBoolean claimed = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> returned = new CompletableFuture<>();
 
-    Asked(CompletableFuture<Lease> lease) {
+    LeaseRequest(CompletableFuture<Lease> lease) {
       this.lease = lease;
     }
 
-    Mono<Lease> granted(LockTaker taker, Call call) {
+    Mono<Lease> granted(LockAcquirer acquirer, LockedCall call) {
       return Mono.deferContextual(
               context -> {
-                Object parent = context.getOrDefault(OBSERVATION, null);
+                Object parent = context.getOrDefault(OBSERVATION_KEY, null);
                 // A cancellation leaves the future alone: the end looks after it.
                 return Mono.fromFuture(
-                    taker.observe(call.client(), call.name(), lease, parent), true);
+                    acquirer.observe(call.client(), call.name(), lease, parent), true);
               })
-          .onErrorMap(LockNotAcquiredException.class, Busy::new);
+          .onErrorMap(LockNotAcquiredException.class, LockBusyException::new);
     }
 
     /** Calls the method, unless this has ended. */
     Publisher<Object> run(Supplier<Publisher<Object>> method) {
-      if (!decided.compareAndSet(false, true)) {
+      if (!claimed.compareAndSet(false, true)) {
         return Mono.empty();
       }
       try {
@@ -85,66 +85,70 @@ final class ReactiveCalls {
       if (lease.cancel(true) || lease.isCompletedExceptionally()) {
         return Mono.empty();
       }
-      if (decided.compareAndSet(false, true)) {
+      if (claimed.compareAndSet(false, true)) {
         returned.complete(null);
       }
       return Mono.fromFuture(returned, true).then(Mono.defer(() -> release.apply(lease.join())));
     }
   }
 
-  static Mono<?> mono(LockedInterceptor interceptor, Call call) {
+  static Mono<?> mono(LockedInterceptor interceptor, LockedCall call) {
     return Mono.deferContextual(
-        context -> lockedMono(interceptor, context.hasKey(LOCKED) ? call.asNested() : call));
+        context -> lockedMono(interceptor, context.hasKey(LOCKED_KEY) ? call.asNested() : call));
   }
 
-  static Flux<?> flux(LockedInterceptor interceptor, Call call) {
+  static Flux<?> flux(LockedInterceptor interceptor, LockedCall call) {
     return Flux.deferContextual(
-        context -> lockedFlux(interceptor, context.hasKey(LOCKED) ? call.asNested() : call));
+        context -> lockedFlux(interceptor, context.hasKey(LOCKED_KEY) ? call.asNested() : call));
   }
 
-  private static Mono<Object> lockedMono(LockedInterceptor interceptor, Call call) {
+  private static Mono<Object> lockedMono(LockedInterceptor interceptor, LockedCall call) {
     return Mono.usingWhen(
-            ask(interceptor, call),
-            asked ->
-                asked
-                    .granted(interceptor.taker(), call)
-                    .flatMap(lease -> Mono.from(asked.run(() -> work(interceptor, call, lease)))),
-            asked -> asked.end(lease -> release(interceptor, call, lease)))
-        .contextWrite(context -> context.put(LOCKED, true))
-        .onErrorResume(Busy.class, busy -> Mono.from(instead(call, busy)));
+            requestLease(interceptor, call),
+            request ->
+                request
+                    .granted(interceptor.acquirer(), call)
+                    .flatMap(
+                        lease ->
+                            Mono.from(request.run(() -> invokeMethod(interceptor, call, lease)))),
+            request -> request.end(lease -> release(interceptor, call, lease)))
+        .contextWrite(context -> context.put(LOCKED_KEY, true))
+        .onErrorResume(LockBusyException.class, busy -> Mono.from(handleBusy(call, busy)));
   }
 
-  private static Flux<Object> lockedFlux(LockedInterceptor interceptor, Call call) {
+  private static Flux<Object> lockedFlux(LockedInterceptor interceptor, LockedCall call) {
     return Flux.usingWhen(
-            ask(interceptor, call),
-            asked ->
-                asked
-                    .granted(interceptor.taker(), call)
-                    .flatMapMany(lease -> asked.run(() -> work(interceptor, call, lease))),
-            asked -> asked.end(lease -> release(interceptor, call, lease)))
-        .contextWrite(context -> context.put(LOCKED, true))
-        .onErrorResume(Busy.class, busy -> instead(call, busy));
+            requestLease(interceptor, call),
+            request ->
+                request
+                    .granted(interceptor.acquirer(), call)
+                    .flatMapMany(
+                        lease -> request.run(() -> invokeMethod(interceptor, call, lease))),
+            request -> request.end(lease -> release(interceptor, call, lease)))
+        .contextWrite(context -> context.put(LOCKED_KEY, true))
+        .onErrorResume(LockBusyException.class, busy -> handleBusy(call, busy));
   }
 
   /** Asks at each subscription, and as a callable: no cancellation comes between it and its end. */
-  private static Mono<Asked> ask(LockedInterceptor interceptor, Call call) {
+  private static Mono<LeaseRequest> requestLease(LockedInterceptor interceptor, LockedCall call) {
     return Mono.fromCallable(
         () -> {
-          interceptor.refuseAtTheEnd(call);
-          return new Asked(call.lock().acquireAsync(call.waitFor()));
+          interceptor.refuseIfStopping(call);
+          return new LeaseRequest(call.lock().acquireAsync(call.waitFor()));
         });
   }
 
   @SuppressWarnings("unchecked")
-  private static Publisher<Object> work(LockedInterceptor interceptor, Call call, Lease lease) {
+  private static Publisher<Object> invokeMethod(
+      LockedInterceptor interceptor, LockedCall call, Lease lease) {
     // Each subscription is a call of its own.
-    MethodInvocation own =
+    MethodInvocation invocation =
         call.invocation() instanceof ProxyMethodInvocation proxied
             ? proxied.invocableClone(call.invocation().getArguments().clone())
             : call.invocation();
-    Call again =
-        new Call(
-            own,
+    LockedCall subscriptionCall =
+        new LockedCall(
+            invocation,
             call.target(),
             call.method(),
             call.client(),
@@ -153,14 +157,14 @@ final class ReactiveCalls {
             call.nested());
     try {
       interceptor.begin(call, lease);
-      Object published = again.inside(lease);
-      return published == null ? Mono.empty() : (Publisher<Object>) published;
+      Object publisher = subscriptionCall.proceedHolding(lease);
+      return publisher == null ? Mono.empty() : (Publisher<Object>) publisher;
     } catch (Throwable failure) {
       return Mono.error(failure);
     }
   }
 
-  private static Mono<Void> release(LockedInterceptor interceptor, Call call, Lease lease) {
+  private static Mono<Void> release(LockedInterceptor interceptor, LockedCall call, Lease lease) {
     if (!interceptor.releaseBlocks(call, lease)) {
       return Mono.fromFuture(interceptor.releaseAsync(call, lease, null), true);
     }
@@ -169,14 +173,14 @@ final class ReactiveCalls {
   }
 
   @SuppressWarnings("unchecked")
-  private static Publisher<Object> instead(Call call, Busy busy) {
+  private static Publisher<Object> handleBusy(LockedCall call, LockBusyException busy) {
     Method fallback = call.method().fallback();
     if (fallback == null) {
       return call.method().skip() ? Mono.empty() : Mono.error(busy.failure);
     }
     try {
-      Object published = call.fallback(fallback, busy.failure);
-      return published == null ? Mono.empty() : (Publisher<Object>) published;
+      Object publisher = call.invokeFallback(fallback, busy.failure);
+      return publisher == null ? Mono.empty() : (Publisher<Object>) publisher;
     } catch (Throwable failure) {
       return Mono.error(failure);
     }

@@ -26,10 +26,11 @@ final class Releases {
 
   private Releases() {}
 
-  static void release(GuardedCalls calls, Call call, Lease lease, @Nullable Throwable failure) {
+  static void release(
+      GuardedCalls calls, LockedCall call, Lease lease, @Nullable Throwable failure) {
     if (mustDropMinimum(calls, call, lease)) {
       dropMinimum(call, lease);
-    } else if (!closesLater(calls, call, lease)) {
+    } else if (!scheduleDelayedRelease(calls, call, lease)) {
       try {
         lease.close();
       } catch (RuntimeException problem) {
@@ -40,8 +41,8 @@ final class Releases {
 
   /** Like {@link #release}, without blocking; unless {@link #mustDropMinimum}. */
   static CompletableFuture<Void> releaseAsync(
-      GuardedCalls calls, Call call, Lease lease, @Nullable Throwable failure) {
-    if (closesLater(calls, call, lease)) {
+      GuardedCalls calls, LockedCall call, Lease lease, @Nullable Throwable failure) {
+    if (scheduleDelayedRelease(calls, call, lease)) {
       return CompletableFuture.completedFuture(null);
     }
     return lease
@@ -63,22 +64,23 @@ final class Releases {
   }
 
   /** Whether the store has a minimum hold time for a method that never began. */
-  static boolean mustDropMinimum(GuardedCalls calls, Call call, Lease lease) {
-    return call.withMinimum().isPresent() && calls.heldFor(lease).isEmpty();
+  static boolean mustDropMinimum(GuardedCalls calls, LockedCall call, Lease lease) {
+    return call.lockWithMinimumHold().isPresent() && calls.heldFor(lease).isEmpty();
   }
 
   /** Schedules the release if the client has to enforce the rest of a minimum hold time. */
-  private static boolean closesLater(GuardedCalls calls, Call call, Lease lease) {
-    if (call.withMinimum().isPresent()) {
+  private static boolean scheduleDelayedRelease(GuardedCalls calls, LockedCall call, Lease lease) {
+    if (call.lockWithMinimumHold().isPresent()) {
       return false;
     }
     Duration minimum = call.method().atLeast().orElse(Duration.ZERO);
-    Duration rest = calls.heldFor(lease).map(minimum::minus).orElse(Duration.ZERO);
-    return rest.compareTo(Duration.ZERO) > 0 && lease.closeAfter(rest);
+    Duration remaining = calls.heldFor(lease).map(minimum::minus).orElse(Duration.ZERO);
+    return remaining.compareTo(Duration.ZERO) > 0 && lease.closeAfter(remaining);
   }
 
   /** Logs or throws the problem of a release, or adds it to the method's own failure. */
-  private static void report(Call call, RuntimeException problem, @Nullable Throwable failure) {
+  private static void report(
+      LockedCall call, RuntimeException problem, @Nullable Throwable failure) {
     boolean lost = problem instanceof LockLostException;
     // What a fenced call has committed is valid, and an exception would invite a second write.
     boolean logsLoss = call.method().onLost() == OnLost.LOG || call.method().fenced() != null;
@@ -93,8 +95,8 @@ final class Releases {
   }
 
   /** Shutdown or cancellation kept the method from starting, so another instance may run it. */
-  private static void dropMinimum(Call call, Lease lease) {
-    quietly(lease);
+  private static void dropMinimum(LockedCall call, Lease lease) {
+    closeQuietly(lease);
     try {
       call.client().revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
     } catch (InterruptedException interrupted) {
@@ -104,34 +106,34 @@ final class Releases {
     }
   }
 
-  private static void quietly(Lease lease) {
+  private static void closeQuietly(Lease lease) {
     try {
       lease.close();
-    } catch (LockLostException | ReleaseUnknownException late) {
-      LOGGER.log(Level.WARNING, late.getMessage());
+    } catch (LockLostException | ReleaseUnknownException failure) {
+      LOGGER.log(Level.WARNING, failure.getMessage());
     }
   }
 
   static LockNotAcquiredException notAcquired(LockClient client, String name, Duration wait) {
-    Optional<QueueHead> head = read(() -> client.lock(name).tryInspectHead());
+    Optional<QueueHead> head = queryQuietly(() -> client.lock(name).tryInspectHead());
     String message = busyMessage(name, wait, head);
-    LockView listed = head.map(QueueHead::view).orElse(null);
-    if (listed == null || head.orElseThrow().isComplete()) {
-      return new LockNotAcquiredException(message, name, client.store(), listed);
+    LockView view = head.map(QueueHead::view).orElse(null);
+    if (view == null || head.orElseThrow().isComplete()) {
+      return new LockNotAcquiredException(message, name, client.store(), view);
     }
     return new LockNotAcquiredException(
         message,
         name,
         client.store(),
-        listed,
-        () -> read(() -> Optional.of(client.lock(name).inspect())));
+        view,
+        () -> queryQuietly(() -> Optional.of(client.lock(name).inspect())));
   }
 
-  private static <T> Optional<T> read(Supplier<Optional<T>> query) {
+  private static <T> Optional<T> queryQuietly(Supplier<Optional<T>> query) {
     try {
       return query.get();
-    } catch (RuntimeException silent) {
-      LOGGER.log(Level.DEBUG, "Cannot determine the lock's holder", silent);
+    } catch (RuntimeException failure) {
+      LOGGER.log(Level.DEBUG, "Cannot determine the lock's holder", failure);
       return Optional.empty();
     }
   }

@@ -28,21 +28,21 @@ final class SelfCalls {
   /**
    * Looks through the files of the class, its supertypes and their inner classes.
    *
-   * @param guarded the guarded methods, as name and descriptor
+   * @param signatures the guarded methods, as name and descriptor
    * @return who calls what, in words; empty if there is nothing, or the files can't be read
    */
-  static List<String> in(Class<?> type, Set<String> guarded) {
-    Set<String> targets = new HashSet<>(guarded);
+  static List<String> find(Class<?> type, Set<String> signatures) {
+    Set<String> targets = new HashSet<>(signatures);
     // A generic supertype calls the erased signature.
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
-      if (guarded.contains(signature(BridgeMethodResolver.findBridgedMethod(method)))) {
+      if (signatures.contains(signature(BridgeMethodResolver.findBridgedMethod(method)))) {
         targets.add(signature(method));
       }
     }
     Set<Class<?>> types = new LinkedHashSet<>();
     addHierarchy(type, types);
     List<String> found = new ArrayList<>();
-    types.forEach(next -> new Calls(next, Type.getInternalName(next), targets, found).read());
+    types.forEach(next -> new CallScanner(next, Type.getInternalName(next), targets, found).scan());
     return found;
   }
 
@@ -63,27 +63,27 @@ final class SelfCalls {
   }
 
   /** Reads one class file: that of a type, or of a class nested in it. */
-  private static final class Calls extends ClassVisitor {
+  private static final class CallScanner extends ClassVisitor {
 
     private final Class<?> type;
     private final String owner;
     private final String file;
-    private final Set<String> guarded;
+    private final Set<String> signatures;
     private final List<String> found;
     private final List<String> nested = new ArrayList<>();
     private boolean hasInstance;
 
-    Calls(Class<?> type, String file, Set<String> guarded, List<String> found) {
+    CallScanner(Class<?> type, String file, Set<String> signatures, List<String> found) {
       super(SpringAsmInfo.ASM_VERSION);
       this.type = type;
       this.owner = Type.getInternalName(type);
       this.file = file;
-      this.guarded = guarded;
+      this.signatures = signatures;
       this.found = found;
       this.hasInstance = file.equals(owner);
     }
 
-    void read() {
+    void scan() {
       try (InputStream bytes = type.getResourceAsStream("/" + file + ".class")) {
         if (bytes != null) {
           new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
@@ -93,7 +93,7 @@ final class SelfCalls {
         return;
       }
       if (hasInstance) {
-        nested.forEach(name -> new Calls(type, name, guarded, found).read());
+        nested.forEach(name -> new CallScanner(type, name, signatures, found).scan());
       }
     }
 
@@ -130,29 +130,29 @@ final class SelfCalls {
       return new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
         @Override
         public void visitMethodInsn(
-            int opcode, String in, String name, String itsDescriptor, boolean ofInterface) {
+            int opcode, String callOwner, String name, String callDescriptor, boolean isInterface) {
           // An override that calls super has already passed the proxy.
           boolean onSelf =
               opcode == Opcodes.INVOKESPECIAL
                   ? file.equals(owner)
                       && !caller.startsWith("lambda$" + name + "$")
-                      && !(caller.equals(name) && guarded.contains(caller + descriptor))
-                  : opcode != Opcodes.INVOKESTATIC && in.equals(owner);
-          if (onSelf && guarded.contains(name + itsDescriptor)) {
+                      && !(caller.equals(name) && signatures.contains(caller + descriptor))
+                  : opcode != Opcodes.INVOKESTATIC && callOwner.equals(owner);
+          if (onSelf && signatures.contains(name + callDescriptor)) {
             found.add(caller + " calls " + name);
           }
         }
 
         @Override
         public void visitInvokeDynamicInsn(
-            String name, String itsDescriptor, Handle bootstrap, Object... arguments) {
+            String name, String callDescriptor, Handle bootstrap, Object... arguments) {
           for (Object argument : arguments) {
             // A reference such as this::name.
             if (argument instanceof Handle handle
                 && (handle.getTag() == Opcodes.H_INVOKEVIRTUAL
                     || handle.getTag() == Opcodes.H_INVOKEINTERFACE)
                 && handle.getOwner().equals(owner)
-                && guarded.contains(handle.getName() + handle.getDesc())) {
+                && signatures.contains(handle.getName() + handle.getDesc())) {
               found.add(caller + " calls " + handle.getName());
             }
           }

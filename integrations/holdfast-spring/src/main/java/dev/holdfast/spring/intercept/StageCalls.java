@@ -14,10 +14,10 @@ final class StageCalls {
 
   // Whoever called the method gets the future.
   @SuppressWarnings("FutureReturnValueIgnored")
-  static @Nullable Object stage(LockedInterceptor interceptor, Call call) throws Throwable {
+  static @Nullable Object stage(LockedInterceptor interceptor, LockedCall call) throws Throwable {
     if (HeldLocks.find(call.client(), call.name(), call.method().exclusive()) != null) {
       throw new ReentrantWaitException(
-          call.method().where()
+          call.method().methodName()
               + ": this thread holds '"
               + call.name()
               + "' already, and would release it before this method's asynchronous work"
@@ -26,34 +26,35 @@ final class StageCalls {
           call.client().store(),
           null);
     }
-    Optional<Lease> taken = interceptor.take(call);
-    if (taken.isEmpty()) {
-      Object instead = LockedInterceptor.busy(call);
-      return instead == null ? CompletableFuture.completedFuture(null) : instead;
+    Optional<Lease> acquired = interceptor.acquire(call);
+    if (acquired.isEmpty()) {
+      Object busyResult = LockedInterceptor.handleBusy(call);
+      return busyResult == null ? CompletableFuture.completedFuture(null) : busyResult;
     }
-    Lease lease = taken.get();
+    Lease lease = acquired.get();
     Object result;
     try {
       interceptor.begin(call, lease);
-      result = call.inside(lease);
+      result = call.proceedHolding(lease);
     } catch (Throwable failure) {
       interceptor.release(call, lease, failure);
       throw failure;
     }
     if (result instanceof CompletionStage<?> work) {
-      return until(interceptor, call, lease, work);
+      return releaseOnCompletion(interceptor, call, lease, work);
     }
     interceptor.release(call, lease, null);
     return result;
   }
 
   /** What the caller gets completes when the lock is released. */
-  private static CompletableFuture<@Nullable Object> until(
-      LockedInterceptor interceptor, Call call, Lease lease, CompletionStage<?> work) {
+  private static CompletableFuture<@Nullable Object> releaseOnCompletion(
+      LockedInterceptor interceptor, LockedCall call, Lease lease, CompletionStage<?> work) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var unused =
         work.whenComplete(
-            (value, failure) -> end(interceptor, call, lease, result, value, failure));
+            (value, failure) ->
+                releaseAndComplete(interceptor, call, lease, result, value, failure));
     if (work instanceof CompletableFuture<?> future) {
       var unusedCancel =
           result.whenComplete(
@@ -67,9 +68,9 @@ final class StageCalls {
   }
 
   /** Runs on the thread that completed the work, which may be one that must not block. */
-  private static void end(
+  private static void releaseAndComplete(
       LockedInterceptor interceptor,
-      Call call,
+      LockedCall call,
       Lease lease,
       CompletableFuture<@Nullable Object> result,
       @Nullable Object value,
@@ -78,8 +79,9 @@ final class StageCalls {
         interceptor
             .releaseAsync(call, lease, failure)
             .whenComplete(
-                (released, lost) -> {
-                  Throwable thrown = lost == null ? failure : Releases.unwrap(lost);
+                (released, releaseFailure) -> {
+                  Throwable thrown =
+                      releaseFailure == null ? failure : Releases.unwrap(releaseFailure);
                   if (thrown == null) {
                     result.complete(value);
                   } else {

@@ -18,7 +18,7 @@ final class Arguments {
   }
 
   /** Whether it is an argument, or an element of one that is a collection or an array. */
-  boolean include(Object object) {
+  boolean contains(Object object) {
     if (objects == null) {
       objects = Collections.newSetFromMap(new IdentityHashMap<>());
       for (Object argument : arguments) {

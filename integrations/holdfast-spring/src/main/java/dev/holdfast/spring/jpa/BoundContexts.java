@@ -22,7 +22,7 @@ final class BoundContexts {
 
   private static final Logger LOGGER = System.getLogger(PersistenceContexts.class.getName());
   private static final boolean HIBERNATE = PersistenceContexts.isPresent("org.hibernate.Session");
-  private static final int LARGE = 500;
+  private static final int LARGE_CONTEXT_SIZE = 500;
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   /** A refresh loads entities, whose listeners may call locked methods. */
@@ -31,14 +31,15 @@ final class BoundContexts {
   private BoundContexts() {}
 
   /** Returns what to run when the method has ended. */
-  static Runnable refresh(String where, @Nullable Object[] arguments, boolean suspendsTransaction) {
+  static Runnable refresh(
+      String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
     if (REFRESHING.get() != null) {
       return () -> {};
     }
     boolean suspends =
         suspendsTransaction && TransactionSynchronizationManager.isActualTransactionActive();
     List<EntityManager> contexts = new ArrayList<>();
-    List<Runnable> afterwards = new ArrayList<>();
+    List<Runnable> afterCall = new ArrayList<>();
     REFRESHING.set(true);
     try {
       // A copy, because those listeners may also bind resources.
@@ -51,42 +52,42 @@ final class BoundContexts {
                 : null;
         if (manager != null) {
           contexts.add(manager);
-          refresh(resource.getKey(), manager, where, arguments, afterwards);
+          refresh(resource.getKey(), manager, methodName, arguments, afterCall);
         }
       }
     } finally {
       REFRESHING.remove();
     }
-    warnIfDetached(where, DetachedArguments.find(arguments, contexts));
-    return () -> afterwards.forEach(Runnable::run);
+    warnIfDetached(methodName, DetachedArguments.find(arguments, contexts));
+    return () -> afterCall.forEach(Runnable::run);
   }
 
   private static void refresh(
       Object factory,
       EntityManager manager,
-      String where,
+      String methodName,
       @Nullable Object[] arguments,
-      List<Runnable> afterwards) {
+      List<Runnable> afterCall) {
     // Unlike unwrap, this does not fail for another provider.
     Object provider = manager.getDelegate();
     try {
       if (!HIBERNATE || !SessionRefresh.supports(provider)) {
         // JPA can neither list a context's entities nor tell which of them have changes.
-        warn(where, provider, "only Hibernate is supported");
+        warn(methodName, provider, "only Hibernate is supported");
       } else {
-        warnIfLarge(where, SessionRefresh.size(provider));
+        warnIfLarge(methodName, SessionRefresh.size(provider));
         SessionRefresh.dropClosedConnection(provider);
         SessionRefresh.refresh(provider, arguments);
         RolledBackArguments.replace(provider, arguments);
-        afterwards.add(RolledBackArguments.watch(provider, arguments));
+        afterCall.add(RolledBackArguments.watch(provider, arguments));
       }
     } catch (NoSuchMethodError | NoClassDefFoundError incompatible) {
-      warn(where, provider, "this version of Hibernate is not supported: " + incompatible);
+      warn(methodName, provider, "this version of Hibernate is not supported: " + incompatible);
     } catch (Conflict conflict) {
       throw new ObjectOptimisticLockingFailureException(
           conflict.entityName(),
           conflict.id(),
-          where
+          methodName
               + " was not run: "
               + conflict.getMessage()
               + ". Load and change the entity inside the locked method",
@@ -113,31 +114,31 @@ final class BoundContexts {
         : EntityManagerFactoryUtils::convertJpaAccessExceptionIfPossible;
   }
 
-  private static void warnIfDetached(String where, @Nullable Class<?> entity) {
-    if (entity != null && WARNED.add(where + " " + entity.getName())) {
+  private static void warnIfDetached(String methodName, @Nullable Class<?> entity) {
+    if (entity != null && WARNED.add(methodName + " " + entity.getName())) {
       LOGGER.log(
           Level.WARNING,
           "{0} receives a {1} that is not managed and has no @Version. If it was loaded before the"
               + " lock, saving it overwrites what other holders have written since. Pass its id,"
               + " and load it in the method",
-          where,
+          methodName,
           entity.getSimpleName());
     }
   }
 
-  private static void warnIfLarge(String where, int entities) {
-    if (entities > LARGE && WARNED.add(where)) {
+  private static void warnIfLarge(String methodName, int entities) {
+    if (entities > LARGE_CONTEXT_SIZE && WARNED.add(methodName)) {
       LOGGER.log(
           Level.WARNING,
           "{0} rereads the {1} entities of its caller''s persistence context at every call. In a"
               + " loop, load only ids beforehand or clear the EntityManager. If the method uses no"
               + " entities, declare @Locked(refreshEntities = false)",
-          where,
+          methodName,
           entities);
     }
   }
 
-  private static void warn(String where, Object provider, String reason) {
+  private static void warn(String methodName, Object provider, String reason) {
     String type = provider.getClass().getName();
     if (WARNED.add(type)) {
       LOGGER.log(
@@ -146,7 +147,7 @@ final class BoundContexts {
               + " Entities loaded before the lock may be stale, and updates may be lost. Set"
               + " spring.jpa.open-in-view=false and acquire the lock outside the transaction, or"
               + " call EntityManager.refresh in the method",
-          where,
+          methodName,
           type,
           reason);
     }

@@ -98,7 +98,7 @@ final class CollectionMerge {
             && !persister.isArray()
             // Its row ids can be set only by loading it.
             && !(instance instanceof PersistentIdentifierBag)
-            && arguments.include(instance);
+            && arguments.contains(instance);
   }
 
   /**
@@ -152,9 +152,9 @@ final class CollectionMerge {
       return false;
     }
     if (persister.hasIndex()) {
-      List<Element> theirs = Elements.minus(stored, loaded);
-      theirs.addAll(Elements.minus(loaded, stored));
-      return theirs.stream().noneMatch(it -> hasKey(added, it) || hasKey(removed, it));
+      List<Element> storedChanges = Elements.minus(stored, loaded);
+      storedChanges.addAll(Elements.minus(loaded, stored));
+      return storedChanges.stream().noneMatch(it -> hasKey(added, it) || hasKey(removed, it));
     }
     // A value that both have removed may be one that both have edited.
     return collection.elementType().isEntityType() || Elements.minus(removed, stored).isEmpty();
@@ -176,9 +176,9 @@ final class CollectionMerge {
 
   void apply() {
     if (stale) {
-      Object fresh = refill ? refill() : collection.reload();
-      if (fresh instanceof PersistentCollection<?> target) {
-        repeatChanges(target);
+      Object reloaded = refill ? refill() : collection.reload();
+      if (reloaded instanceof PersistentCollection<?> target) {
+        reapplyChanges(target);
       }
     } else if (!instance.wasInitialized() && !instance.isDirty()) {
       // Drops the size that it may have cached.
@@ -196,9 +196,12 @@ final class CollectionMerge {
     for (Element element : stored) {
       Object index =
           persister.hasIndex()
-              ? values.adopt(collection.indexType(), element.index(), null, owner)
+              ? values.toCallerValue(collection.indexType(), element.index(), null, owner)
               : null;
-      add(instance, index, values.adopt(collection.elementType(), element.value(), null, owner));
+      add(
+          instance,
+          index,
+          values.toCallerValue(collection.elementType(), element.value(), null, owner));
     }
     collection.entry().postInitialize(instance, collection.owner().session);
     instance.clearDirty();
@@ -206,7 +209,7 @@ final class CollectionMerge {
     return instance;
   }
 
-  private void repeatChanges(PersistentCollection<?> target) {
+  private void reapplyChanges(PersistentCollection<?> target) {
     if (added.isEmpty() && removed.isEmpty()) {
       return;
     }

@@ -8,9 +8,9 @@ final class Conflict extends Exception {
   private final String entityName;
   private final transient Object id;
 
-  /** {@code what} continues a sentence that begins with the entity. */
-  Conflict(String entityName, Object id, String what) {
-    super(entityName + " with id " + id + " " + what, null, false, false);
+  /** {@code problem} continues a sentence that begins with the entity. */
+  Conflict(String entityName, Object id, String problem) {
+    super(entityName + " with id " + id + " " + problem, null, false, false);
     this.entityName = entityName;
     this.id = id;
   }

@@ -39,7 +39,7 @@ final class EagerJoins {
                   path, embedded.getEmbeddableTypeDescriptor(), source.via(), source.depth()));
         } else if (attribute instanceof EntityAssociationMapping association
             && attribute.getMappedFetchOptions().getTiming() == FetchTiming.IMMEDIATE
-            && !leadsBack(association, source.via())
+            && !isInverseOf(association, source.via())
             && source.depth() < MAX_DEPTH
             && joins < MAX_JOINS) {
           String alias = "j" + joins++;
@@ -57,7 +57,7 @@ final class EagerJoins {
   }
 
   /** Whether the two are the sides of one one-to-one. */
-  private static boolean leadsBack(
+  private static boolean isInverseOf(
       EntityAssociationMapping association, @Nullable EntityAssociationMapping via) {
     if (via == null || via.getSideNature() == association.getSideNature()) {
       return false;

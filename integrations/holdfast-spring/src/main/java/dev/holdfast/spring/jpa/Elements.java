@@ -74,8 +74,8 @@ final class Elements {
       boolean indexed = persister.hasIndex();
       List<@Nullable Object> identity =
           Arrays.asList(
-              indexed ? values.comparable(collection.indexType(), index) : null,
-              values.comparable(collection.elementType(), value));
+              indexed ? values.comparisonKey(collection.indexType(), index) : null,
+              values.comparisonKey(collection.elementType(), value));
       elements.add(new Element(indexed ? index : null, value, identity));
     }
   }

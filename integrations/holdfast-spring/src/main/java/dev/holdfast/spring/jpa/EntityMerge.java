@@ -67,7 +67,7 @@ final class EntityMerge {
         || collections.stream().anyMatch(CollectionMerge::isChangedByCaller)) {
       throw entity.conflict("has unflushed changes, but its row has been deleted");
     }
-    if (arguments.include(entity.instance)) {
+    if (arguments.contains(entity.instance)) {
       // Once it is detached, the method's changes to it would be dropped without an error.
       throw entity.conflict("is an argument, but its row has been deleted");
     }
@@ -76,7 +76,7 @@ final class EntityMerge {
   private void checkVersion(EntityEntry row) throws Conflict {
     Object version = entity.entry.getVersion();
     if (versionDiffers(row)
-        && !Rounding.explains(version, row.getVersion())
+        && !Rounding.explainsDifference(version, row.getVersion())
         && (entity.isRemoved()
             || hasChangedAttributes()
             || checksVersionAtCommit()
@@ -159,7 +159,7 @@ final class EntityMerge {
       throws Conflict {
     if (values.same(type, loaded, current)
         || values.same(type, loaded, stored)
-        || Rounding.explains(loaded, stored)) {
+        || Rounding.explainsDifference(loaded, stored)) {
       return;
     }
     if (!(type instanceof ComponentType embeddable) || !sameClass(loaded, current, stored)) {
@@ -190,9 +190,9 @@ final class EntityMerge {
     return !stale.isEmpty() || collections.stream().anyMatch(CollectionMerge::isStale);
   }
 
-  void forgetIfDeleted() {
+  void detachIfDeleted() {
     if (row == null) {
-      entity.forget();
+      entity.detach();
     }
   }
 
@@ -204,8 +204,8 @@ final class EntityMerge {
       Object value =
           isWritten(i)
               ? merged(types[i], loaded[i], current[i], stored[i], entity.instance)
-              : values.adopt(types[i], stored[i], current[i], entity.instance);
-      entity.set(i, value, values.adopt(types[i], stored[i], loaded[i], entity.instance));
+              : values.toCallerValue(types[i], stored[i], current[i], entity.instance);
+      entity.set(i, value, values.toCallerValue(types[i], stored[i], loaded[i], entity.instance));
     }
     EntityEntry entry = entity.entry;
     if (versionDiffers(row) && !dirty) {
@@ -228,7 +228,7 @@ final class EntityMerge {
       return current;
     }
     if (values.same(type, loaded, current)) {
-      return values.adopt(type, stored, current, owner);
+      return values.toCallerValue(type, stored, current, owner);
     }
     if (current == null || !(type instanceof ComponentType embeddable)) {
       // The stored value differs only by rounding.

@@ -77,17 +77,17 @@ record ManagedCollection(
 
   /** Gives the owner a newly loaded collection instead of this one, and returns that. */
   Object reload() {
-    forget();
-    Object fresh = type().getCollection(key, owner.session, owner.instance, false);
-    owner.replace(instance.getValue(), fresh);
-    if (fresh instanceof PersistentCollection<?> lazy) {
+    detach();
+    Object reloaded = type().getCollection(key, owner.session, owner.instance, false);
+    owner.replace(instance.getValue(), reloaded);
+    if (reloaded instanceof PersistentCollection<?> lazy) {
       lazy.forceInitialization();
     }
-    return fresh;
+    return reloaded;
   }
 
   /** Detaches it, so that a flush does not delete its rows when no entity refers to it. */
-  void forget() {
+  void detach() {
     PersistenceContext context = owner.session.getPersistenceContextInternal();
     if (persister.isArray()) {
       context.removeCollectionHolder(instance.getValue());

@@ -36,8 +36,8 @@ final class ManagedEntity {
     return entry.getStatus() == Status.DELETED;
   }
 
-  Conflict conflict(String what) {
-    return new Conflict(persister.getEntityName(), entry.getId(), what);
+  Conflict conflict(String problem) {
+    return new Conflict(persister.getEntityName(), entry.getId(), problem);
   }
 
   Conflict changedByBoth(String attribute) {
@@ -110,8 +110,8 @@ final class ManagedEntity {
   }
 
   /** Detaches it alone: {@code detach} would cascade to children whose rows still exist. */
-  void forget() {
-    collections.forEach(ManagedCollection::forget);
+  void detach() {
+    collections.forEach(ManagedCollection::detach);
     PersistenceContext context = session.getPersistenceContextInternal();
     context.removeEntityHolder(entry.getEntityKey());
     context.removeEntry(instance);

@@ -27,7 +27,7 @@ public final class PersistenceContexts {
    * They stay managed and keep their unflushed changes. Also clears MyBatis's session caches.
    * Writes nothing.
    *
-   * @param where the locked method, for messages
+   * @param methodName the locked method, for messages
    * @param arguments the arguments of the call; an entity that a failed call left detached is
    *     replaced
    * @param suspendsTransaction whether the method suspends a transaction of its caller, and with it
@@ -37,11 +37,11 @@ public final class PersistenceContexts {
    *     conflicts with what the database has now
    */
   public static Runnable refresh(
-      String where, @Nullable Object[] arguments, boolean suspendsTransaction) {
+      String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
     if (MYBATIS) {
       MyBatisSessions.clearCaches();
     }
-    return JPA ? BoundContexts.refresh(where, arguments, suspendsTransaction) : () -> {};
+    return JPA ? BoundContexts.refresh(methodName, arguments, suspendsTransaction) : () -> {};
   }
 
   static boolean isPresent(String className) {

@@ -14,17 +14,18 @@ final class ReadTransaction implements AutoCloseable {
   private final SessionImplementor session;
   private final Connection connection;
   private final boolean autoCommit;
-  private final boolean own;
+  private final boolean ownsTransaction;
 
   ReadTransaction(SessionImplementor session) throws SQLException {
     this.session = session;
     connection = session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
     boolean joined = session.isTransactionInProgress();
     autoCommit = !joined && connection.getAutoCommit();
-    own = autoCommit || !(joined || TransactionSynchronizationManager.isActualTransactionActive());
+    ownsTransaction =
+        autoCommit || !(joined || TransactionSynchronizationManager.isActualTransactionActive());
     if (autoCommit) {
       connection.setAutoCommit(false);
-    } else if (own) {
+    } else if (ownsTransaction) {
       // In a pool without auto-commit, an earlier lazy load has left its snapshot open.
       connection.rollback();
     }
@@ -38,7 +39,7 @@ final class ReadTransaction implements AutoCloseable {
   public void close() throws SQLException {
     try {
       // A session that does not hold its connection releases it after a load of its own.
-      if (own && !connection.isClosed()) {
+      if (ownsTransaction && !connection.isClosed()) {
         connection.rollback();
         if (autoCommit) {
           connection.setAutoCommit(true);

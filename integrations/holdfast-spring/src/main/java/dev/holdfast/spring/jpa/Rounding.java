@@ -26,7 +26,7 @@ final class Rounding {
 
   private Rounding() {}
 
-  static boolean explains(@Nullable Object written, @Nullable Object stored) {
+  static boolean explainsDifference(@Nullable Object written, @Nullable Object stored) {
     if (written instanceof BigDecimal exact && stored instanceof BigDecimal rounded) {
       return exact.setScale(rounded.scale(), RoundingMode.HALF_UP).compareTo(rounded) == 0;
     }

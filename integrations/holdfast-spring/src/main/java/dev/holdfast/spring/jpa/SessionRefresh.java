@@ -49,7 +49,7 @@ final class SessionRefresh {
           && logical.getPhysicalConnection().isClosed()) {
         logical.manualDisconnect();
       }
-    } catch (SQLException | HibernateException broken) {
+    } catch (SQLException | HibernateException ignored) {
       // Hibernate lets go of the connection even so, or else its next use reports the failure.
     }
   }
@@ -57,7 +57,7 @@ final class SessionRefresh {
   static void refresh(Object provider, @Nullable Object[] arguments) throws Conflict {
     SessionImplementor session = (SessionImplementor) provider;
     PersistenceContext context = session.getPersistenceContextInternal();
-    if (context.getNumberOfManagedEntities() == 0 || isBusy(context) || isDoomed(session)) {
+    if (context.getNumberOfManagedEntities() == 0 || isBusy(context) || isRollbackOnly(session)) {
       return;
     }
     List<ManagedEntity> entities = entities(session);
@@ -88,7 +88,7 @@ final class SessionRefresh {
   }
 
   /** Such a transaction cannot lose an update, and the database may refuse its queries. */
-  private static boolean isDoomed(SessionImplementor session) {
+  private static boolean isRollbackOnly(SessionImplementor session) {
     return session.isTransactionInProgress()
         && session.getTransactionCoordinator().getTransactionDriverControl().getStatus()
             == TransactionStatus.MARKED_ROLLBACK;
@@ -124,7 +124,7 @@ final class SessionRefresh {
     for (ManagedEntity entity : entities) {
       merges.add(new EntityMerge(entity, stored, values, arguments));
     }
-    merges.forEach(EntityMerge::forgetIfDeleted);
+    merges.forEach(EntityMerge::detachIfDeleted);
     merges.forEach(EntityMerge::applyToAttributes);
     // Sets hash their elements, which must be up to date by now.
     merges.forEach(EntityMerge::applyToCollections);

@@ -123,7 +123,7 @@ final class StoredState implements AutoCloseable {
   }
 
   /** Whether the row of an entity that was asked for exists. */
-  boolean has(EntityKey key) {
+  boolean rowExists(EntityKey key) {
     return copy(key) != null;
   }
 
@@ -144,7 +144,7 @@ final class StoredState implements AutoCloseable {
     types.forEach(
         (type, ofType) -> {
           // Some came with an earlier type.
-          ofType.removeIf(entity -> has(entity.entry.getEntityKey()));
+          ofType.removeIf(entity -> rowExists(entity.entry.getEntityKey()));
           select(type, EagerJoins.of(type), ofType);
         });
   }

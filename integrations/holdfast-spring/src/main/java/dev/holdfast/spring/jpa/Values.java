@@ -45,18 +45,18 @@ final class Values {
 
   /** Collections count as the same: they are merged separately. */
   boolean same(Type type, @Nullable Object one, @Nullable Object other) {
-    return one == other || Objects.equals(comparable(type, one), comparable(type, other));
+    return one == other || Objects.equals(comparisonKey(type, one), comparisonKey(type, other));
   }
 
   /** An object that equals that of another value if both are stored alike. */
-  @Nullable Object comparable(Type type, @Nullable Object value) {
+  @Nullable Object comparisonKey(Type type, @Nullable Object value) {
     if (type instanceof ComponentType embeddable) {
       // An embeddable whose columns are all null is loaded as null.
       List<@Nullable Object> parts = new ArrayList<>();
       Object[] values = parts(embeddable, value);
       Type[] types = embeddable.getSubtypes();
       for (int i = 0; i < types.length; i++) {
-        parts.add(comparable(types[i], values[i]));
+        parts.add(comparisonKey(types[i], values[i]));
       }
       if (value == null || parts.stream().allMatch(Objects::isNull)) {
         return null;
@@ -118,7 +118,7 @@ final class Values {
       return false;
     }
     EntityEntry entry = session.getPersistenceContextInternal().getEntry(managed);
-    return entry.isExistsInDatabase() && !stored.has(entry.getEntityKey());
+    return entry.isExistsInDatabase() && !stored.rowExists(entry.getEntityKey());
   }
 
   /**
@@ -127,7 +127,7 @@ final class Values {
    * @param replaced the value that it replaces, whose collections it takes over
    * @param owner what has the attribute
    */
-  @Nullable Object adopt(
+  @Nullable Object toCallerValue(
       Type type, @Nullable Object value, @Nullable Object replaced, Object owner) {
     if (type.isCollectionType()) {
       return replaced;
@@ -150,7 +150,7 @@ final class Values {
       Object[] replacedParts = parts(embeddable, replaced);
       Type[] types = embeddable.getSubtypes();
       for (int i = 0; i < types.length; i++) {
-        parts[i] = adopt(types[i], parts[i], replacedParts[i], copy);
+        parts[i] = toCallerValue(types[i], parts[i], replacedParts[i], copy);
       }
       copy = embeddable.replacePropertyValues(copy, parts, session);
       PropertyAccess parent =

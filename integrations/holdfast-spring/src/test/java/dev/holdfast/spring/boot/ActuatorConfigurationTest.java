@@ -9,7 +9,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
 import dev.holdfast.micrometer.LockMetrics;
 import dev.holdfast.spring.Locked;
-import dev.holdfast.spring.intercept.LockTaker;
+import dev.holdfast.spring.intercept.LockAcquirer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.Observation;
@@ -32,9 +32,9 @@ import reactor.core.publisher.Mono;
 /** What is there with Actuator and Micrometer, and only with them. */
 class ActuatorConfigurationTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final String KEY = ObservationThreadLocalAccessor.KEY;
-  private static final String METERS = "holdfastLockMetrics";
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final String OBSERVATION_KEY = ObservationThreadLocalAccessor.KEY;
+  private static final String METRICS_BEAN = "holdfastLockMetrics";
   private static final ApplicationContextRunner RUNNER = TestContexts.runner();
 
   @Test
@@ -43,7 +43,7 @@ class ActuatorConfigurationTest {
     LockListener listener =
         new LockListener() {
           @Override
-          public void onRelease(LockKind kind, String name, Duration held, boolean handedOn) {
+          public void onRelease(LockKind kind, String name, Duration held, boolean handedOff) {
             released.complete(name);
           }
         };
@@ -53,14 +53,14 @@ class ActuatorConfigurationTest {
         .run(
             context -> {
               assertThat(TestContexts.client(context).name()).isEqualTo("customized");
-              TestContexts.client(context).lock("x").acquire(LONG).close();
-              assertThat(released).succeedsWithin(LONG).isEqualTo("x");
+              TestContexts.client(context).lock("x").acquire(TIMEOUT).close();
+              assertThat(released).succeedsWithin(TIMEOUT).isEqualTo("x");
             });
   }
 
   @Test
-  void meters_areThereWithARegistry_andGroupedAsSaid() {
-    RUNNER.run(context -> assertThat(context).doesNotHaveBean(METERS));
+  void meters_needARegistry_andAreGroupedAsConfigured() {
+    RUNNER.run(context -> assertThat(context).doesNotHaveBean(METRICS_BEAN));
     RUNNER
         .withClassLoader(new FilteredClassLoader(LockMetrics.class))
         .run(context -> assertThat(context).hasNotFailed().hasSingleBean(LockClient.class));
@@ -85,7 +85,7 @@ class ActuatorConfigurationTest {
   }
 
   @Test
-  void ownClient_hasMeters_unlessTheyAreOwnToo() {
+  void customClient_getsMeters_unlessTheyAreCustomToo() {
     ApplicationContextRunner metered =
         RUNNER
             .withBean(MeterRegistry.class, SimpleMeterRegistry::new)
@@ -93,14 +93,14 @@ class ActuatorConfigurationTest {
     metered.run(context -> assertThat(tagAfterUse(context)).isEqualTo("none"));
     metered
         .withBean(LockMetrics.class, () -> new LockMetrics(new SimpleMeterRegistry(), "own"))
-        .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(METERS));
+        .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(METRICS_BEAN));
     metered
         .withBean("other", LockClient.class, () -> LockClient.connect("memory:"))
-        .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(METERS));
+        .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(METRICS_BEAN));
   }
 
   @Test
-  void mockOfAClient_stopsNoStart() {
+  void mockedClient_doesNotFailStartup() {
     LockClient mock =
         (LockClient)
             Proxy.newProxyInstance(
@@ -113,14 +113,14 @@ class ActuatorConfigurationTest {
     RUNNER
         .withBean(MeterRegistry.class, SimpleMeterRegistry::new)
         .withBean(LockClient.class, () -> mock)
-        .run(context -> assertThat(context).hasNotFailed().hasBean(METERS));
+        .run(context -> assertThat(context).hasNotFailed().hasBean(METRICS_BEAN));
   }
 
   private static String tagAfterUse(AssertableApplicationContext context) throws Exception {
     MeterRegistry registry = context.getBean(MeterRegistry.class);
-    TestContexts.client(context).lock("order:1").acquire(LONG).close();
+    TestContexts.client(context).lock("order:1").acquire(TIMEOUT).close();
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .until(
             () ->
                 registry.get("holdfast.lock.hold").timers().stream()
@@ -134,22 +134,22 @@ class ActuatorConfigurationTest {
   }
 
   @Test
-  void waits_areObserved_unlessSwitchedOff() {
+  void waits_areObserved_unlessDisabled() {
     ApplicationContextRunner observed =
         RUNNER
             .withBean(ObservationRegistry.class, ObservationRegistry::create)
-            .withBean(TestContexts.Guarded.class);
+            .withBean(TestContexts.LockedService.class);
     observed.run(
         context -> {
-          assertThat(context).hasSingleBean(LockTaker.class);
-          assertThat(context.getBean(TestContexts.Guarded.class).name()).isEqualTo("guarded");
+          assertThat(context).hasSingleBean(LockAcquirer.class);
+          assertThat(context.getBean(TestContexts.LockedService.class).name()).isEqualTo("guarded");
         });
     observed
         .withPropertyValues("holdfast.observations.enabled=false")
-        .run(context -> assertThat(context).doesNotHaveBean(LockTaker.class));
+        .run(context -> assertThat(context).doesNotHaveBean(LockAcquirer.class));
   }
 
-  static class Later {
+  static class ReactiveService {
     @Locked("later")
     public Mono<String> mono() {
       return Mono.just("done");
@@ -159,7 +159,7 @@ class ActuatorConfigurationTest {
   @Test
   void waitsOfPublishers_belongToTheObservationOfTheirSubscriber() {
     ObservationRegistry registry = ObservationRegistry.create();
-    List<Observation.Context> ended = new CopyOnWriteArrayList<>();
+    List<Observation.Context> stopped = new CopyOnWriteArrayList<>();
     registry
         .observationConfig()
         .observationHandler(
@@ -171,33 +171,33 @@ class ActuatorConfigurationTest {
 
               @Override
               public void onStop(Observation.Context context) {
-                ended.add(context);
+                stopped.add(context);
               }
             });
     Observation request = Observation.start("request", registry);
     RUNNER
         .withBean(ObservationRegistry.class, () -> registry)
-        .withBean(Later.class)
+        .withBean(ReactiveService.class)
         .run(
             context -> {
-              Mono<String> later = context.getBean(Later.class).mono();
-              try (Lease busy = TestContexts.client(context).lock("later").acquire(LONG)) {
-                later.contextWrite(it -> it.put(KEY, request)).subscribe().dispose();
+              Mono<String> mono = context.getBean(ReactiveService.class).mono();
+              try (Lease busy = TestContexts.client(context).lock("later").acquire(TIMEOUT)) {
+                mono.contextWrite(it -> it.put(OBSERVATION_KEY, request)).subscribe().dispose();
                 assertThat(busy.isHeld()).isTrue();
               }
-              assertThat(later.contextWrite(it -> it.put(KEY, request)).block(LONG))
+              assertThat(mono.contextWrite(it -> it.put(OBSERVATION_KEY, request)).block(TIMEOUT))
                   .isEqualTo("done");
-              assertThat(ended)
+              assertThat(stopped)
                   .extracting(it -> it.getLowCardinalityKeyValue("outcome").getValue())
                   .containsExactly("error", "acquired");
-              assertThat(ended)
+              assertThat(stopped)
                   .allMatch(it -> it.getParentObservation() == request)
                   .allMatch(it -> it.getName().equals("holdfast.lock.wait"));
             });
   }
 
   @Test
-  void endpoint_isThereWhenExposed() {
+  void endpoint_existsOnlyWhenExposed() {
     RUNNER.run(context -> assertThat(context).doesNotHaveBean(LocksEndpoint.class));
     RUNNER
         .withPropertyValues("management.endpoints.web.exposure.include=locks")

@@ -24,7 +24,7 @@ import reactor.core.publisher.Mono;
 /** Closing the context never releases a lock that is in use. */
 class ContextShutdownTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final String store = "memory://" + UUID.randomUUID();
   private final LockClient other = LockClient.connect(store);
@@ -62,7 +62,7 @@ class ContextShutdownTest {
     Thread thread = new Thread(closed);
     thread.start();
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .until(() -> closed.isDone() || thread.getState() == Thread.State.TIMED_WAITING);
     return closed;
   }
@@ -74,11 +74,11 @@ class ContextShutdownTest {
     (ownBean ? runner.withBean(LockClient.class, () -> LockClient.connect(store)) : runner)
         .run(
             context -> {
-              Lease lease = TestContexts.client(context).lock("k").acquire(LONG);
+              Lease lease = TestContexts.client(context).lock("k").acquire(TIMEOUT);
               Future<Boolean> closed = beginClosing(context);
               assertThat(other.lock("k").tryLock()).isFalse();
               lease.close();
-              assertThat(closed).succeedsWithin(LONG);
+              assertThat(closed).succeedsWithin(TIMEOUT);
             });
   }
 
@@ -91,11 +91,11 @@ class ContextShutdownTest {
               CompletableFuture<String> work = new CompletableFuture<>();
               CompletableFuture<String> result =
                   bean.mono(Mono.fromFuture(work).then(bean.job())).toFuture();
-              await().atMost(LONG).until(() -> work.getNumberOfDependents() > 0);
+              await().atMost(TIMEOUT).until(() -> work.getNumberOfDependents() > 0);
               Future<Boolean> closed = beginClosing(context);
               work.complete("first");
-              assertThat(result).succeedsWithin(LONG);
-              assertThat(closed).succeedsWithin(LONG);
+              assertThat(result).succeedsWithin(TIMEOUT);
+              assertThat(closed).succeedsWithin(TIMEOUT);
               assertThat(other.list("*")).hasSize(1);
               assertThat(other.lock("job").isLocked()).isTrue();
             });
@@ -109,7 +109,7 @@ class ContextShutdownTest {
               CompletableFuture<String> work = new CompletableFuture<>();
               CompletableFuture<String> mono =
                   context.getBean(Work.class).mono(Mono.fromFuture(work)).toFuture();
-              await().atMost(LONG).until(() -> work.getNumberOfDependents() > 0);
+              await().atMost(TIMEOUT).until(() -> work.getNumberOfDependents() > 0);
               CompletableFuture<String> stage = context.getBean(Work.class).stage(work);
               context.close();
 
@@ -117,7 +117,7 @@ class ContextShutdownTest {
               work.complete("late");
               for (CompletableFuture<String> call : List.of(stage, mono)) {
                 assertThat(call)
-                    .failsWithin(LONG)
+                    .failsWithin(TIMEOUT)
                     .withThrowableThat()
                     .withRootCauseInstanceOf(LockLostException.class);
               }

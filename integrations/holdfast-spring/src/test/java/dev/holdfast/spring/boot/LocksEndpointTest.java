@@ -17,15 +17,15 @@ import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 /** What the endpoint and the health show. */
 class LocksEndpointTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @Test
-  void endpoint_showsWhatIsHeldAndWaitedFor_andReleasesByToken() throws Exception {
+  void endpoint_showsLeasesAndWaiters_andReleasesByToken() throws Exception {
     try (LockClient client = LockClient.connect("memory://LocksEndpointTest");
         LockClient other = LockClient.connect("memory://LocksEndpointTest")) {
       LocksEndpoint endpoint = new LocksEndpoint(client);
-      Lease lease = client.lock("a/b {c}").note("nightly").acquire(LONG);
-      CompletableFuture<Lease> waiting = client.lock("a/b {c}").acquireAsync(LONG);
+      Lease lease = client.lock("a/b {c}").note("nightly").acquire(TIMEOUT);
+      CompletableFuture<Lease> waiting = client.lock("a/b {c}").acquireAsync(TIMEOUT);
 
       assertThat(endpoint.locks(null))
           .containsKeys("client", "sessions")
@@ -65,7 +65,7 @@ class LocksEndpointTest {
   void endpoint_truncatesLongLists() throws Exception {
     try (LockClient client = LockClient.connect("memory://LocksEndpointTest-long")) {
       for (int i = 0; i < 201; i++) {
-        var unused = client.lock("job-" + i).acquire(LONG);
+        var unused = client.lock("job-" + i).acquire(TIMEOUT);
       }
 
       assertThat(new LocksEndpoint(client).locks(null)).containsEntry("heldTruncated", 1);
@@ -73,10 +73,10 @@ class LocksEndpointTest {
   }
 
   @Test
-  void endpoint_showsNoImitatedMinimumHold() throws Exception {
+  void endpoint_escapesAForgedMinimumHoldNote() throws Exception {
     String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
     try (LockClient client = LockClient.connect("memory://LocksEndpointTest-forged");
-        Lease lease = client.lock("a").note(forged).acquire(LONG)) {
+        Lease lease = client.lock("a").note(forged).acquire(TIMEOUT)) {
       LocksEndpoint endpoint = new LocksEndpoint(client);
 
       assertThat(List.of(endpoint.locks(null).toString(), endpoint.locks(lease.name()).toString()))
@@ -91,9 +91,9 @@ class LocksEndpointTest {
   }
 
   @Test
-  void health_tellsWhatIsHeld() throws Exception {
+  void health_reportsSessionAndHeldCount() throws Exception {
     try (LockClient client = LockClient.connect("memory://LocksEndpointTest-health");
-        Lease lease = client.lock("x").acquire(LONG)) {
+        Lease lease = client.lock("x").acquire(TIMEOUT)) {
       Map<String, Object> details = LockHealth.of(client).details();
 
       assertThat(LockHealth.of(client).up()).isTrue();

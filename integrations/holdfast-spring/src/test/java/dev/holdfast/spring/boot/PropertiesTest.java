@@ -19,7 +19,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 /** Each property does what it says, and a wrong value is told at the start. */
 class PropertiesTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final ApplicationContextRunner RUNNER = TestContexts.runner();
 
   @Test
@@ -35,7 +35,7 @@ class PropertiesTest {
   }
 
   @Test
-  void clientName_isThatOfTheApplicationUnlessNamed() {
+  void clientName_defaultsToTheApplicationName() {
     RUNNER
         .withPropertyValues("spring.application.name=orders")
         .run(context -> assertThat(TestContexts.client(context).name()).isEqualTo("orders"));
@@ -52,22 +52,22 @@ class PropertiesTest {
   }
 
   @Test
-  void keyPrefix_standsBeforeTheNamesOfGuardedMethods() {
+  void keyPrefix_isPrependedToLockNames() {
     RUNNER
-        .withBean(TestContexts.Guarded.class)
+        .withBean(TestContexts.LockedService.class)
         .withPropertyValues("holdfast.key-prefix=shop:")
         .run(
             context ->
-                assertThat(context.getBean(TestContexts.Guarded.class).name())
+                assertThat(context.getBean(TestContexts.LockedService.class).name())
                     .isEqualTo("shop:guarded"));
   }
 
   @Test
-  void failFast_stopsTheStartWithoutAStore_andOtherwiseItGoesOn() {
-    ApplicationContextRunner nowhere =
+  void unreachableStore_failsStartupOnlyWithFailFast() {
+    ApplicationContextRunner unreachable =
         RUNNER.withPropertyValues(
             "holdfast.url=redis://localhost:1?connectTimeout=500ms&timeout=500ms");
-    nowhere
+    unreachable
         .withPropertyValues("holdfast.fail-fast=true")
         .run(
             context -> {
@@ -76,7 +76,7 @@ class PropertiesTest {
                   .contains("holdfast.fail-fast=false");
               assertThat(TestContexts.analysis(context).getDescription()).contains("localhost:1");
             });
-    nowhere.run(
+    unreachable.run(
         context -> {
           assertThat(context).hasNotFailed();
           LockHealth health = LockHealth.of(TestContexts.client(context));
@@ -86,7 +86,7 @@ class PropertiesTest {
   }
 
   @Test
-  void sessionTtl_isThatOfTheClient_andCheckedAtTheStart() {
+  void sessionTtl_isAppliedToTheClient_andValidatedAtStartup() {
     RUNNER
         .withPropertyValues("holdfast.session.ttl=5s")
         .run(
@@ -100,16 +100,16 @@ class PropertiesTest {
   }
 
   @Test
-  void maxBacklog_refusesGuardedMethods_andMustBePositive() {
+  void maxBacklog_appliesToLockedMethods_andMustBePositive() {
     RUNNER
-        .withBean(TestContexts.Guarded.class)
+        .withBean(TestContexts.LockedService.class)
         .withPropertyValues("holdfast.max-backlog=1")
         .run(
             context -> {
               var lock = TestContexts.client(context).lock("crowded");
-              try (Lease busy = lock.acquire(LONG)) {
-                var waiting = lock.acquireAsync(LONG);
-                assertThatThrownBy(() -> context.getBean(TestContexts.Guarded.class).run())
+              try (Lease busy = lock.acquire(TIMEOUT)) {
+                var waiting = lock.acquireAsync(TIMEOUT);
+                assertThatThrownBy(() -> context.getBean(TestContexts.LockedService.class).run())
                     .isInstanceOf(ClientOverloadedException.class);
                 waiting.cancel(false);
               }
@@ -123,14 +123,14 @@ class PropertiesTest {
   }
 
   @Test
-  void defaultWait_isThatOfGuardedMethods_andMayNotBeNegative() {
+  void defaultWait_appliesToLockedMethods_andMustNotBeNegative() {
     RUNNER
-        .withBean(TestContexts.Guarded.class)
+        .withBean(TestContexts.LockedService.class)
         .withPropertyValues("holdfast.default-wait=0")
         .run(
             context -> {
-              try (Lease busy = TestContexts.client(context).lock("guarded-too").acquire(LONG)) {
-                assertThatThrownBy(() -> context.getBean(TestContexts.Guarded.class).run())
+              try (Lease busy = TestContexts.client(context).lock("guarded-too").acquire(TIMEOUT)) {
+                assertThatThrownBy(() -> context.getBean(TestContexts.LockedService.class).run())
                     .isInstanceOf(LockNotAcquiredException.class);
                 assertThat(busy.isHeld()).isTrue();
               }
@@ -144,7 +144,7 @@ class PropertiesTest {
   }
 
   @Test
-  void settingsOfGuardedMethods_comeFromProperties() {
+  void lockedSettings_comeFromProperties() {
     RUNNER
         .withPropertyValues(
             "holdfast.shutdown-timeout=3s",
@@ -165,7 +165,7 @@ class PropertiesTest {
   }
 
   @Test
-  void minReplicas_areForARedis() {
+  void minReplicas_requireRedis() {
     RUNNER
         .withPropertyValues(
             "holdfast.redis.min-replicas=1", "holdfast.redis.min-replicas-timeout=100ms")
@@ -176,7 +176,7 @@ class PropertiesTest {
   }
 
   @Test
-  void wrongValue_isRefused() {
+  void invalidValue_failsStartup() {
     RUNNER
         .withPropertyValues("holdfast.metrics.lock-names=some")
         .withBean(MeterRegistry.class, SimpleMeterRegistry::new)

@@ -18,7 +18,7 @@ class StoreChoiceTest {
   private static final ApplicationContextRunner RUNNER = TestContexts.runner();
 
   @Test
-  void url_namesTheStore() {
+  void url_selectsTheStore() {
     RUNNER.run(
         context -> {
           assertThat(TestContexts.client(context).store()).isEqualTo("memory://TestContexts");
@@ -27,7 +27,7 @@ class StoreChoiceTest {
   }
 
   @Test
-  void nothingThatNamesAStore_isAnalyzed() {
+  void missingStore_isExplainedByTheFailureAnalyzer() {
     RUNNER
         .withPropertyValues("holdfast.url=")
         .run(
@@ -39,7 +39,7 @@ class StoreChoiceTest {
   }
 
   @Test
-  void connectionDetailsOfTheApplication_winOverTheUrl() {
+  void connectionDetailsBean_overridesTheUrl() {
     RUNNER
         .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://details")
         .run(
@@ -48,7 +48,7 @@ class StoreChoiceTest {
   }
 
   @Test
-  void urlWinsOverTheRedisOfTheApplication() {
+  void url_overridesTheApplicationsRedis() {
     RedisDetails redis =
         () ->
             new RedisAddress(
@@ -119,7 +119,7 @@ class StoreChoiceTest {
   }
 
   @Test
-  void clientOfTheApplication_isTheOnlyOne() {
+  void customClient_replacesTheAutoConfiguredOne() {
     RUNNER
         .withBean("mine", LockClient.class, () -> LockClient.connect("memory://mine"))
         .run(

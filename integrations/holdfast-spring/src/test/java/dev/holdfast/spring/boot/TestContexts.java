@@ -34,7 +34,7 @@ final class TestContexts {
         new HoldfastFailureAnalyzer().analyze(context.getStartupFailure()));
   }
 
-  static class Guarded {
+  static class LockedService {
     @Locked("guarded")
     public String name() {
       return Locks.currentLease().orElseThrow().name();

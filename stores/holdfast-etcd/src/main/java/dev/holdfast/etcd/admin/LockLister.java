@@ -3,10 +3,10 @@ package dev.holdfast.etcd.admin;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.latch.LatchViews;
 import dev.holdfast.etcd.layout.QueueLayout;
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
@@ -37,27 +37,27 @@ public final class LockLister {
   public LockLister(Cluster cluster, NamePattern pattern) {
     this.cluster = cluster;
     this.pattern = pattern;
-    this.deadlineNanos = cluster.calls().deadline();
+    this.deadlineNanos = cluster.rpcClient().deadline();
   }
 
   /** Reads the page that starts at a cursor. */
   public CompletableFuture<ListPage> page(String cursor) {
-    if (cluster.keys().isAmong(ResourceKind.LATCH, cursor)) {
+    if (cluster.keys().isOfKind(ResourceKind.LATCH, cursor)) {
       return new LatchViews(cluster).page(pattern, cursor);
     }
     ResourceKind kind =
-        cluster.keys().isAmong(ResourceKind.SEMAPHORE, cursor)
+        cluster.keys().isOfKind(ResourceKind.SEMAPHORE, cursor)
             ? ResourceKind.SEMAPHORE
             : ResourceKind.LOCK;
     KeyRange all = cluster.keys().requests(kind);
     KeyRange rest = new KeyRange(cursor.isEmpty() ? all.first() : cursor, all.end());
     return cluster
-        .calls()
-        .repeat(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)), deadlineNanos)
-        .thenCompose(answer -> page(kind, answer.steps().get(0)));
+        .rpcClient()
+        .callWithRetry(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)), deadlineNanos)
+        .thenCompose(response -> page(kind, response.results().get(0)));
   }
 
-  private CompletableFuture<ListPage> page(ResourceKind kind, Found found) {
+  private CompletableFuture<ListPage> page(ResourceKind kind, OpResult found) {
     Map<ResourceId, List<KeyValue>> resources = new LinkedHashMap<>();
     ResourceId last = null;
     for (KeyValue stored : found.keys()) {
@@ -65,23 +65,23 @@ public final class LockLister {
       resources.computeIfAbsent(last, first -> new ArrayList<>()).add(stored);
     }
     if (last == null || found.count() <= found.keys().size()) {
-      return summaries(resources, afterAll(kind));
+      return summaries(resources, cursorOfNextKind(kind));
     }
     if (resources.size() == 1) {
-      return longQueue(last);
+      return longQueuePage(last);
     }
     // The last resource may continue on the next page.
     resources.remove(last);
     return summaries(resources, Optional.of(cluster.keys().requests(last).first()));
   }
 
-  private Optional<String> afterAll(ResourceKind kind) {
+  private Optional<String> cursorOfNextKind(ResourceKind kind) {
     ResourceKind next = kind == ResourceKind.LOCK ? ResourceKind.SEMAPHORE : ResourceKind.LATCH;
     return Optional.of(cluster.keys().requests(next).first());
   }
 
   /** A resource whose keys fill a page. */
-  private CompletableFuture<ListPage> longQueue(ResourceId resource) {
+  private CompletableFuture<ListPage> longQueuePage(ResourceId resource) {
     Optional<String> next = Optional.of(cluster.keys().requests(resource).end());
     return pattern.matches(resource.name())
         ? new QueueInspector(cluster, deadlineNanos)

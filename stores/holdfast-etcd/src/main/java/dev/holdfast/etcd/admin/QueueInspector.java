@@ -4,9 +4,9 @@ import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.layout.QueueLayout;
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.Permits;
@@ -39,9 +39,9 @@ public final class QueueInspector {
   public CompletableFuture<QueueSnapshot> read(ResourceId resource) {
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
     return cluster
-        .calls()
-        .repeat(Rpcs.read(layout.whole()), deadlineNanos)
-        .thenApply(answer -> layout.snapshot(answer.steps(), 0));
+        .rpcClient()
+        .callWithRetry(Rpcs.read(layout.fullRead()), deadlineNanos)
+        .thenApply(response -> layout.snapshot(response.results(), 0));
   }
 
   /** Inspects a lock or semaphore. */
@@ -78,14 +78,14 @@ public final class QueueInspector {
                 Op.get(layout.permitsKey()))
             : List.of(Op.oldest(range, entries));
     return cluster
-        .calls()
-        .repeat(Rpcs.read(reads), deadlineNanos)
+        .rpcClient()
+        .callWithRetry(Rpcs.read(reads), deadlineNanos)
         .thenApply(
-            answer -> {
-              Found found = answer.steps().get(0);
+            response -> {
+              OpResult found = response.results().get(0);
               return new QueueFront(
                   layout.snapshot(
-                      answer.steps().stream().flatMap(step -> step.keys().stream()).toList()),
+                      response.results().stream().flatMap(step -> step.keys().stream()).toList()),
                   Math.toIntExact(found.count() - found.keys().size()));
             });
   }
@@ -110,8 +110,8 @@ public final class QueueInspector {
             leases,
             lease ->
                 cluster
-                    .calls()
-                    .repeat(Rpcs.timeToLive(lease), deadlineNanos)
+                    .rpcClient()
+                    .callWithRetry(Rpcs.timeToLive(lease), deadlineNanos)
                     .thenAccept(left -> seconds.put(lease, left)))
         .thenApply(
             done -> {

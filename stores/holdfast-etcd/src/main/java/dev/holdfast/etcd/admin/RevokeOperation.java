@@ -30,7 +30,7 @@ public final class RevokeOperation {
   public RevokeOperation(Cluster cluster, ResourceId resource) {
     this.cluster = cluster;
     this.resource = resource;
-    this.deadlineNanos = cluster.calls().deadline();
+    this.deadlineNanos = cluster.rpcClient().deadline();
   }
 
   /** Revokes the grant with this sequence. */
@@ -43,7 +43,7 @@ public final class RevokeOperation {
             queue -> {
               Optional<QueueEntry> hold = queue.minimumHold(sequence);
               if (hold.isPresent()) {
-                return endMinimum(hold.get())
+                return endMinimumHold(hold.get())
                     .thenCompose(changed -> run(sequence, token, force))
                     .thenApply(
                         rest ->
@@ -54,13 +54,13 @@ public final class RevokeOperation {
                 return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
               }
               return cluster.keys().isShared() && holder.get().text().request().isEmpty()
-                  ? foreign(holder.get(), force)
-                  : note(holder.get(), text.format());
+                  ? revokeForeignHolder(holder.get(), force)
+                  : writeNotice(holder.get(), text.format());
             });
   }
 
   /** Returns the entry to its holder's session, or deletes it if the holder is gone. */
-  private CompletableFuture<Boolean> endMinimum(QueueEntry entry) {
+  private CompletableFuture<Boolean> endMinimumHold(QueueEntry entry) {
     HoldLeases leases = new HoldLeases(cluster, deadlineNanos);
     if (entry.owner() == 0) {
       return leases.delete(entry);
@@ -69,46 +69,46 @@ public final class RevokeOperation {
         .move(entry, entry.text().withMinimum(Optional.empty()), entry.owner())
         .exceptionallyCompose(
             failure ->
-                CallFailedException.saysNoLease(failure)
+                CallFailedException.isLeaseNotFound(failure)
                     ? leases.delete(entry)
                     : CompletableFuture.failedFuture(failure));
   }
 
   /** Other programs do not read notices. */
-  private CompletableFuture<RevokeAnswer> foreign(QueueEntry holder, boolean force) {
+  private CompletableFuture<RevokeAnswer> revokeForeignHolder(QueueEntry holder, boolean force) {
     return force
         ? CompletableFuture.completedFuture(new RevokeAnswer.Noted(holder.id(), false))
         : CompletableFuture.failedFuture(
             cluster
                 .errors()
-                .plainly(
+                .invalidRequest(
                     "its holder is another program, which cannot be notified;"
                         + " RevokeMode.FORCE frees the lock without notifying it",
                     resource.name()));
   }
 
-  private CompletableFuture<RevokeAnswer> note(QueueEntry holder, String text) {
+  private CompletableFuture<RevokeAnswer> writeNotice(QueueEntry holder, String text) {
     String key = cluster.keys().revocation(holder.session(), holder.id());
     return cluster
-        .calls()
-        .repeat(
+        .rpcClient()
+        .callWithRetry(
             Rpcs.txn(
                 List.of(Compare.createdAt(holder.key(), holder.sequence())),
                 List.of(Op.get(key), Op.put(key, text, holder.session())),
                 List.of()),
             deadlineNanos)
         .handle(
-            (answer, failure) -> {
+            (response, failure) -> {
               if (failure != null) {
-                if (CallFailedException.saysNoLease(failure)) {
+                if (CallFailedException.isLeaseNotFound(failure)) {
                   return new RevokeAnswer.NotHeld();
                 }
                 throw new CompletionException(Futures.cause(failure));
               }
-              if (!answer.held()) {
+              if (!response.succeeded()) {
                 return new RevokeAnswer.NotHeld();
               }
-              Optional<String> before = answer.steps().get(0).key().map(KeyValue::value);
+              Optional<String> before = response.results().get(0).key().map(KeyValue::value);
               return new RevokeAnswer.Noted(holder.id(), before.equals(Optional.of(text)));
             });
   }

@@ -2,10 +2,10 @@ package dev.holdfast.etcd.admin;
 
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.layout.QueueLayout;
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
@@ -43,10 +43,10 @@ public final class SharedLayoutLister {
     KeyRange rest = new KeyRange(cursor.isEmpty() ? all.first() : cursor, all.end());
     return cluster
         .call(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)))
-        .thenCompose(answer -> page(answer.steps().get(0)));
+        .thenCompose(response -> page(response.results().get(0)));
   }
 
-  private CompletableFuture<ListPage> page(Found found) {
+  private CompletableFuture<ListPage> page(OpResult found) {
     List<KeyValue> keys = found.keys();
     Optional<String> next =
         found.count() > keys.size()
@@ -66,17 +66,17 @@ public final class SharedLayoutLister {
   }
 
   private CompletableFuture<ListPage> summarize(List<QueueLayout> locks, Optional<String> next) {
-    QueueInspector views = new QueueInspector(cluster, cluster.calls().deadline());
+    QueueInspector views = new QueueInspector(cluster, cluster.rpcClient().deadline());
     return cluster
-        .calls()
+        .rpcClient()
         .readEach(
             locks.stream().map(lock -> Op.oldest(lock.range(), 0)).toList(),
-            cluster.calls().deadline())
+            cluster.rpcClient().deadline())
         .thenCompose(
-            answer -> {
+            response -> {
               Map<ResourceId, QueueSnapshot> queues = new LinkedHashMap<>();
               for (QueueLayout lock : locks) {
-                queues.put(lock.resource(), lock.snapshot(answer, queues.size()));
+                queues.put(lock.resource(), lock.snapshot(response, queues.size()));
               }
               return views.page(queues, next);
             });
@@ -86,7 +86,7 @@ public final class SharedLayoutLister {
   private static boolean isRequest(KeyValue stored) {
     return stored.lease() != 0
         && stored.key().endsWith("/" + Long.toHexString(stored.lease()))
-        && !(EntryText.isOurs(stored.value())
+        && !(EntryText.isHoldfastFormat(stored.value())
             && EntryText.parse(stored.value()).request().isEmpty());
   }
 }

@@ -30,7 +30,7 @@ public final class Cluster {
   private final AtomicReference<@Nullable CompletableFuture<Void>> closed = new AtomicReference<>();
   private final Keys keys;
   private final Members members;
-  private final Calls calls;
+  private final RpcClient rpcClient;
   private final Watches watches;
   private final CallLimiter background = new CallLimiter();
 
@@ -45,8 +45,8 @@ public final class Cluster {
     this.keys = options.sharedLayout() ? Keys.shared(options.prefix()) : new Keys(options.prefix());
     this.members = new Members(options, context);
     Login login = new Login(options, context, errors);
-    this.calls = new Calls(options, context, members, login);
-    this.watches = new Watches(context, members, login, calls.attemptNanos());
+    this.rpcClient = new RpcClient(options, context, members, login);
+    this.watches = new Watches(context, members, login, rpcClient.attemptNanos());
   }
 
   /** The key layout that the address selects. */
@@ -65,17 +65,17 @@ public final class Cluster {
   }
 
   /** The calls. */
-  public Calls calls() {
-    return calls;
+  public RpcClient rpcClient() {
+    return rpcClient;
   }
 
   /** Makes an idempotent call with a deadline of its own. */
   public <T> CompletableFuture<T> call(Rpc<T> rpc) {
-    return calls.repeat(rpc, calls.deadline());
+    return rpcClient.callWithRetry(rpc, rpcClient.deadline());
   }
 
   /** Runs an operation that no caller waits for, once few enough of them are in flight. */
-  public <T> CompletableFuture<T> background(Supplier<CompletableFuture<T>> operation) {
+  public <T> CompletableFuture<T> runInBackground(Supplier<CompletableFuture<T>> operation) {
     return background.submit(operation);
   }
 
@@ -90,7 +90,7 @@ public final class Cluster {
   }
 
   /** Whether it was closed. */
-  public boolean closed() {
+  public boolean isClosed() {
     return closed.get() != null;
   }
 
@@ -101,16 +101,19 @@ public final class Cluster {
    * @return fails as users are to hear it
    */
   public CompletionStage<Void> check(String ownKey) {
-    return calls
-        .first(Rpcs.status())
+    return rpcClient
+        .callInitial(Rpcs.status())
         .thenApply(MemberStatus::version)
         // Some releases allow Status to root only. All of those are recent enough.
         .exceptionallyCompose(
             failure ->
-                CallFailedException.saysDenied(failure)
-                    ? calls.first(Rpcs.read(Op.look(ownKey))).thenApply(answer -> "unknown")
+                CallFailedException.isPermissionDenied(failure)
+                    ? rpcClient
+                        .callInitial(Rpcs.read(Op.getMetadata(ownKey)))
+                        .thenApply(response -> "unknown")
                     : CompletableFuture.failedFuture(failure))
-        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(errors.ofFirst(failure)))
+        .exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(errors.ofInitialCall(failure)))
         .thenAccept(this::checkVersion);
   }
 

@@ -97,10 +97,10 @@ final class Connector {
   }
 
   /** A call failed: tries the name's other addresses, and keeps the channel until one connects. */
-  void suspect(ManagedChannel channel) {
+  void onCallFailed(ManagedChannel channel) {
     serial.run(
         () -> {
-          if (channel == current && !routes.isFixed()) {
+          if (channel == current && !routes.isIpLiteral()) {
             attempt(BACKGROUND_NANOS);
           }
         });
@@ -156,7 +156,7 @@ final class Connector {
               .find()
               .whenComplete(
                   (found, failure) ->
-                      step(
+                      runIfPending(
                           () -> {
                             if (failure != null) {
                               fail(failure);
@@ -165,14 +165,14 @@ final class Connector {
                             candidates.addAll(found);
                             Collections.rotate(candidates, -firstRoute);
                             deadline =
-                                after(
+                                schedule(
                                     timeout.toNanos(),
                                     () -> fail(new CallFailedException(Status.DEADLINE_EXCEEDED)));
                             startNext();
                           }));
     }
 
-    private void step(Runnable task) {
+    private void runIfPending(Runnable task) {
       serial.run(
           () -> {
             try {
@@ -185,8 +185,8 @@ final class Connector {
           });
     }
 
-    private Scheduler.Timer after(long nanos, Runnable task) {
-      return context.scheduler().schedule(() -> step(task), nanos);
+    private Scheduler.Timer schedule(long nanos, Runnable task) {
+      return context.scheduler().schedule(() -> runIfPending(task), nanos);
     }
 
     private void startNext() {
@@ -195,7 +195,7 @@ final class Connector {
         ManagedChannel channel = candidates.get(started.size()).build();
         open.add(channel);
         started.add(channel);
-        stagger = after(STAGGER_NANOS, this::startNext);
+        stagger = schedule(STAGGER_NANOS, this::startNext);
         observe(channel);
       }
     }
@@ -210,7 +210,7 @@ final class Connector {
             Member.send(channel, Rpcs.status(), new Metadata(), timeout.toNanos())
                 .whenComplete(
                     (status, failure) ->
-                        step(
+                        runIfPending(
                             () -> {
                               if (failure == null) {
                                 succeed(channel);
@@ -219,7 +219,7 @@ final class Connector {
                               }
                             }));
       } else {
-        channel.notifyWhenStateChanged(state, () -> step(() -> observe(channel)));
+        channel.notifyWhenStateChanged(state, () -> runIfPending(() -> observe(channel)));
       }
     }
 

@@ -32,7 +32,7 @@ final class EtcdDoctor {
   private final EtcdErrors errors;
   private final Members members;
   private final Set<Membership> memberships = ConcurrentHashMap.newKeySet();
-  private final Map<Member, Calls> healthy = new ConcurrentHashMap<>();
+  private final Map<Member, RpcClient> healthy = new ConcurrentHashMap<>();
   private volatile boolean diverged;
 
   EtcdDoctor(EtcdOptions options, StoreContext context, EtcdErrors errors, Members members) {
@@ -49,7 +49,7 @@ final class EtcdDoctor {
                 found.stream().allMatch(finding -> finding.status() == Status.FAILED)
                     ? CompletableFuture.completedFuture(found)
                     : watch
-                        .run(this::readEverywhere)
+                        .run(this::readFromAllMembers)
                         .thenApply(
                             events ->
                                 Stream.concat(found.stream(), Stream.of(replication(), events))
@@ -58,21 +58,22 @@ final class EtcdDoctor {
 
   private CompletionStage<List<StoreFinding>> check(Member member, String ownKey, Duration ttl) {
     // A login of its own: a shared one could be in progress at a member that is down.
-    Calls direct = new Calls(options, context, members, new Login(options, context, errors));
+    RpcClient direct =
+        new RpcClient(options, context, members, new Login(options, context, errors));
     // Each stage happens before the next.
     List<StoreFinding> found = new ArrayList<>();
-    return ifAllowed(direct.at(member, Rpcs.status()))
+    return ifAllowed(direct.callMember(member, Rpcs.status()))
         .thenCompose(
             status ->
                 metrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
         .thenAccept(found::addAll)
-        .thenCompose(done -> ifAllowed(direct.at(member, Rpcs.members())))
+        .thenCompose(done -> ifAllowed(direct.callMember(member, Rpcs.members())))
         .thenAccept(membership -> membership.ifPresent(memberships::add))
         .thenCompose(
             done ->
                 Probes.latency(
                     member.name(),
-                    () -> direct.at(member, Rpcs.read(Op.look(ownKey))),
+                    () -> direct.callMember(member, Rpcs.read(Op.getMetadata(ownKey))),
                     context.time(),
                     ttl,
                     Duration.ofNanos(direct.attemptNanos())))
@@ -85,7 +86,7 @@ final class EtcdDoctor {
                   failure == null
                       ? latency
                       : new StoreCheck("connection", member.name())
-                          .unusable(errors.at(member).ofFirst(failure)));
+                          .unusable(errors.at(member).ofInitialCall(failure)));
               return found;
             });
   }
@@ -94,7 +95,7 @@ final class EtcdDoctor {
     return call.thenApply(Optional::of)
         .exceptionallyCompose(
             failure ->
-                CallFailedException.saysDenied(failure)
+                CallFailedException.isPermissionDenied(failure)
                     ? CompletableFuture.completedFuture(Optional.empty())
                     : CompletableFuture.failedFuture(failure));
   }
@@ -102,7 +103,8 @@ final class EtcdDoctor {
   private CompletionStage<MetricsPage> metrics(Member member) {
     return Futures.within(
             CompletableFuture.supplyAsync(
-                () -> MetricsPage.fetch(member.name(), options, context.tls()), members.blocking()),
+                () -> MetricsPage.fetch(member.name(), options, context.tls()),
+                members.blockingExecutor()),
             context.scheduler(),
             options.connectTimeout().toNanos(),
             TimeoutException::new)
@@ -110,16 +112,16 @@ final class EtcdDoctor {
   }
 
   /** Separate servers with identical flags have the same cluster id, but not the same keys. */
-  private CompletionStage<Void> readEverywhere(String key) {
+  private CompletionStage<Void> readFromAllMembers(String key) {
     List<CompletableFuture<Void>> reads = new ArrayList<>();
     healthy.forEach(
         (member, direct) ->
             reads.add(
                 direct
-                    .at(member, Rpcs.read(Op.look(key)))
+                    .callMember(member, Rpcs.read(Op.getMetadata(key)))
                     .thenAccept(
-                        answer -> {
-                          if (answer.steps().get(0).keys().isEmpty()) {
+                        response -> {
+                          if (response.results().get(0).keys().isEmpty()) {
                             diverged = true;
                           }
                         })));

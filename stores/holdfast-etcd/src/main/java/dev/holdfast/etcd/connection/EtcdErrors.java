@@ -51,7 +51,7 @@ public final class EtcdErrors {
     return new EtcdErrors(options, member.name(), user);
   }
 
-  void loggingInAs(String name) {
+  void setUser(String name) {
     user = name;
   }
 
@@ -63,91 +63,92 @@ public final class EtcdErrors {
    */
   public HoldfastException of(Throwable failure, String lockName) {
     Throwable cause = Futures.cause(failure);
-    if (cause instanceof HoldfastException said) {
-      return said;
+    if (cause instanceof HoldfastException translated) {
+      return translated;
     }
     var linkage = LinkageErrors.explain(cause, lockName, options.address());
     if (linkage.isPresent()) {
       return linkage.get();
     }
-    CallFailedException failed = CallFailedException.in(cause);
+    CallFailedException failed = CallFailedException.from(cause);
     if (failed == null) {
       // An answer that no version of the server that we know of gives.
       return refused(String.valueOf(cause.getMessage()), lockName, cause);
     }
-    if (speaksOtherwise(failed)) {
+    if (isProtocolMismatch(failed)) {
       return unavailable(
           "can't be reached: the server uses another protocol; check the port, and"
               + " whether it needs etcd:// or etcds://",
           lockName,
           failed);
     }
-    if (has(failed, SSLException.class)) {
+    if (hasCause(failed, SSLException.class)) {
       return new StoreRefusedException(
           ("etcd at %s failed the TLS handshake (%s); set the CA with ?ca=FILE and the client"
                   + " certificate with ?cert= and ?key=, and check that TLS is enabled on that port")
-              .formatted(hosts, text(failed)),
+              .formatted(hosts, messageOf(failed)),
           lockName,
           options.address(),
           failed);
     }
-    if (CallFailedException.passes(failed)) {
-      return unavailable("can't be reached: " + why(failed), lockName, failed);
+    if (CallFailedException.isTransient(failed)) {
+      return unavailable("can't be reached: " + describeCause(failed), lockName, failed);
     }
-    return refused(text(failed) + advice(failed), lockName, failed);
+    return refused(messageOf(failed) + advice(failed), lockName, failed);
   }
 
   /** As {@link #of}, of the first call, which has more time. */
-  HoldfastException ofFirst(Throwable failure) {
-    CallFailedException failed = CallFailedException.in(failure);
+  HoldfastException ofInitialCall(Throwable failure) {
+    CallFailedException failed = CallFailedException.from(failure);
     return failed != null && failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED
-        ? unavailable("can't be reached: " + noAnswerIn(options.connectTimeout()), "", failed)
+        ? unavailable("can't be reached: " + timeoutMessage(options.connectTimeout()), "", failed)
         : of(failure, "");
   }
 
   /**
    * Why a TLS handshake failed; empty for any other failure to connect.
    *
-   * @param speaksTls whether the endpoint is known to speak TLS. Then a dropped connection counts:
+   * @param usesTls whether the endpoint is known to speak TLS. Then a dropped connection counts:
    *     with TLS 1.3, it often hides the alert that rejects a client certificate
    */
-  static Optional<String> tlsProblem(Throwable failure, boolean speaksTls) {
-    return Optional.ofNullable(CallFailedException.in(failure))
+  static Optional<String> tlsProblem(Throwable failure, boolean usesTls) {
+    return Optional.ofNullable(CallFailedException.from(failure))
         .filter(
             failed ->
-                (has(failed, SSLException.class) && !speaksOtherwise(failed))
-                    || (speaksTls && DROPPED.stream().anyMatch(text(failed)::contains)))
-        .map(EtcdErrors::text);
+                (hasCause(failed, SSLException.class) && !isProtocolMismatch(failed))
+                    || (usesTls && DROPPED.stream().anyMatch(messageOf(failed)::contains)))
+        .map(EtcdErrors::messageOf);
   }
 
-  private static String noAnswerIn(Duration limit) {
+  private static String timeoutMessage(Duration limit) {
     return "no answer in "
         + DurationText.of(limit)
         + "; check the network, and that the cluster has a quorum";
   }
 
-  private String why(CallFailedException failed) {
+  private String describeCause(CallFailedException failed) {
     if (failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      return noAnswerIn(options.timeout());
+      return timeoutMessage(options.timeout());
     }
-    if (has(failed, UnknownHostException.class) || text(failed).contains("resolve host")) {
+    if (hasCause(failed, UnknownHostException.class)
+        || messageOf(failed).contains("resolve host")) {
       return "host name unknown; check the address";
     }
-    if (has(failed, ConnectException.class)) {
+    if (hasCause(failed, ConnectException.class)) {
       return "connection refused; check the address and that the server is running";
     }
-    return text(failed);
+    return messageOf(failed);
   }
 
   /** Also a web server, which answers in HTTP only; but not a proxy whose etcd is away. */
-  private static boolean speaksOtherwise(CallFailedException failed) {
-    String text = text(failed);
+  private static boolean isProtocolMismatch(CallFailedException failed) {
+    String text = messageOf(failed);
     return OTHER_PROTOCOL.stream().anyMatch(text::contains)
         || (text.startsWith("HTTP status code")
             && failed.status().getCode() != Status.Code.UNAVAILABLE);
   }
 
-  private static boolean has(Throwable failure, Class<? extends Throwable> type) {
+  private static boolean hasCause(Throwable failure, Class<? extends Throwable> type) {
     for (Throwable t = failure; t != null; t = t.getCause()) {
       if (type.isInstance(t)) {
         return true;
@@ -157,7 +158,7 @@ public final class EtcdErrors {
   }
 
   /** What has happened, without what the driver tells of itself. */
-  private static String text(CallFailedException failed) {
+  private static String messageOf(CallFailedException failed) {
     String text = failed.description();
     Throwable cause = failed.getCause();
     if (cause == null || !(text.equals("io exception") || text.equals("ssl exception"))) {
@@ -192,20 +193,20 @@ public final class EtcdErrors {
   }
 
   /** Somebody has to change something. */
-  public StoreRefusedException refused(String what, String lockName, @Nullable Throwable cause) {
+  public StoreRefusedException refused(String detail, String lockName, @Nullable Throwable cause) {
     return new StoreRefusedException(
-        "etcd at " + hosts + " refused: " + what, lockName, options.address(), cause);
+        "etcd at " + hosts + " refused: " + detail, lockName, options.address(), cause);
   }
 
   /** What was asked for can't be done, though etcd has refused nothing. */
-  public StoreRefusedException plainly(String what, String lockName) {
-    return new StoreRefusedException(what, lockName, options.address(), null);
+  public StoreRefusedException invalidRequest(String detail, String lockName) {
+    return new StoreRefusedException(detail, lockName, options.address(), null);
   }
 
   /** The layout that other programs share can't carry something. */
-  public StoreRefusedException notInLayout(String what, String lockName) {
+  public StoreRefusedException notInLayout(String detail, String lockName) {
     return refused(
-        "layout=concurrency does not support " + what + "; use etcd:// without that option",
+        "layout=concurrency does not support " + detail + "; use etcd:// without that option",
         lockName,
         null);
   }
@@ -218,8 +219,8 @@ public final class EtcdErrors {
 
   /** It may pass by itself. */
   public StoreUnavailableException unavailable(
-      String what, String lockName, @Nullable Throwable cause) {
+      String detail, String lockName, @Nullable Throwable cause) {
     return new StoreUnavailableException(
-        "etcd at " + hosts + " " + what, lockName, options.address(), cause);
+        "etcd at " + hosts + " " + detail, lockName, options.address(), cause);
   }
 }

@@ -14,9 +14,9 @@ import java.util.Optional;
  */
 public final class EtcdOptions {
 
-  private static final List<String> KNOWN =
+  private static final List<String> KNOWN_OPTIONS =
       List.of("ttl", "timeout", "connectTimeout", "layout", "prefix", "ca", "cert", "key");
-  private static final int PORT = 2379;
+  private static final int DEFAULT_PORT = 2379;
   private static final int PREFIX_MAX = 64;
   private static final String SHARED = "concurrency";
 
@@ -28,7 +28,7 @@ public final class EtcdOptions {
 
   private EtcdOptions(StoreAddress address, boolean hasSupplier) {
     this.address = address;
-    this.options = AddressOptions.of(address, tls(), "etcd", KNOWN);
+    this.options = AddressOptions.of(address, tls(), "etcd", KNOWN_OPTIONS);
     if (!address.path().isEmpty()) {
       throw new IllegalArgumentException(
           "An etcd address has no path; to change the key prefix, use ?prefix=NAME");
@@ -37,7 +37,7 @@ public final class EtcdOptions {
       throw new IllegalArgumentException(
           "Specify both user and password, as in etcd://user:password@host:2379");
     }
-    this.endpoints = address.endpoints(PORT);
+    this.endpoints = address.endpoints(DEFAULT_PORT);
     if (endpoints.stream().distinct().count() < endpoints.size()) {
       throw new IllegalArgumentException("The address lists a cluster member twice");
     }

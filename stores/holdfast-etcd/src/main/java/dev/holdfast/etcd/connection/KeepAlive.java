@@ -21,22 +21,24 @@ public final class KeepAlive {
   }
 
   /** The remaining seconds; 0 if the lease has expired. The limit applies to each call. */
-  public CompletableFuture<Long> secondsLeft(Duration limit) {
-    return renew(limit).thenCompose(seconds -> seconds > 0 ? now(seconds) : doubted(limit));
+  public CompletableFuture<Long> renewAndGetSeconds(Duration limit) {
+    return renew(limit)
+        .thenCompose(seconds -> seconds > 0 ? completed(seconds) : verifyExpiry(limit));
   }
 
-  private CompletableFuture<Long> doubted(Duration limit) {
+  private CompletableFuture<Long> verifyExpiry(Duration limit) {
     return cluster
-        .calls()
-        .inTurn(Rpcs.read(Op.look(cluster.keys().session(lease))), limit)
-        .thenCompose(answer -> answer.steps().get(0).keys().isEmpty() ? now(0) : renew(limit));
+        .rpcClient()
+        .callRoundRobin(Rpcs.read(Op.getMetadata(cluster.keys().session(lease))), limit)
+        .thenCompose(
+            response -> response.results().get(0).keys().isEmpty() ? completed(0) : renew(limit));
   }
 
   private CompletableFuture<Long> renew(Duration limit) {
-    return cluster.calls().inTurn(Rpcs.keepAlive(lease), limit);
+    return cluster.rpcClient().callRoundRobin(Rpcs.keepAlive(lease), limit);
   }
 
-  private static CompletableFuture<Long> now(long seconds) {
+  private static CompletableFuture<Long> completed(long seconds) {
     return CompletableFuture.completedFuture(seconds);
   }
 }

@@ -61,7 +61,7 @@ final class Login {
   }
 
   /** etcd has rejected the token. A newer one is kept. */
-  void forget(String token) {
+  void invalidate(String token) {
     Attempt attempt = current.get();
     if (attempt != null
         && token.equals(attempt.token().exceptionally(failure -> null).getNow(null))) {
@@ -116,10 +116,10 @@ final class Login {
   private Rpc<String> request(Credentials credentials) {
     String user = credentials.username().isEmpty() ? options.user() : credentials.username();
     if (user.isEmpty()) {
-      throw errors.plainly(
+      throw errors.invalidRequest(
           "etcd has no default user; name one in the credentials or as etcd://USER@HOST", "");
     }
-    errors.loggingInAs(user);
+    errors.setUser(user);
     return Rpcs.authenticate(user, credentials.password());
   }
 }

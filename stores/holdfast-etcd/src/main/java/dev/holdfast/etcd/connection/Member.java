@@ -55,15 +55,15 @@ final class Member {
   }
 
   /** Whether it is to be asked only when there is no better one. */
-  boolean avoided() {
+  boolean isAvoided() {
     return (failed && time.nanos() - failedNanos < AVOIDED_NANOS) || connector.isDown();
   }
 
-  void answered() {
+  void markHealthy() {
     failed = false;
   }
 
-  void failed() {
+  void markFailed() {
     failedNanos = time.nanos();
     failed = true;
   }
@@ -108,22 +108,22 @@ final class Member {
     Timeout timeout = new Timeout(reply, limitNanos);
     timeout.start(start(channel, rpc, headers, CallOptions.DEFAULT, reply));
     return reply.whenComplete(
-        (answer, failure) -> {
+        (response, failure) -> {
           timeout.cancel();
           if (failure == null) {
             lastReply = new Reply(timeout.sentNanos, time.nanos());
-          } else if (CallFailedException.passes(failure)) {
-            connector.suspect(channel);
+          } else if (CallFailedException.isTransient(failure)) {
+            connector.onCallFailed(channel);
           }
         });
   }
 
   static <T> CompletableFuture<T> send(
       ManagedChannel channel, Rpc<T> rpc, Metadata headers, long limitNanos) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(limitNanos, TimeUnit.NANOSECONDS);
-    start(channel, rpc, headers, options, answer);
-    return answer;
+    start(channel, rpc, headers, options, response);
+    return response;
   }
 
   private static <T> ClientCall<byte[], byte[]> start(
@@ -131,9 +131,9 @@ final class Member {
       Rpc<T> rpc,
       Metadata headers,
       CallOptions options,
-      CompletableFuture<T> answer) {
+      CompletableFuture<T> response) {
     ClientCall<byte[], byte[]> call = channel.newCall(Methods.of(rpc.method()), options);
-    call.start(new OneAnswer<>(rpc, answer), headers);
+    call.start(new UnaryListener<>(rpc, response), headers);
     call.request(2);
     call.sendMessage(rpc.request());
     call.halfClose();
@@ -190,16 +190,16 @@ final class Member {
   }
 
   /** Waits for one message and for the end of the call. */
-  private static final class OneAnswer<T> extends ClientCall.Listener<byte[]> {
+  private static final class UnaryListener<T> extends ClientCall.Listener<byte[]> {
 
     private final Rpc<T> rpc;
-    private final CompletableFuture<T> answer;
+    private final CompletableFuture<T> response;
     // Touched by the call's own events only, which come one after the other.
     private byte @Nullable [] message;
 
-    OneAnswer(Rpc<T> rpc, CompletableFuture<T> answer) {
+    UnaryListener(Rpc<T> rpc, CompletableFuture<T> response) {
       this.rpc = rpc;
-      this.answer = answer;
+      this.response = response;
     }
 
     @Override
@@ -211,15 +211,15 @@ final class Member {
     public void onClose(Status status, Metadata trailers) {
       byte[] received = message;
       if (!status.isOk() || received == null) {
-        answer.completeExceptionally(
+        response.completeExceptionally(
             new CallFailedException(
                 status.isOk() ? Status.INTERNAL.withDescription("no answer") : status));
         return;
       }
       try {
-        answer.complete(rpc.read(received));
+        response.complete(rpc.parse(received));
       } catch (IllegalStateException malformed) {
-        answer.completeExceptionally(malformed);
+        response.completeExceptionally(malformed);
       }
     }
   }

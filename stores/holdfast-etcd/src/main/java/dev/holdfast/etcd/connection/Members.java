@@ -21,12 +21,12 @@ import java.util.logging.Logger;
 final class Members {
 
   /** Tells at the first connection, as news for everybody, which sockets it could use. */
-  private static final Logger TALKATIVE =
+  private static final Logger TCP_METRICS_LOGGER =
       Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.TcpMetrics");
 
   static {
-    if (TALKATIVE.getLevel() == null) {
-      TALKATIVE.setLevel(Level.WARNING);
+    if (TCP_METRICS_LOGGER.getLevel() == null) {
+      TCP_METRICS_LOGGER.setLevel(Level.WARNING);
     }
   }
 
@@ -34,7 +34,7 @@ final class Members {
 
   private final NioEventLoopGroup loop =
       new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-etcd", true));
-  private final DefaultEventExecutorGroup names =
+  private final DefaultEventExecutorGroup resolverExecutor =
       new DefaultEventExecutorGroup(1, new DefaultThreadFactory("holdfast-etcd-names", true));
   private final List<Member> members = new ArrayList<>();
 
@@ -46,7 +46,8 @@ final class Members {
 
   Members(EtcdOptions options, StoreContext context) {
     for (Endpoint endpoint : options.endpoints()) {
-      Routes routes = new Routes(endpoint, options, context.tlsFor(options.tls()), loop, names);
+      Routes routes =
+          new Routes(endpoint, options, context.tlsFor(options.tls()), loop, resolverExecutor);
       Connector connector = new Connector(routes, options.connectTimeout(), context);
       members.add(new Member(endpoint.toString(), connector, context, loop));
     }
@@ -57,8 +58,8 @@ final class Members {
   }
 
   /** The thread that may block. */
-  Executor blocking() {
-    return names;
+  Executor blockingExecutor() {
+    return resolverExecutor;
   }
 
   int size() {
@@ -68,7 +69,7 @@ final class Members {
   /** The member to ask: the one that answered last, else the next one that may. */
   Member choose() {
     int first = preferred.get();
-    int chosen = firstGood(first);
+    int chosen = firstHealthy(first);
     if (chosen != first) {
       preferred.compareAndSet(first, chosen);
     }
@@ -77,25 +78,25 @@ final class Members {
 
   /** The member for a renewal: each in turn, so that one that hangs can't cost the session. */
   Member chooseForRenewal() {
-    return members.get(firstGood(Math.floorMod(lastRenewed.incrementAndGet(), members.size())));
+    return members.get(firstHealthy(Math.floorMod(lastRenewed.incrementAndGet(), members.size())));
   }
 
-  private int firstGood(int from) {
+  private int firstHealthy(int from) {
     for (int i = 0; i < members.size(); i++) {
-      int at = (from + i) % members.size();
-      if (!members.get(at).avoided()) {
-        return at;
+      int index = (from + i) % members.size();
+      if (!members.get(index).isAvoided()) {
+        return index;
       }
     }
     return from;
   }
 
   /** The member has not answered: others are asked from now on. */
-  void failed(Member member) {
-    member.failed();
-    int at = members.indexOf(member);
+  void markFailed(Member member) {
+    member.markFailed();
+    int index = members.indexOf(member);
     // Also when none is good: each gets its turn.
-    preferred.compareAndSet(at, (at + 1) % members.size());
+    preferred.compareAndSet(index, (index + 1) % members.size());
   }
 
   /**
@@ -114,13 +115,14 @@ final class Members {
    * Ends the threads as soon as no connection needs them. To let Netty find that out by itself
    * takes a tenth of a second.
    */
-  private void stop(CompletableFuture<Void> closed, long patienceMillis) {
+  private void stop(CompletableFuture<Void> closed, long remainingMillis) {
     boolean used = members.stream().anyMatch(member -> !member.connector().isTerminated());
-    if (used && patienceMillis > 0) {
-      var unused = loop.schedule(() -> stop(closed, patienceMillis - 1), 1, TimeUnit.MILLISECONDS);
+    if (used && remainingMillis > 0) {
+      var unused = loop.schedule(() -> stop(closed, remainingMillis - 1), 1, TimeUnit.MILLISECONDS);
       return;
     }
-    var unusedNames = names.shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    var unusedShutdown =
+        resolverExecutor.shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     var unused =
         loop.shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS)
             .addListener(ended -> closed.complete(null));

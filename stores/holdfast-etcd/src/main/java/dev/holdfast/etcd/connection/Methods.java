@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Methods {
 
   private static final Set<String> STREAMS = Set.of(Rpcs.KEEP_ALIVE, Rpcs.WATCH);
-  private static final Map<String, MethodDescriptor<byte[], byte[]>> KNOWN =
+  private static final Map<String, MethodDescriptor<byte[], byte[]>> CACHE =
       new ConcurrentHashMap<>();
 
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
@@ -42,7 +42,7 @@ final class Methods {
   private Methods() {}
 
   static MethodDescriptor<byte[], byte[]> of(String name) {
-    return KNOWN.computeIfAbsent(name, Methods::describe);
+    return CACHE.computeIfAbsent(name, Methods::describe);
   }
 
   private static MethodDescriptor<byte[], byte[]> describe(String name) {

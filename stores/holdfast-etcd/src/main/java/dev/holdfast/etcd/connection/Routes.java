@@ -70,7 +70,7 @@ final class Routes {
   }
 
   /** Whether the endpoint is an IP address, so that every connection goes to the same place. */
-  boolean isFixed() {
+  boolean isIpLiteral() {
     return NetUtil.isValidIpV4Address(endpoint.host())
         || NetUtil.isValidIpV6Address(endpoint.host());
   }
@@ -83,7 +83,7 @@ final class Routes {
   private List<NettyChannelBuilder> findNow() {
     GrpcDefaults.restore();
     reloadCredentials();
-    if (isFixed() || isProxied()) {
+    if (isIpLiteral() || isProxied()) {
       return List.of(configure(byName(credentials)));
     }
     try {
@@ -109,8 +109,8 @@ final class Routes {
             .anyMatch(proxy -> proxy.type() != Proxy.Type.DIRECT);
   }
 
-  private NettyChannelBuilder byName(ChannelCredentials with) {
-    return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), with);
+  private NettyChannelBuilder byName(ChannelCredentials channelCredentials) {
+    return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), channelCredentials);
   }
 
   private NettyChannelBuilder configure(NettyChannelBuilder builder) {

@@ -1,10 +1,10 @@
 package dev.holdfast.etcd.connection;
 
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -33,13 +33,13 @@ public final class TxnLimit {
   }
 
   /** Runs an idempotent operation with the limit, and again with a lower one if etcd demands it. */
-  public <T> CompletableFuture<T> fit(IntFunction<CompletableFuture<T>> operation) {
+  public <T> CompletableFuture<T> runWithinLimit(IntFunction<CompletableFuture<T>> operation) {
     int tried = limit.get();
     return operation
         .apply(tried)
         .exceptionallyCompose(
             failure -> {
-              if (tried == MIN || !CallFailedException.saysTooManyOps(failure)) {
+              if (tried == MIN || !CallFailedException.isTooManyOps(failure)) {
                 return CompletableFuture.failedFuture(failure);
               }
               if (limit.compareAndSet(tried, tried / 2) && tried == DEFAULT) {
@@ -49,24 +49,25 @@ public final class TxnLimit {
                     hosts,
                     DEFAULT);
               }
-              return fit(operation);
+              return runWithinLimit(operation);
             });
   }
 
   /** The results of independent reads, in order. They may come from different revisions. */
-  public CompletableFuture<List<Found>> read(
-      List<Op> reads, Function<Rpc<TxnAnswer>, CompletableFuture<TxnAnswer>> send) {
-    return fit(
-        most -> {
-          List<CompletableFuture<TxnAnswer>> batches = new ArrayList<>();
-          for (int from = 0; from < reads.size(); from += most) {
+  public CompletableFuture<List<OpResult>> read(
+      List<Op> reads, Function<Rpc<TxnResult>, CompletableFuture<TxnResult>> send) {
+    return runWithinLimit(
+        batchSize -> {
+          List<CompletableFuture<TxnResult>> batches = new ArrayList<>();
+          for (int from = 0; from < reads.size(); from += batchSize) {
             batches.add(
-                send.apply(Rpcs.read(reads.subList(from, Math.min(from + most, reads.size())))));
+                send.apply(
+                    Rpcs.read(reads.subList(from, Math.min(from + batchSize, reads.size())))));
           }
           return CompletableFuture.allOf(batches.toArray(CompletableFuture[]::new))
               .thenApply(
                   done ->
-                      batches.stream().flatMap(batch -> batch.join().steps().stream()).toList());
+                      batches.stream().flatMap(batch -> batch.join().results().stream()).toList());
         });
   }
 }

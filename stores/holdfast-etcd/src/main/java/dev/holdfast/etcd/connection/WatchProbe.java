@@ -25,7 +25,7 @@ final class WatchProbe implements Watches.Watcher {
   private final Cluster cluster;
   private final long lease = Rpcs.newLeaseId();
   private final String key;
-  private final CompletableFuture<Void> begun = new CompletableFuture<>();
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
   private final CompletableFuture<Void> delivered = new CompletableFuture<>();
 
   WatchProbe(Cluster cluster) {
@@ -39,16 +39,16 @@ final class WatchProbe implements Watches.Watcher {
     Watches.Watch watch = cluster.watches().watch(KeyRange.of(key), this);
     // The read reports a missing permission; a refused watch would only be retried.
     return cluster
-        .call(Rpcs.read(Op.look(key)))
+        .call(Rpcs.read(Op.getMetadata(key)))
         .thenCompose(done -> cluster.call(Rpcs.grant(lease, LEASE_TTL)))
-        .thenCompose(done -> bounded(begun, "did not start a watch"))
+        .thenCompose(done -> withTimeout(started, "did not start a watch"))
         .thenCompose(
             done -> cluster.call(Rpcs.txn(List.of(), List.of(Op.put(key, "", lease)), List.of())))
         .thenCompose(done -> whileStored.apply(key))
-        .thenCompose(done -> bounded(delivered, "did not deliver a watch event"))
+        .thenCompose(done -> withTimeout(delivered, "did not deliver a watch event"))
         .handle(
             (done, failure) -> {
-              watch.end();
+              watch.cancel();
               return failure == null
                   ? check.ok("a watch event arrived")
                   : check.problem(
@@ -61,17 +61,18 @@ final class WatchProbe implements Watches.Watcher {
             finding -> cluster.call(Rpcs.revoke(lease)).handle((done, failure) -> finding));
   }
 
-  private CompletableFuture<Void> bounded(CompletableFuture<Void> event, String otherwise) {
+  private CompletableFuture<Void> withTimeout(
+      CompletableFuture<Void> event, String timeoutMessage) {
     return Futures.within(
         event,
         cluster.context().scheduler(),
-        2 * cluster.calls().timeout().toNanos(),
-        () -> cluster.errors().unavailable(otherwise, "", null));
+        2 * cluster.rpcClient().timeout().toNanos(),
+        () -> cluster.errors().unavailable(timeoutMessage, "", null));
   }
 
   @Override
-  public void onBegun(long revision) {
-    begun.complete(null);
+  public void onStarted(long revision) {
+    started.complete(null);
   }
 
   @Override
@@ -80,7 +81,7 @@ final class WatchProbe implements Watches.Watcher {
   }
 
   @Override
-  public void onBroken() {
+  public void onInterrupted() {
     // A missed event ends in the timeout.
   }
 }

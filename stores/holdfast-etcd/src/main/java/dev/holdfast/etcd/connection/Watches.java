@@ -33,7 +33,7 @@ public final class Watches {
   private static final Logger LOGGER = System.getLogger(Watches.class.getName());
 
   /** So often a stream that says nothing is asked for a sign of life; it has as long to give it. */
-  private static final long SILENCE_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long IDLE_CHECK_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final long PAUSE_NANOS_MIN = Duration.ofMillis(20).toNanos();
   private static final int PAUSE_DOUBLINGS_MAX = 5;
@@ -55,7 +55,7 @@ public final class Watches {
 
   // All touched by tasks of the serial only.
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
-  private long lastNumber;
+  private long lastId;
   private @Nullable Stream stream;
   private int failures;
   private int refusals;
@@ -72,13 +72,13 @@ public final class Watches {
   public interface Watcher {
 
     /** The watch has begun: all changes after this revision will be told. */
-    void onBegun(long revision);
+    void onStarted(long revision);
 
     /** Something has changed. */
     void onEvents(long revision, List<Event> events);
 
     /** Changes may be missed from now on, until it begins again. */
-    void onBroken();
+    void onInterrupted();
   }
 
   /** A watch that was asked for. */
@@ -87,7 +87,7 @@ public final class Watches {
     private final KeyRange range;
     private final Watcher watcher;
     // Touched by tasks of the serial only: its number on the present stream.
-    private long number;
+    private long id;
 
     private Watch(KeyRange range, Watcher watcher) {
       this.range = range;
@@ -95,7 +95,7 @@ public final class Watches {
     }
 
     /** Ends it; nothing is told after that, but what is being told now. */
-    public void end() {
+    public void cancel() {
       serial.run(() -> remove(this));
     }
   }
@@ -111,7 +111,7 @@ public final class Watches {
     if (closed) {
       return;
     }
-    number(watch);
+    assignId(watch);
     if (stream == null) {
       if (watches.size() == 1) {
         failures = 0;
@@ -123,21 +123,21 @@ public final class Watches {
   }
 
   /** Numbers are never used twice, so that nothing late is taken for another watch. */
-  private void number(Watch watch) {
-    lastNumber++;
-    watch.number = lastNumber;
-    watches.put(watch.number, watch);
+  private void assignId(Watch watch) {
+    lastId++;
+    watch.id = lastId;
+    watches.put(watch.id, watch);
   }
 
   private void remove(Watch watch) {
-    if (watches.remove(watch.number) == null || stream == null) {
+    if (watches.remove(watch.id) == null || stream == null) {
       return;
     }
     if (watches.isEmpty()) {
-      stream.end();
+      stream.cancel();
       stream = null;
     } else {
-      stream.send(WatchMessage.cancel(watch.number));
+      stream.send(WatchMessage.cancel(watch.id));
     }
   }
 
@@ -153,45 +153,45 @@ public final class Watches {
                         .connect()
                         .thenApply(channel -> new Stream(member, channel, token)))
             .whenComplete(
-                (fresh, failure) ->
+                (newStream, failure) ->
                     serial.run(
                         () -> {
                           if (closed || stream != null || watches.isEmpty()) {
                             return;
                           }
                           if (failure == null) {
-                            begin(fresh);
+                            startStream(newStream);
                           } else {
-                            if (CallFailedException.passes(failure)) {
-                              members.failed(member);
+                            if (CallFailedException.isTransient(failure)) {
+                              members.markFailed(member);
                             }
-                            again();
+                            scheduleReconnect();
                           }
                         }));
   }
 
-  private void begin(Stream fresh) {
-    stream = fresh;
-    fresh.start();
+  private void startStream(Stream newStream) {
+    stream = newStream;
+    newStream.start();
     List<Watch> all = List.copyOf(watches.values());
     watches.clear();
     for (Watch watch : all) {
-      number(watch);
-      fresh.create(watch);
+      assignId(watch);
+      newStream.create(watch);
     }
   }
 
-  private void ended(Stream ended, Status status) {
-    if (stream != ended) {
+  private void onStreamClosed(Stream closedStream, Status status) {
+    if (stream != closedStream) {
       return;
     }
-    LOGGER.log(Level.DEBUG, "The watch stream to {0} ended: {1}", ended.member, status);
-    members.failed(ended.member);
-    ended.member.connector().suspect(ended.channel);
-    if (CallFailedException.wantsLogin(new CallFailedException(status))) {
-      login.forget(ended.token);
+    LOGGER.log(Level.DEBUG, "The watch stream to {0} ended: {1}", closedStream.member, status);
+    members.markFailed(closedStream.member);
+    closedStream.member.connector().onCallFailed(closedStream.channel);
+    if (CallFailedException.requiresLogin(new CallFailedException(status))) {
+      login.invalidate(closedStream.token);
     }
-    replace(ended);
+    replace(closedStream);
   }
 
   /**
@@ -199,46 +199,46 @@ public final class Watches {
    * token as a missing permission. So any refusal needs a new token and stream. The other watches
    * keep working during the back-off.
    */
-  private void refused(Stream from, String reason) {
-    if (from.refused) {
+  private void onWatchRefused(Stream source, String reason) {
+    if (source.refused) {
       return;
     }
-    from.refused = true;
+    source.refused = true;
     long pause = PAUSE_NANOS_MIN << Math.min(refusals, REFUSAL_DOUBLINGS_MAX);
     refusals++;
     LOGGER.log(
         refusals == REFUSALS_UNTIL_WARNING ? Level.WARNING : Level.DEBUG,
         "etcd at {0} refuses a watch, so waiters are notified late: {1}",
-        from.member,
+        source.member,
         reason);
     var unused =
-        later(
+        schedule(
             pause,
             () -> {
-              if (stream == from) {
-                login.forget(from.token);
-                replace(from);
+              if (stream == source) {
+                login.invalidate(source.token);
+                replace(source);
               }
             });
   }
 
   private void replace(Stream old) {
     stream = null;
-    old.end();
+    old.cancel();
     for (Watch watch : List.copyOf(watches.values())) {
-      watch.watcher.onBroken();
+      watch.watcher.onInterrupted();
     }
     if (!closed && !watches.isEmpty()) {
-      again();
+      scheduleReconnect();
     }
   }
 
   /** Connects again after a pause, which grows while nobody answers. */
-  private void again() {
+  private void scheduleReconnect() {
     long pause = PAUSE_NANOS_MIN << Math.min(failures, PAUSE_DOUBLINGS_MAX);
     failures++;
     var unused =
-        later(
+        schedule(
             pause,
             () -> {
               if (!closed && stream == null && !watches.isEmpty()) {
@@ -247,38 +247,38 @@ public final class Watches {
             });
   }
 
-  private Scheduler.Timer later(long nanos, Runnable task) {
+  private Scheduler.Timer schedule(long nanos, Runnable task) {
     return context.scheduler().schedule(() -> serial.run(task), nanos);
   }
 
-  private void received(Stream from, WatchMessage message) {
-    if (stream != from) {
+  private void onWatchMessage(Stream source, WatchMessage message) {
+    if (stream != source) {
       return;
     }
     failures = 0;
-    from.member.answered();
+    source.member.markHealthy();
     if (message.created()) {
       if (message.canceled()) {
-        refused(from, message.reason());
+        onWatchRefused(source, message.reason());
         return;
       }
-      from.unconfirmed--;
-      if (from.unconfirmed == 0) {
+      source.unconfirmed--;
+      if (source.unconfirmed == 0) {
         refusals = 0;
       }
     }
-    Watch watch = watches.get(message.watch());
+    Watch watch = watches.get(message.watchId());
     if (watch == null) {
       return;
     }
     if (message.canceled()) {
       // Not by us: such a watch is not among ours any more. It begins again under a new number.
-      watches.remove(watch.number);
-      watch.watcher.onBroken();
-      number(watch);
-      from.create(watch);
+      watches.remove(watch.id);
+      watch.watcher.onInterrupted();
+      assignId(watch);
+      source.create(watch);
     } else if (message.created()) {
-      watch.watcher.onBegun(message.revision());
+      watch.watcher.onStarted(message.revision());
     } else if (!message.events().isEmpty()) {
       watch.watcher.onEvents(message.revision(), message.events());
     }
@@ -291,7 +291,7 @@ public final class Watches {
           closed = true;
           watches.clear();
           if (stream != null) {
-            stream.end();
+            stream.cancel();
             stream = null;
           }
         });
@@ -305,9 +305,9 @@ public final class Watches {
     private final String token;
     private final ClientCall<byte[], byte[]> call;
     private Scheduler.Timer timer = () -> {};
-    private boolean heard;
-    private boolean asked;
-    private long askedNanos;
+    private boolean receivedSinceCheck;
+    private boolean progressRequested;
+    private long progressRequestedNanos;
     private long checkedNanos;
     private boolean refused;
     private int unconfirmed;
@@ -324,60 +324,61 @@ public final class Watches {
       headers.put(LEADER, "true");
       call.start(this, headers);
       call.request(1);
-      listen();
+      scheduleIdleCheck();
     }
 
-    private void listen() {
-      timer = later(SILENCE_NANOS, this::checkSilence);
+    private void scheduleIdleCheck() {
+      timer = schedule(IDLE_CHECK_NANOS, this::checkIdle);
     }
 
-    private void checkSilence() {
+    private void checkIdle() {
       if (stream != this) {
         return;
       }
-      if (heard) {
-        asked = false;
-      } else if (!asked) {
-        asked = true;
-        askedNanos = context.time().nanos();
+      if (receivedSinceCheck) {
+        progressRequested = false;
+      } else if (!progressRequested) {
+        progressRequested = true;
+        progressRequestedNanos = context.time().nanos();
         send(WatchMessage.progress());
-      } else if (!member.isDraining(askedNanos, checkedNanos)) {
-        ended(this, Status.DEADLINE_EXCEEDED.withDescription("no response to a progress request"));
+      } else if (!member.isDraining(progressRequestedNanos, checkedNanos)) {
+        onStreamClosed(
+            this, Status.DEADLINE_EXCEEDED.withDescription("no response to a progress request"));
         return;
       }
       checkedNanos = context.time().nanos();
-      heard = false;
-      listen();
+      receivedSinceCheck = false;
+      scheduleIdleCheck();
     }
 
     void create(Watch watch) {
       unconfirmed++;
-      send(WatchMessage.create(watch.number, watch.range));
+      send(WatchMessage.create(watch.id, watch.range));
     }
 
     void send(byte[] message) {
       call.sendMessage(message);
     }
 
-    void end() {
+    void cancel() {
       timer.cancel();
       call.cancel("no longer needed", null);
     }
 
     @Override
     public void onMessage(byte[] bytes) {
-      WatchMessage message = WatchMessage.read(bytes);
+      WatchMessage message = WatchMessage.parse(bytes);
       call.request(1);
       serial.run(
           () -> {
-            heard = true;
-            received(this, message);
+            receivedSinceCheck = true;
+            onWatchMessage(this, message);
           });
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      serial.run(() -> ended(this, status));
+      serial.run(() -> onStreamClosed(this, status));
     }
   }
 }

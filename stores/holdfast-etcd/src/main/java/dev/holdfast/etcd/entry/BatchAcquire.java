@@ -6,12 +6,12 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.wire.Compare;
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.StoreSession;
@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * busy one. The entries share a create revision; sequences are compared only within a lock.
  */
 public final class BatchAcquire {
-  private static final int TRIES = 20;
+  private static final int MAX_ATTEMPTS = 20;
 
   private final Cluster cluster;
   private final OrderedSession session;
@@ -66,9 +66,10 @@ public final class BatchAcquire {
     int count = requests.size();
     // One condition and one read are for the session.
     return cluster
-        .calls()
+        .rpcClient()
         .txnLimit()
-        .fit(limit -> count < limit ? acquire(count, Set.of(), TRIES) : split(limit - 1))
+        .runWithinLimit(
+            limit -> count < limit ? acquire(count, Set.of(), MAX_ATTEMPTS) : split(limit - 1))
         .thenApply(this::freeUnusedKeys);
   }
 
@@ -82,13 +83,13 @@ public final class BatchAcquire {
   }
 
   /** Splits a batch that exceeds the transaction limit. */
-  private CompletableFuture<List<RequestAnswer>> split(int at) {
-    return part(0, at)
+  private CompletableFuture<List<RequestAnswer>> split(int index) {
+    return acquireRange(0, index)
         .thenCompose(head -> isRefused(head) ? completedFuture(head) : continueAfter(head));
   }
 
   private CompletableFuture<List<RequestAnswer>> continueAfter(List<RequestAnswer> head) {
-    return part(head.size(), requests.size())
+    return acquireRange(head.size(), requests.size())
         .thenCompose(
             tail ->
                 allOrNone && isRefused(tail)
@@ -96,7 +97,7 @@ public final class BatchAcquire {
                     : completedFuture(Stream.concat(head.stream(), tail.stream()).toList()));
   }
 
-  private CompletableFuture<List<RequestAnswer>> part(int from, int to) {
+  private CompletableFuture<List<RequestAnswer>> acquireRange(int from, int to) {
     return new BatchAcquire(cluster, session, store, requests.subList(from, to), allOrNone).run();
   }
 
@@ -105,19 +106,23 @@ public final class BatchAcquire {
   }
 
   /** Acquires the first locks, of which an earlier attempt may have acquired some. */
-  private CompletableFuture<List<RequestAnswer>> acquire(int count, Set<Request> held, int tries) {
+  private CompletableFuture<List<RequestAnswer>> acquire(
+      int count, Set<Request> held, int attemptsLeft) {
     return store
         .epoch()
-        .write(epoch -> txn(count, held, epoch), cluster.calls().attempts(), deadlineNanos)
+        .write(epoch -> txn(count, held, epoch), cluster.rpcClient().maxAttempts(), deadlineNanos)
         .thenCompose(
-            answer -> answer.held() ? granted(count, answer) : conflicted(answer.steps(), tries));
+            response ->
+                response.succeeded()
+                    ? onGranted(count, response)
+                    : onConflict(response.results(), attemptsLeft));
   }
 
-  private Rpc<TxnAnswer> txn(int count, Set<Request> held, long epoch) {
+  private Rpc<TxnResult> txn(int count, Set<Request> held, long epoch) {
     String sessionKey = cluster.keys().session(store.session());
     List<Compare> conditions = new ArrayList<>(List.of(Compare.writtenAt(sessionKey, epoch)));
     List<Op> writes = new ArrayList<>();
-    List<Op> reads = new ArrayList<>(List.of(Op.look(sessionKey)));
+    List<Op> reads = new ArrayList<>(List.of(Op.getMetadata(sessionKey)));
     for (int i = 0; i < requests.size(); i++) {
       KeyRange range = layout(i).range();
       reads.add(Op.oldest(range, 2));
@@ -132,13 +137,13 @@ public final class BatchAcquire {
     return Rpcs.txn(conditions, writes, reads);
   }
 
-  private CompletableFuture<List<RequestAnswer>> granted(int count, TxnAnswer answer) {
+  private CompletableFuture<List<RequestAnswer>> onGranted(int count, TxnResult response) {
     List<CompletableFuture<RequestAnswer>> answers = new ArrayList<>();
-    long revision = answer.revision();
+    long revision = response.revision();
     long lease = store.session();
     for (int i = 0; i < count; i++) {
       Request request = requests.get(i);
-      Found found = answer.steps().get(i);
+      OpResult found = response.results().get(i);
       QueueEntry created =
           new QueueEntry(request.id(), key(i), lease, revision, revision, texts.get(i));
       boolean othersWait =
@@ -155,33 +160,35 @@ public final class BatchAcquire {
                 answers.stream().map(each -> each.getNow(new RequestAnswer.Refused())).toList());
   }
 
-  private CompletableFuture<List<RequestAnswer>> conflicted(List<Found> steps, int tries) {
-    SessionEpoch.requireAlive(steps.get(0));
+  private CompletableFuture<List<RequestAnswer>> onConflict(
+      List<OpResult> results, int attemptsLeft) {
+    SessionEpoch.requireAlive(results.get(0));
     Set<Request> held = new HashSet<>();
-    int free = requests.size();
+    int freeCount = requests.size();
     for (int i = 0; i < requests.size(); i++) {
-      Optional<QueueEntry> head = steps.get(i + 1).key().map(layout(i)::entry);
+      Optional<QueueEntry> head = results.get(i + 1).key().map(layout(i)::entry);
       if (head.isPresent() && head.get().id().equals(requests.get(i).id())) {
         held.add(requests.get(i));
       } else if (head.isPresent()) {
-        free = Math.min(free, i);
+        freeCount = Math.min(freeCount, i);
       }
     }
-    if (free < requests.size() && (allOrNone || free == 0)) {
-      return rollBack(free, held);
+    if (freeCount < requests.size() && (allOrNone || freeCount == 0)) {
+      return rollBack(freeCount, held);
     }
     // An earlier attempt may hold locks after one that it has lost since.
-    List<Request> surplus = requests.stream().skip(free).filter(held::contains).toList();
+    List<Request> surplus = requests.stream().skip(freeCount).filter(held::contains).toList();
     surplus.forEach(held::remove);
-    int count = free;
-    return tries > 1 && cluster.calls().leavesTime(deadlineNanos)
-        ? rollBack(free, surplus).thenCompose(released -> acquire(count, held, tries - 1))
+    int count = freeCount;
+    return attemptsLeft > 1 && cluster.rpcClient().hasTimeForRetry(deadlineNanos)
+        ? rollBack(freeCount, surplus)
+            .thenCompose(released -> acquire(count, held, attemptsLeft - 1))
         : failedFuture(store.contended(requests.get(0).resource()));
   }
 
-  private CompletableFuture<List<RequestAnswer>> rollBack(int free, Collection<Request> held) {
+  private CompletableFuture<List<RequestAnswer>> rollBack(int freeCount, Collection<Request> held) {
     return Futures.forEach(held, request -> session.release(request.resource(), request.id()))
-        .thenApply(done -> Collections.nCopies(free + 1, new RequestAnswer.Refused()));
+        .thenApply(done -> Collections.nCopies(freeCount + 1, new RequestAnswer.Refused()));
   }
 
   private QueueLayout layout(int i) {
@@ -189,6 +196,6 @@ public final class BatchAcquire {
   }
 
   private String key(int i) {
-    return store.slots().take(requests.get(i).resource(), requests.get(i).id());
+    return store.slots().assign(requests.get(i).resource(), requests.get(i).id());
   }
 }

@@ -2,16 +2,16 @@ package dev.holdfast.etcd.entry;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.holdfast.etcd.connection.Calls;
 import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.RpcClient;
 import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.watch.QueueWatches;
 import dev.holdfast.etcd.wire.Compare;
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
@@ -34,7 +34,7 @@ import java.util.function.LongFunction;
  */
 public final class EtcdEntryStore implements EntryStore {
   private final Cluster cluster;
-  private final Calls calls;
+  private final RpcClient rpcClient;
   private final long lease;
   private final String sessionKey;
   private final SessionEpoch epoch;
@@ -47,7 +47,7 @@ public final class EtcdEntryStore implements EntryStore {
   /** For a session whose key was last written at the revision {@code epoch}. */
   public EtcdEntryStore(Cluster cluster, long lease, long epoch) {
     this.cluster = cluster;
-    this.calls = cluster.calls();
+    this.rpcClient = cluster.rpcClient();
     this.lease = lease;
     this.sessionKey = cluster.keys().session(lease);
     this.epoch = new SessionEpoch(cluster, lease, epoch);
@@ -72,7 +72,7 @@ public final class EtcdEntryStore implements EntryStore {
 
   @Override
   public long deadline() {
-    return calls.deadline();
+    return rpcClient.deadline();
   }
 
   private QueueLayout layout(ResourceId resource) {
@@ -98,36 +98,36 @@ public final class EtcdEntryStore implements EntryStore {
   private CompletableFuture<Position> put(
       QueueLayout layout, EntryText text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
-    String key = slots.take(layout.resource(), id);
+    String key = slots.assign(layout.resource(), id);
     // A waiter in a long queue gets its position from the mirror.
     boolean isLong = condition == ALWAYS && watches.isLong(layout.resource());
-    Op queueRead = isLong ? Op.get(layout.permitsKey()) : layout.limited().get(0);
+    Op queueRead = isLong ? Op.get(layout.permitsKey()) : layout.limitedRead().get(0);
     long[] sentEpoch = new long[1];
-    LongFunction<Rpc<TxnAnswer>> txn =
+    LongFunction<Rpc<TxnResult>> txn =
         current -> {
           sentEpoch[0] = current;
           return Rpcs.txn(
               conditions(layout, key, condition, current),
               List.of(Op.put(key, text.format(), lease), queueRead),
-              List.of(Op.look(sessionKey), Op.get(key), queueRead));
+              List.of(Op.getMetadata(sessionKey), Op.get(key), queueRead));
         };
     return epoch
-        .write(txn, calls.attempts(), deadlineNanos)
+        .write(txn, rpcClient.maxAttempts(), deadlineNanos)
         .thenCompose(
-            answer -> {
-              long revision = answer.revision();
-              if (answer.held()) {
+            response -> {
+              long revision = response.revision();
+              if (response.succeeded()) {
                 QueueEntry own = new QueueEntry(id, key, lease, revision, revision, text);
-                QueueSnapshot queue = queue(layout, answer, 1, isLong);
+                QueueSnapshot queue = queue(layout, response, 1, isLong);
                 return completedFuture(
                     new Position(Optional.of(own), queue, condition != ALWAYS || queue.holds(id)));
               }
-              Position found = position(layout, answer, isLong);
-              boolean raised = answer.steps().get(0).modRevision() != sentEpoch[0];
+              Position found = position(layout, response, isLong);
+              boolean raised = response.results().get(0).modRevision() != sentEpoch[0];
               if (found.own().isPresent() || (condition == IF_EMPTY && !raised)) {
                 return completedFuture(found);
               }
-              if (!calls.leavesTime(deadlineNanos)) {
+              if (!rpcClient.hasTimeForRetry(deadlineNanos)) {
                 throw contended(layout.resource());
               }
               return raised ? put(layout, text, condition, deadlineNanos) : completedFuture(found);
@@ -150,18 +150,20 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   /** Decodes the session's key, the request's entry, and the queue or only its permits. */
-  private static Position position(QueueLayout layout, TxnAnswer answer, boolean permitsOnly) {
-    List<Found> steps = answer.steps();
-    SessionEpoch.requireAlive(steps.get(0));
+  private static Position position(QueueLayout layout, TxnResult response, boolean permitsOnly) {
+    List<OpResult> results = response.results();
+    SessionEpoch.requireAlive(results.get(0));
     return new Position(
-        steps.get(1).key().map(layout::entry), queue(layout, answer, 2, permitsOnly));
+        results.get(1).key().map(layout::entry), queue(layout, response, 2, permitsOnly));
   }
 
   private static QueueSnapshot queue(
-      QueueLayout layout, TxnAnswer answer, int at, boolean permitsOnly) {
-    List<Found> steps = answer.steps();
-    return (permitsOnly ? layout.unread(steps.get(at).keys()) : layout.snapshot(steps, at))
-        .at(answer.revision());
+      QueueLayout layout, TxnResult response, int index, boolean permitsOnly) {
+    List<OpResult> results = response.results();
+    return (permitsOnly
+            ? layout.permitsOnly(results.get(index).keys())
+            : layout.snapshot(results, index))
+        .at(response.revision());
   }
 
   @Override
@@ -170,13 +172,15 @@ public final class EtcdEntryStore implements EntryStore {
     QueueLayout layout = layout(resource);
     // After a reconnect every waiter is refreshed, so a long queue is left to the mirror.
     boolean isLong = watches.isLong(resource);
-    Op session = Op.look(sessionKey);
+    Op session = Op.getMetadata(sessionKey);
     Op own = Op.get(entry.key());
-    List<Op> steps =
-        isLong ? List.of(session, own, Op.get(layout.permitsKey())) : layout.limited(session, own);
-    return calls
-        .repeat(Rpcs.read(steps), deadlineNanos)
-        .thenApply(answer -> position(layout, answer, isLong));
+    List<Op> results =
+        isLong
+            ? List.of(session, own, Op.get(layout.permitsKey()))
+            : layout.limitedRead(session, own);
+    return rpcClient
+        .callWithRetry(Rpcs.read(results), deadlineNanos)
+        .thenApply(response -> position(layout, response, isLong));
   }
 
   @Override
@@ -190,7 +194,7 @@ public final class EtcdEntryStore implements EntryStore {
 
   private CompletableFuture<QueueSnapshot> readQueue(QueueLayout layout) {
     return readWithSession(layout, deadline())
-        .thenApply(answer -> layout.snapshot(answer.steps(), 1).at(answer.revision()));
+        .thenApply(response -> layout.snapshot(response.results(), 1).at(response.revision()));
   }
 
   /** A request of this session can only have the key that it was assigned. */
@@ -202,37 +206,38 @@ public final class EtcdEntryStore implements EntryStore {
       return EntryStore.super.findAndDelete(resource, id, deadlineNanos);
     }
     QueueLayout layout = layout(resource);
-    Rpc<TxnAnswer> read = Rpcs.read(Op.look(sessionKey), Op.get(key.get()), layout.anyEntry());
+    Rpc<TxnResult> read =
+        Rpcs.read(Op.getMetadata(sessionKey), Op.get(key.get()), layout.anyEntry());
     return epoch
         .current(deadlineNanos)
-        .thenCompose(fenced -> calls.repeat(read, deadlineNanos))
+        .thenCompose(fenced -> rpcClient.callWithRetry(read, deadlineNanos))
         .thenCompose(
-            answer -> {
-              List<Found> steps = answer.steps();
-              SessionEpoch.requireAlive(steps.get(0));
+            response -> {
+              List<OpResult> results = response.results();
+              SessionEpoch.requireAlive(results.get(0));
               Optional<QueueEntry> own =
-                  steps.get(1).key().map(layout::entry).filter(entry -> entry.id().equals(id));
+                  results.get(1).key().map(layout::entry).filter(entry -> entry.id().equals(id));
               return own.isPresent()
                   ? delete(resource, own.get(), deadlineNanos)
                   : completedFuture(
-                      new ReleaseAnswer(Outcome.NOT_HOLDING, !steps.get(2).keys().isEmpty()));
+                      new ReleaseAnswer(Outcome.NOT_HOLDING, !results.get(2).keys().isEmpty()));
             });
   }
 
   /** Reads the session's key, then the whole queue. Fails if the session has ended. */
-  public CompletableFuture<TxnAnswer> readWithSession(QueueLayout layout, long deadlineNanos) {
-    return calls
-        .repeat(Rpcs.read(layout.whole(Op.look(sessionKey))), deadlineNanos)
+  public CompletableFuture<TxnResult> readWithSession(QueueLayout layout, long deadlineNanos) {
+    return rpcClient
+        .callWithRetry(Rpcs.read(layout.fullRead(Op.getMetadata(sessionKey))), deadlineNanos)
         .thenApply(
-            answer -> {
-              SessionEpoch.requireAlive(answer.steps().get(0));
-              return answer;
+            response -> {
+              SessionEpoch.requireAlive(response.results().get(0));
+              return response;
             });
   }
 
   @Override
   public CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos) {
-    return calls
+    return rpcClient
         .readEach(QueueLayout.lookUp(entries), deadlineNanos)
         .thenApply(found -> QueueLayout.missing(entries, found));
   }
@@ -248,30 +253,31 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   private CompletableFuture<Boolean> ifUnchanged(QueueEntry entry, Op op, long deadlineNanos) {
-    return calls
-        .repeat(Rpcs.onlyIf(Compare.writtenAt(entry.key(), entry.version()), op), deadlineNanos)
-        .thenApply(TxnAnswer::held);
+    return rpcClient
+        .callWithRetry(
+            Rpcs.onlyIf(Compare.writtenAt(entry.key(), entry.version()), op), deadlineNanos)
+        .thenApply(TxnResult::succeeded);
   }
 
   @Override
   public CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
     Op anyOther = layout(resource).anyEntry();
-    Rpc<TxnAnswer> txn =
+    Rpc<TxnResult> txn =
         Rpcs.txn(
             List.of(Compare.createdAt(entry.key(), entry.sequence())),
             List.of(Op.delete(entry.key()), anyOther),
-            List.of(Op.look(sessionKey), anyOther));
+            List.of(Op.getMetadata(sessionKey), anyOther));
     return epoch
         .current(deadlineNanos)
-        .thenCompose(fenced -> calls.once(txn, deadlineNanos))
+        .thenCompose(fenced -> rpcClient.callOnce(txn, deadlineNanos))
         .thenApply(
-            answer -> {
-              if (!answer.held()) {
-                SessionEpoch.requireAlive(answer.steps().get(0));
+            response -> {
+              if (!response.succeeded()) {
+                SessionEpoch.requireAlive(response.results().get(0));
               }
-              Outcome outcome = answer.held() ? Outcome.RELEASED : Outcome.NOT_HOLDING;
-              return new ReleaseAnswer(outcome, !answer.steps().get(1).keys().isEmpty());
+              Outcome outcome = response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING;
+              return new ReleaseAnswer(outcome, !response.results().get(1).keys().isEmpty());
             });
   }
 
@@ -293,14 +299,16 @@ public final class EtcdEntryStore implements EntryStore {
 
   @Override
   public void notifyHolder(ResourceId resource, QueueEntry holder) {
-    Op put = Op.put(cluster.keys().waitOf(holder.session()), holder.id().value(), holder.session());
-    Rpc<TxnAnswer> txn = Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put);
+    Op put =
+        Op.put(
+            cluster.keys().waiterNotice(holder.session()), holder.id().value(), holder.session());
+    Rpc<TxnResult> txn = Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put);
     if (notifying.add(holder.id())) {
       var unused =
-          cluster.background(
+          cluster.runInBackground(
               () -> {
                 notifying.remove(holder.id());
-                return calls.once(txn, deadline());
+                return rpcClient.callOnce(txn, deadline());
               });
     }
   }

@@ -24,7 +24,7 @@ public final class KeySlots {
 
   private final Keys keys;
   private final long lease;
-  private final Map<RequestId, Slot> taken = new ConcurrentHashMap<>();
+  private final Map<RequestId, Slot> assigned = new ConcurrentHashMap<>();
   private final Map<ResourceId, BitSet> numbers = new ConcurrentHashMap<>();
 
   KeySlots(Keys keys, long lease) {
@@ -33,11 +33,11 @@ public final class KeySlots {
   }
 
   /** The key of a request, which it keeps until it is freed. */
-  public String take(ResourceId resource, RequestId id) {
-    return key(taken.computeIfAbsent(id, first -> new Slot(resource, lowest(resource))));
+  public String assign(ResourceId resource, RequestId id) {
+    return key(assigned.computeIfAbsent(id, first -> new Slot(resource, reserveLowest(resource))));
   }
 
-  private int lowest(ResourceId resource) {
+  private int reserveLowest(ResourceId resource) {
     int[] number = new int[1];
     numbers.compute(
         resource,
@@ -52,7 +52,7 @@ public final class KeySlots {
 
   /** The key of a request that has one. */
   public Optional<String> find(RequestId id) {
-    return Optional.ofNullable(taken.get(id)).map(this::key);
+    return Optional.ofNullable(assigned.get(id)).map(this::key);
   }
 
   private String key(Slot slot) {
@@ -61,15 +61,15 @@ public final class KeySlots {
 
   /** Passes a key to another id, so that a repeated release of the first cannot free it. */
   public void rename(RequestId from, RequestId to) {
-    Slot slot = taken.remove(from);
+    Slot slot = assigned.remove(from);
     if (slot != null) {
-      taken.put(to, slot);
+      assigned.put(to, slot);
     }
   }
 
   /** Frees the key of a request that has no entry and will not get one. */
   public void free(RequestId id) {
-    Slot slot = taken.remove(id);
+    Slot slot = assigned.remove(id);
     if (slot != null) {
       numbers.computeIfPresent(
           slot.resource(),

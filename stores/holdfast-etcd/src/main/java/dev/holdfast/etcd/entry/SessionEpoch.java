@@ -4,14 +4,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.etcd.connection.CallFailedException;
-import dev.holdfast.etcd.connection.Calls;
 import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.RpcClient;
 import dev.holdfast.etcd.wire.Compare;
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.ordered.SessionGoneException;
@@ -52,7 +52,7 @@ public final class SessionEpoch {
   }
 
   /** Fails unless a read has found the session's key. */
-  public static void requireAlive(Found sessionKey) {
+  public static void requireAlive(OpResult sessionKey) {
     if (sessionKey.keys().isEmpty()) {
       throw new SessionGoneException();
     }
@@ -62,19 +62,19 @@ public final class SessionEpoch {
    * Sends a transaction that compares the epoch. After an unknown outcome, each further attempt
    * raises the epoch first.
    */
-  public CompletableFuture<TxnAnswer> write(
-      LongFunction<Rpc<TxnAnswer>> txn, int attempts, long deadlineNanos) {
-    Calls calls = cluster.calls();
+  public CompletableFuture<TxnResult> write(
+      LongFunction<Rpc<TxnResult>> txn, int attempts, long deadlineNanos) {
+    RpcClient rpcClient = cluster.rpcClient();
     return current(deadlineNanos)
         .thenCompose(
             epoch ->
-                calls
-                    .once(txn.apply(epoch), deadlineNanos)
+                rpcClient
+                    .callOnce(txn.apply(epoch), deadlineNanos)
                     .exceptionallyCompose(
                         failure -> {
-                          if (CallFailedException.passes(failure)) {
-                            doubt(epoch);
-                            if (attempts > 1 && calls.leavesTime(deadlineNanos)) {
+                          if (CallFailedException.isTransient(failure)) {
+                            markInDoubt(epoch);
+                            if (attempts > 1 && rpcClient.hasTimeForRetry(deadlineNanos)) {
                               return write(txn, attempts - 1, deadlineNanos);
                             }
                           }
@@ -92,17 +92,17 @@ public final class SessionEpoch {
 
   private CompletableFuture<Long> resolve(long deadlineNanos) {
     while (true) {
-      State now = Objects.requireNonNull(state.get());
-      CompletableFuture<Long> raising = now.raising();
+      State snapshot = Objects.requireNonNull(state.get());
+      CompletableFuture<Long> raising = snapshot.raising();
       if (raising != null) {
         return raising.copy();
       }
-      if (!now.inDoubt()) {
-        return CompletableFuture.completedFuture(now.epoch());
+      if (!snapshot.inDoubt()) {
+        return CompletableFuture.completedFuture(snapshot.epoch());
       }
       CompletableFuture<Long> raised = new CompletableFuture<>();
-      if (state.compareAndSet(now, new State(now.epoch(), true, raised))) {
-        raise(now.epoch(), raised, deadlineNanos);
+      if (state.compareAndSet(snapshot, new State(snapshot.epoch(), true, raised))) {
+        raise(snapshot.epoch(), raised, deadlineNanos);
         return raised.copy();
       }
     }
@@ -112,22 +112,24 @@ public final class SessionEpoch {
     String key = cluster.keys().session(lease);
     var unused =
         cluster
-            .calls()
-            .repeat(
+            .rpcClient()
+            .callWithRetry(
                 Rpcs.txn(
                     List.of(Compare.writtenAt(key, epoch)),
                     List.of(Op.put(key, sessionRecord(cluster.context()), lease)),
-                    List.of(Op.look(key))),
+                    List.of(Op.getMetadata(key))),
                 deadlineNanos)
             .whenComplete(
-                (answer, failure) -> {
+                (response, failure) -> {
                   if (failure == null) {
                     // If an earlier attempt has written it, that one counts.
                     long found =
-                        answer.held() ? answer.revision() : answer.steps().get(0).modRevision();
-                    done(found == 0 ? GONE : found, raised);
-                  } else if (CallFailedException.saysNoLease(failure)) {
-                    done(GONE, raised);
+                        response.succeeded()
+                            ? response.revision()
+                            : response.results().get(0).modRevision();
+                    completeRaise(found == 0 ? GONE : found, raised);
+                  } else if (CallFailedException.isLeaseNotFound(failure)) {
+                    completeRaise(GONE, raised);
                   } else {
                     state.set(new State(epoch, true, null));
                     raised.completeExceptionally(Futures.cause(failure));
@@ -135,14 +137,17 @@ public final class SessionEpoch {
                 });
   }
 
-  private void done(long epoch, CompletableFuture<Long> raised) {
+  private void completeRaise(long epoch, CompletableFuture<Long> raised) {
     state.set(new State(epoch, false, null));
     raised.complete(epoch);
   }
 
   /** Records that a transaction sent with this epoch may still arrive. */
-  public void doubt(long epoch) {
+  public void markInDoubt(long epoch) {
     state.updateAndGet(
-        now -> now.epoch() == epoch && !now.inDoubt() ? new State(epoch, true, null) : now);
+        snapshot ->
+            snapshot.epoch() == epoch && !snapshot.inDoubt()
+                ? new State(epoch, true, null)
+                : snapshot);
   }
 }

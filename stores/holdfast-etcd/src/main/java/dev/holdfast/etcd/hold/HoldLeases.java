@@ -6,7 +6,7 @@ import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.ordered.QueueEntry;
 import java.time.Duration;
@@ -26,21 +26,21 @@ public final class HoldLeases {
   }
 
   <T> CompletableFuture<T> call(Rpc<T> rpc) {
-    return cluster.calls().repeat(rpc, deadlineNanos);
+    return cluster.rpcClient().callWithRetry(rpc, deadlineNanos);
   }
 
   /** Grants a lease that lasts at least so long, and writes under it. */
   <T> CompletableFuture<T> withLease(Duration time, Function<Long, CompletableFuture<T>> write) {
     long lease = Rpcs.newLeaseId();
     return cluster
-        .calls()
-        .once(Rpcs.grant(lease, time), deadlineNanos)
+        .rpcClient()
+        .callOnce(Rpcs.grant(lease, time), deadlineNanos)
         .thenCompose(granted -> write.apply(lease))
         // It must not be mistaken for the end of the session.
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
-                    CallFailedException.saysNoLease(failure)
+                    CallFailedException.isLeaseNotFound(failure)
                         ? cluster
                             .errors()
                             .unavailable(
@@ -61,7 +61,7 @@ public final class HoldLeases {
         .thenApply(
             deleted -> {
               if (deleted) {
-                vacated(entry);
+                revokeVacatedLease(entry);
               }
               return deleted;
             });
@@ -69,11 +69,11 @@ public final class HoldLeases {
 
   private CompletableFuture<Boolean> change(QueueEntry entry, Op op) {
     return call(Rpcs.onlyIf(Compare.writtenAt(entry.key(), entry.version()), op))
-        .thenApply(TxnAnswer::held);
+        .thenApply(TxnResult::succeeded);
   }
 
   /** Revokes the hold lease that an entry has left for good; if that fails, it expires. */
-  void vacated(QueueEntry before) {
+  void revokeVacatedLease(QueueEntry before) {
     if (before.session() != before.owner()) {
       var unused = revoke(before.session());
     }
@@ -83,19 +83,19 @@ public final class HoldLeases {
     return call(Rpcs.revoke(lease))
         .exceptionallyCompose(
             failure ->
-                CallFailedException.saysNoLease(failure)
+                CallFailedException.isLeaseNotFound(failure)
                     ? CompletableFuture.completedFuture(lease)
                     : CompletableFuture.failedFuture(failure));
   }
 
   /** Runs a cleanup when a hold has surely ended: etcd rounds leases up to seconds. */
-  void after(Duration left, Function<HoldLeases, CompletableFuture<?>> cleanup) {
+  void scheduleCleanup(Duration remaining, Function<HoldLeases, CompletableFuture<?>> cleanup) {
     cluster.schedule(
         () -> {
-          if (!cluster.closed()) {
-            var unused = cleanup.apply(new HoldLeases(cluster, cluster.calls().deadline()));
+          if (!cluster.isClosed()) {
+            var unused = cleanup.apply(new HoldLeases(cluster, cluster.rpcClient().deadline()));
           }
         },
-        left.plus(left.dividedBy(100)).toNanos());
+        remaining.plus(remaining.dividedBy(100)).toNanos());
   }
 }

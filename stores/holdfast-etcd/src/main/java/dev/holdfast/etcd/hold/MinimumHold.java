@@ -53,7 +53,7 @@ public final class MinimumHold {
   private final RequestId id;
   private final String key;
   private final long created;
-  private final AtomicReference<CompletableFuture<?>> last =
+  private final AtomicReference<CompletableFuture<?>> lastOperation =
       new AtomicReference<>(completedFuture(true));
   // Written by the running operation; also read by renewals and by close.
   private volatile long endNanos;
@@ -81,8 +81,8 @@ public final class MinimumHold {
 
   /** Replaces the minimum. */
   public CompletableFuture<HoldAnswer> set(Duration minimum) {
-    return inTurn(
-            cluster.calls().timeout(),
+    return runSequentially(
+            cluster.rpcClient().timeout(),
             leases -> {
               endNanos = cluster.context().time().nanos() + minimum.toNanos();
               long endsMillis = cluster.context().time().wallMillis() + minimum.toMillis();
@@ -92,20 +92,20 @@ public final class MinimumHold {
                       : Optional.of(new Minimum(created, store.session(), endsMillis));
               UnaryOperator<EntryText> text = before -> before.withMinimum(hold);
               if (minimum.compareTo(session.ttl()) > 0) {
-                return toOwnLease(leases, minimum, text);
+                return moveToHoldLease(leases, minimum, text);
               }
               return new KeepAlive(cluster, store.session())
-                  .secondsLeft(cluster.calls().timeout())
+                  .renewAndGetSeconds(cluster.rpcClient().timeout())
                   .thenCompose(
                       seconds ->
                           seconds > 0
-                              ? toSession(leases, text)
+                              ? moveToSessionLease(leases, text)
                               : CompletableFuture.failedFuture(new SessionGoneException()));
             })
         .thenApply(held -> held ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING);
   }
 
-  private CompletableFuture<Boolean> toOwnLease(
+  private CompletableFuture<Boolean> moveToHoldLease(
       HoldLeases leases, Duration minimum, UnaryOperator<EntryText> text) {
     // Set first: a renewal that is sent while the lease is being granted must not promise more.
     OptionalLong before = expiryNanos;
@@ -128,7 +128,8 @@ public final class MinimumHold {
             });
   }
 
-  private CompletableFuture<Boolean> toSession(HoldLeases leases, UnaryOperator<EntryText> text) {
+  private CompletableFuture<Boolean> moveToSessionLease(
+      HoldLeases leases, UnaryOperator<EntryText> text) {
     return attach(leases, store.session(), text, OptionalLong.empty());
   }
 
@@ -148,7 +149,7 @@ public final class MinimumHold {
                           return attach(leases, lease, text, expiry);
                         }
                         if (found.get().session() != lease) {
-                          leases.vacated(found.get());
+                          leases.revokeVacatedLease(found.get());
                         }
                         expiryNanos = expiry;
                         return completedFuture(true);
@@ -162,7 +163,7 @@ public final class MinimumHold {
   }
 
   /** The session was renewed: completes when the entry lasts as long, or is reported missing. */
-  public CompletableFuture<?> renewed(long validUntilNanos, Duration limit) {
+  public CompletableFuture<?> onSessionRenewed(long validUntilNanos, Duration limit) {
     if (releaseDelayed) {
       // The timer's attempt may have failed, and the session's lease would keep the entry for good.
       if (endNanos - cluster.context().time().nanos() <= 0) {
@@ -173,13 +174,13 @@ public final class MinimumHold {
     if (!expiresBefore(validUntilNanos)) {
       return completedFuture(true);
     }
-    return inTurn(
+    return runSequentially(
             limit,
             leases ->
                 expiresBefore(validUntilNanos)
-                    ? toSession(leases, UnaryOperator.identity())
+                    ? moveToSessionLease(leases, UnaryOperator.identity())
                     : completedFuture(true))
-        .exceptionallyCompose(failure -> ifNoSpace(failure, this::reportStranded))
+        .exceptionallyCompose(failure -> ifNoSpace(failure, this::reportLossAtQuota))
         .thenAccept(
             held -> {
               if (!held) {
@@ -188,7 +189,7 @@ public final class MinimumHold {
             });
   }
 
-  private boolean reportStranded() {
+  private boolean reportLossAtQuota() {
     LOGGER.log(
         Level.WARNING,
         "The lease of ''{0}'' is lost: etcd is at its quota, so it cannot be renewed beyond its"
@@ -198,7 +199,7 @@ public final class MinimumHold {
   }
 
   private static CompletableFuture<Boolean> ifNoSpace(Throwable failure, BooleanSupplier fallback) {
-    return CallFailedException.saysNoSpace(failure)
+    return CallFailedException.isQuotaExceeded(failure)
         ? completedFuture(fallback.getAsBoolean())
         : CompletableFuture.failedFuture(failure);
   }
@@ -210,13 +211,13 @@ public final class MinimumHold {
 
   /** Leaves the entry to the rest of its minimum; false if there is none, so it may be deleted. */
   public CompletableFuture<Boolean> detach() {
-    return inTurn(cluster.calls().timeout(), this::detach);
+    return runSequentially(cluster.rpcClient().timeout(), this::detach);
   }
 
   private CompletableFuture<Boolean> detach(HoldLeases leases) {
     needsSession = false;
-    Duration left = Duration.ofNanos(endNanos - cluster.context().time().nanos());
-    if (left.isNegative() || left.isZero()) {
+    Duration remaining = Duration.ofNanos(endNanos - cluster.context().time().nanos());
+    if (remaining.isNegative() || remaining.isZero()) {
       return completedFuture(false);
     }
     return read(leases)
@@ -228,25 +229,26 @@ public final class MinimumHold {
               }
               QueueEntry entry = found.get();
               if (entry.owner() == 0) {
-                return detached(leases, left);
+                return onDetached(leases, remaining);
               }
               EntryText text = entry.text().holdOnly(created, hold.get().endsMillis());
               CompletableFuture<Boolean> move =
                   entry.session() == store.session()
-                      ? leases.withLease(left, lease -> leases.move(entry, text, lease))
+                      ? leases.withLease(remaining, lease -> leases.move(entry, text, lease))
                       : leases.move(entry, text, entry.session());
-              return move.thenCompose(moved -> moved ? detached(leases, left) : detach(leases))
+              return move.thenCompose(
+                      moved -> moved ? onDetached(leases, remaining) : detach(leases))
                   .exceptionallyCompose(
-                      failure -> ifNoSpace(failure, () -> delayRelease(leases, entry, left)));
+                      failure -> ifNoSpace(failure, () -> delayRelease(leases, entry, remaining)));
             });
   }
 
   /** The request stays tracked, so that a repeated release cannot delete its entry early. */
-  private boolean delayRelease(HoldLeases leases, QueueEntry entry, Duration left) {
+  private boolean delayRelease(HoldLeases leases, QueueEntry entry, Duration remaining) {
     needsSession = entry.session() == store.session();
     if (!releaseDelayed) {
       releaseDelayed = true;
-      leases.after(left, later -> finishRelease());
+      leases.scheduleCleanup(remaining, cleanupLeases -> finishRelease());
     }
     return true;
   }
@@ -258,13 +260,13 @@ public final class MinimumHold {
   }
 
   /** The key stays reserved until the entry is surely gone. */
-  private CompletableFuture<Boolean> detached(HoldLeases leases, Duration left) {
+  private CompletableFuture<Boolean> onDetached(HoldLeases leases, Duration remaining) {
     session.forget(id);
     store.slots().rename(id, holdId());
-    leases.after(
-        left,
-        later ->
-            later
+    leases.scheduleCleanup(
+        remaining,
+        cleanupLeases ->
+            cleanupLeases
                 .call(Rpcs.onlyIf(Compare.createdAt(key, created), Op.delete(key)))
                 .thenRun(() -> store.slots().free(holdId())));
     return completedFuture(true);
@@ -278,20 +280,21 @@ public final class MinimumHold {
     return leases
         .call(Rpcs.read(Op.get(key)))
         .thenApply(
-            answer ->
-                answer
-                    .steps()
+            response ->
+                response
+                    .results()
                     .get(0)
                     .key()
                     .filter(stored -> stored.createRevision() == created)
                     .map(new QueueLayout(cluster.keys(), resource)::entry));
   }
 
-  private CompletableFuture<Boolean> inTurn(
+  private CompletableFuture<Boolean> runSequentially(
       Duration limit, Function<HoldLeases, CompletableFuture<Boolean>> operation) {
     HoldLeases leases = new HoldLeases(cluster, cluster.context().time().nanos() + limit.toNanos());
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    return last.getAndSet(done)
+    return lastOperation
+        .getAndSet(done)
         .thenCompose(before -> operation.apply(leases))
         .whenComplete((result, failure) -> done.complete(true));
   }

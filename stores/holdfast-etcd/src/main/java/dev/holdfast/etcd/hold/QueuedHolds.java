@@ -30,7 +30,7 @@ public final class QueuedHolds {
   private final Cluster cluster;
   private final OrderedSession session;
   // The leases under which a request may have a hold, also where the write had no answer.
-  private final Map<RequestId, List<Long>> written = new ConcurrentHashMap<>();
+  private final Map<RequestId, List<Long>> holdLeases = new ConcurrentHashMap<>();
 
   /** Starts without holds. */
   public QueuedHolds(Cluster cluster, OrderedSession session) {
@@ -40,14 +40,14 @@ public final class QueuedHolds {
 
   /** Replaces the minimum of a granted request. */
   public CompletableFuture<HoldAnswer> set(ResourceId resource, RequestId id, Duration minimum) {
-    HoldLeases leases = new HoldLeases(cluster, cluster.calls().deadline());
-    List<Long> own = written.computeIfAbsent(id, first -> new ArrayList<>());
+    HoldLeases leases = new HoldLeases(cluster, cluster.rpcClient().deadline());
+    List<Long> own = holdLeases.computeIfAbsent(id, first -> new ArrayList<>());
     List<Long> replaced = List.copyOf(own);
     CompletableFuture<HoldAnswer> stored =
         minimum.isZero()
             ? CompletableFuture.completedFuture(HoldAnswer.STORED)
             : session
-                .readHeld(resource, id, cluster.calls().deadline())
+                .readHeld(resource, id, cluster.rpcClient().deadline())
                 .thenCompose(
                     holder ->
                         holder.isEmpty()
@@ -61,14 +61,15 @@ public final class QueuedHolds {
     for (Long lease : replaced) {
       stored =
           stored.thenCompose(
-              answer -> leases.revoke(lease).thenAccept(own::remove).thenApply(revoked -> answer));
+              response ->
+                  leases.revoke(lease).thenAccept(own::remove).thenApply(revoked -> response));
     }
     return stored;
   }
 
   private CompletableFuture<HoldAnswer> enqueue(
       HoldLeases leases, ResourceId resource, QueueEntry holder, long lease, Duration minimum) {
-    leases.after(minimum, later -> later.revoke(lease));
+    leases.scheduleCleanup(minimum, cleanupLeases -> cleanupLeases.revoke(lease));
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
     EntryText text =
         holder
@@ -80,22 +81,22 @@ public final class QueuedHolds {
         .call(
             Rpcs.txn(
                 List.of(Compare.createdAt(holder.key(), holder.sequence())),
-                layout.whole(put),
+                layout.fullRead(put),
                 List.of()))
         .thenApply(
-            answer -> {
-              if (!answer.held()) {
+            response -> {
+              if (!response.succeeded()) {
                 return HoldAnswer.NOT_HOLDING;
               }
-              boolean next =
-                  layout.snapshot(answer.steps(), 1).waiters().stream()
+              boolean isNextInQueue =
+                  layout.snapshot(response.results(), 1).waiters().stream()
                       .allMatch(entry -> entry.owner() == 0);
-              return next ? HoldAnswer.STORED : HoldAnswer.UNSUPPORTED;
+              return isNextInQueue ? HoldAnswer.STORED : HoldAnswer.UNSUPPORTED;
             });
   }
 
   /** Stops tracking a finished request; its hold remains. */
   public void forget(RequestId id) {
-    written.remove(id);
+    holdLeases.remove(id);
   }
 }

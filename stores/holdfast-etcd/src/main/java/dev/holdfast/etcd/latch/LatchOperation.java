@@ -8,7 +8,7 @@ import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.LatchRequest.Await;
@@ -35,7 +35,7 @@ import java.util.function.LongFunction;
  */
 public final class LatchOperation {
 
-  private static final int TRIES = 50;
+  private static final int MAX_ATTEMPTS = 50;
 
   private final Cluster cluster;
   private final Latches latches;
@@ -43,7 +43,7 @@ public final class LatchOperation {
   private final SessionEventDispatcher events;
   private final ResourceId latch;
   private final LatchKeys keys;
-  private final String record;
+  private final String sessionKey;
   private final long deadlineNanos;
 
   /** Prepares one call. */
@@ -59,155 +59,167 @@ public final class LatchOperation {
     this.events = events;
     this.latch = latch;
     this.keys = cluster.keys().latch(latch);
-    this.record = cluster.keys().session(store.session());
-    this.deadlineNanos = cluster.calls().deadline();
+    this.sessionKey = cluster.keys().session(store.session());
+    this.deadlineNanos = cluster.rpcClient().deadline();
   }
 
   /** Executes a request. */
   public CompletableFuture<LatchAnswer> run(LatchRequest request) {
-    return request instanceof CountDown countDown ? countDown(countDown) : run(request, TRIES);
+    return request instanceof CountDown countDown
+        ? countDown(countDown)
+        : run(request, MAX_ATTEMPTS);
   }
 
-  private CompletableFuture<LatchAnswer> run(LatchRequest request, int tries) {
+  private CompletableFuture<LatchAnswer> run(LatchRequest request, int attemptsLeft) {
     String await = keys.await(request.id());
     return cluster
-        .calls()
-        .repeat(
-            Rpcs.read(LatchSnapshot.steps(keys, Op.look(record), Op.look(await))), deadlineNanos)
+        .rpcClient()
+        .callWithRetry(
+            Rpcs.read(LatchSnapshot.reads(keys, Op.getMetadata(sessionKey), Op.getMetadata(await))),
+            deadlineNanos)
         .thenCompose(
-            answer -> {
-              SessionEpoch.requireAlive(answer.steps().get(0));
-              LatchSnapshot snapshot = LatchSnapshot.of(answer.steps(), 2);
+            response -> {
+              SessionEpoch.requireAlive(response.results().get(0));
+              LatchSnapshot snapshot = LatchSnapshot.of(response.results(), 2);
               if (snapshot.isDone()) {
-                return finish(snapshot).thenCompose(done -> retry(request, tries));
+                return finish(snapshot).thenCompose(done -> retry(request, attemptsLeft));
               }
               if (request instanceof SetCount set) {
-                return setCount(set, snapshot, tries);
+                return setCount(set, snapshot, attemptsLeft);
               }
               if (request instanceof Delete delete) {
-                return delete(delete, snapshot, tries);
+                return delete(delete, snapshot, attemptsLeft);
               }
-              if (request instanceof Await && snapshot.open() > 0) {
-                boolean there =
-                    answer.steps().get(1).keys().stream()
+              if (request instanceof Await && snapshot.openRound() > 0) {
+                boolean registered =
+                    response.results().get(1).keys().stream()
                         .anyMatch(key -> key.lease() == store.session());
-                return await(request, snapshot, answer.revision(), there, tries);
+                return await(request, snapshot, response.revision(), registered, attemptsLeft);
               }
               return applied(snapshot.state());
             });
   }
 
-  private CompletableFuture<LatchAnswer> retry(LatchRequest request, int tries) {
-    return tries > 1 && cluster.calls().leavesTime(deadlineNanos)
-        ? run(request, tries - 1)
+  private CompletableFuture<LatchAnswer> retry(LatchRequest request, int attemptsLeft) {
+    return attemptsLeft > 1 && cluster.rpcClient().hasTimeForRetry(deadlineNanos)
+        ? run(request, attemptsLeft - 1)
         : CompletableFuture.failedFuture(cluster.errors().contended(latch.name()));
   }
 
-  private CompletableFuture<LatchAnswer> setCount(SetCount set, LatchSnapshot snapshot, int tries) {
+  private CompletableFuture<LatchAnswer> setCount(
+      SetCount set, LatchSnapshot snapshot, int attemptsLeft) {
     LatchState state = snapshot.state();
     if (snapshot.round() > 0 && snapshot.text().setter().equals(set.id())) {
       return applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {
-      return other(state);
+      return otherRound(state);
     }
     LatchText text = new LatchText(0, state.unbrokenFrom(), set.count(), set.id());
-    return fenced(
+    return writeFenced(
             epoch ->
                 Rpcs.txn(
                     List.of(
-                        Compare.writtenAt(record, epoch),
+                        Compare.writtenAt(sessionKey, epoch),
                         Compare.absent(keys.record()),
                         Compare.writtenAt(keys.ended(), snapshot.endedAt())),
                     List.of(
                         Op.put(keys.record(), text.format()),
                         Op.delete(keys.ended()),
                         Op.delete(keys.awaits()),
-                        Op.delete(keys.tallies())),
+                        Op.delete(keys.countDowns())),
                     List.of()))
         .thenCompose(
-            answer -> {
-              if (!answer.held()) {
-                return retry(set, tries);
+            response -> {
+              if (!response.succeeded()) {
+                return retry(set, attemptsLeft);
               }
-              return finishIfDone(new LatchSnapshot(answer.revision(), 0, text, 0));
+              return finishIfDone(new LatchSnapshot(response.revision(), 0, text, 0));
             });
   }
 
   private CompletableFuture<LatchAnswer> countDown(CountDown countDown) {
-    String tally = keys.tally(countDown.id());
+    String countDownKey = keys.countDown(countDown.id());
     return cluster
-        .calls()
-        .repeat(
+        .rpcClient()
+        .callWithRetry(
             Rpcs.txn(
                 List.of(
-                    Compare.present(record),
+                    Compare.present(sessionKey),
                     Compare.createdAt(keys.record(), countDown.round()),
-                    Compare.absent(tally)),
-                LatchSnapshot.steps(keys, Op.put(tally, ""), Op.look(record)),
-                LatchSnapshot.steps(keys, Op.look(record))),
+                    Compare.absent(countDownKey)),
+                LatchSnapshot.reads(keys, Op.put(countDownKey, ""), Op.getMetadata(sessionKey)),
+                LatchSnapshot.reads(keys, Op.getMetadata(sessionKey))),
             deadlineNanos)
         .thenCompose(
-            answer -> {
-              int at = answer.held() ? 1 : 0;
-              SessionEpoch.requireAlive(answer.steps().get(at));
-              LatchSnapshot snapshot = LatchSnapshot.of(answer.steps(), at + 1);
+            response -> {
+              int index = response.succeeded() ? 1 : 0;
+              SessionEpoch.requireAlive(response.results().get(index));
+              LatchSnapshot snapshot = LatchSnapshot.of(response.results(), index + 1);
               if (snapshot.round() != countDown.round()) {
-                return other(snapshot.state());
+                return otherRound(snapshot.state());
               }
               return finishIfDone(snapshot);
             });
   }
 
-  private CompletableFuture<LatchAnswer> delete(Delete delete, LatchSnapshot snapshot, int tries) {
+  private CompletableFuture<LatchAnswer> delete(
+      Delete delete, LatchSnapshot snapshot, int attemptsLeft) {
     if (snapshot.round() != delete.round()) {
-      return other(snapshot.state());
+      return otherRound(snapshot.state());
     }
     return cluster
-        .calls()
-        .once(
+        .rpcClient()
+        .callOnce(
             Rpcs.txn(
                 List.of(
-                    Compare.present(record),
-                    Compare.createdAt(keys.record(), snapshot.open()),
+                    Compare.present(sessionKey),
+                    Compare.createdAt(keys.record(), snapshot.openRound()),
                     Compare.writtenAt(keys.ended(), snapshot.endedAt())),
                 List.of(Op.delete(keys.all())),
                 List.of()),
             deadlineNanos)
-        .thenCompose(answer -> answer.held() ? applied(LatchState.NONE) : retry(delete, tries));
+        .thenCompose(
+            response ->
+                response.succeeded() ? applied(LatchState.NONE) : retry(delete, attemptsLeft));
   }
 
-  /** Registers a waiter for the open round, unless its key is already {@code there}. */
+  /** Registers a waiter for the open round, unless its key is already {@code registered}. */
   private CompletableFuture<LatchAnswer> await(
-      LatchRequest request, LatchSnapshot snapshot, long seen, boolean there, int tries) {
+      LatchRequest request,
+      LatchSnapshot snapshot,
+      long seen,
+      boolean registered,
+      int attemptsLeft) {
     // Watch first, so that the end of the round cannot be missed.
-    latches.enter(
-        latch, new LatchWatch.Await(store.session(), events, request.id(), snapshot.open(), seen));
-    if (there) {
+    latches.addWaiter(
+        latch,
+        new LatchWatch.Await(store.session(), events, request.id(), snapshot.openRound(), seen));
+    if (registered) {
       return applied(snapshot.state());
     }
-    return fenced(
+    return writeFenced(
             epoch ->
                 Rpcs.txn(
                     List.of(
-                        Compare.writtenAt(record, epoch),
-                        Compare.createdAt(keys.record(), snapshot.open())),
-                    LatchSnapshot.steps(
+                        Compare.writtenAt(sessionKey, epoch),
+                        Compare.createdAt(keys.record(), snapshot.openRound())),
+                    LatchSnapshot.reads(
                         keys, Op.put(keys.await(request.id()), "", store.session())),
                     List.of()))
         .thenCompose(
-            answer -> {
-              if (!answer.held()) {
-                latches.leave(latch, request.id());
-                return retry(request, tries);
+            response -> {
+              if (!response.succeeded()) {
+                latches.removeWaiter(latch, request.id());
+                return retry(request, attemptsLeft);
               }
-              return finishIfDone(LatchSnapshot.of(answer.steps(), 1));
+              return finishIfDone(LatchSnapshot.of(response.results(), 1));
             });
   }
 
   /** Cancels a wait. */
-  public CompletableFuture<ReleaseAnswer> leave(RequestId id) {
-    latches.leave(latch, id);
+  public CompletableFuture<ReleaseAnswer> cancelAwait(RequestId id) {
+    latches.removeWaiter(latch, id);
     String await = keys.await(id);
     // Fence first: a delayed write would recreate the key.
     return store
@@ -216,24 +228,24 @@ public final class LatchOperation {
         .thenCompose(
             epoch ->
                 cluster
-                    .calls()
-                    .repeat(
+                    .rpcClient()
+                    .callWithRetry(
                         Rpcs.txn(
-                            List.of(Compare.present(record), Compare.present(await)),
+                            List.of(Compare.present(sessionKey), Compare.present(await)),
                             List.of(Op.delete(await)),
-                            List.of(Op.look(record))),
+                            List.of(Op.getMetadata(sessionKey))),
                         deadlineNanos))
         .thenApply(
-            answer -> {
-              if (!answer.held()) {
-                SessionEpoch.requireAlive(answer.steps().get(0));
+            response -> {
+              if (!response.succeeded()) {
+                SessionEpoch.requireAlive(response.results().get(0));
               }
               return new ReleaseAnswer(
-                  answer.held() ? Outcome.RELEASED : Outcome.NOT_HOLDING, false);
+                  response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING, false);
             });
   }
 
-  private CompletableFuture<TxnAnswer> fenced(LongFunction<Rpc<TxnAnswer>> txn) {
+  private CompletableFuture<TxnResult> writeFenced(LongFunction<Rpc<TxnResult>> txn) {
     return store.epoch().write(txn, 1, deadlineNanos);
   }
 
@@ -251,7 +263,7 @@ public final class LatchOperation {
     return CompletableFuture.completedFuture(new LatchAnswer.Applied(state));
   }
 
-  private static CompletableFuture<LatchAnswer> other(LatchState state) {
+  private static CompletableFuture<LatchAnswer> otherRound(LatchState state) {
     return CompletableFuture.completedFuture(new LatchAnswer.Other(state));
   }
 }

@@ -4,10 +4,10 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.etcd.connection.Cluster;
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
@@ -33,15 +33,16 @@ public final class LatchViews {
   /** Prepares one query. */
   public LatchViews(Cluster cluster) {
     this.cluster = cluster;
-    this.deadlineNanos = cluster.calls().deadline();
+    this.deadlineNanos = cluster.rpcClient().deadline();
   }
 
   /** Inspects one latch. */
   public CompletableFuture<LockView> view(ResourceId latch) {
     return cluster
-        .calls()
-        .repeat(Rpcs.read(LatchSnapshot.steps(cluster.keys().latch(latch))), deadlineNanos)
-        .thenApply(answer -> view(latch, LatchSnapshot.of(answer.steps(), 0).state().count()));
+        .rpcClient()
+        .callWithRetry(Rpcs.read(LatchSnapshot.reads(cluster.keys().latch(latch))), deadlineNanos)
+        .thenApply(
+            response -> view(latch, LatchSnapshot.of(response.results(), 0).state().count()));
   }
 
   private static LockView view(ResourceId latch, long count) {
@@ -52,13 +53,13 @@ public final class LatchViews {
   public CompletableFuture<ListPage> page(NamePattern pattern, String cursor) {
     KeyRange all = cluster.keys().requests(ResourceKind.LATCH);
     return cluster
-        .calls()
-        .repeat(
+        .rpcClient()
+        .callWithRetry(
             Rpcs.read(Op.inOrder(new KeyRange(cursor, all.end()), KEYS_PER_PAGE)), deadlineNanos)
-        .thenCompose(answer -> page(pattern, answer.steps().get(0)));
+        .thenCompose(response -> page(pattern, response.results().get(0)));
   }
 
-  private CompletableFuture<ListPage> page(NamePattern pattern, Found found) {
+  private CompletableFuture<ListPage> page(NamePattern pattern, OpResult found) {
     Map<ResourceId, LatchText> open = new LinkedHashMap<>();
     ResourceId last = null;
     for (KeyValue stored : found.keys()) {
@@ -77,22 +78,24 @@ public final class LatchViews {
       return CompletableFuture.completedFuture(new ListPage(List.of(), next));
     }
     List<Op> counts = new ArrayList<>();
-    open.keySet().forEach(latch -> counts.add(Op.count(cluster.keys().latch(latch).tallies())));
+    open.keySet().forEach(latch -> counts.add(Op.count(cluster.keys().latch(latch).countDowns())));
     return cluster
-        .calls()
+        .rpcClient()
         .readEach(counts, deadlineNanos)
-        .thenApply(answer -> new ListPage(summaries(open, answer), next));
+        .thenApply(response -> new ListPage(summaries(open, response), next));
   }
 
-  private static List<LockSummary> summaries(Map<ResourceId, LatchText> open, List<Found> tallies) {
+  private static List<LockSummary> summaries(
+      Map<ResourceId, LatchText> open, List<OpResult> countDowns) {
     List<LockSummary> summaries = new ArrayList<>();
-    int at = 0;
+    int index = 0;
     for (Map.Entry<ResourceId, LatchText> latch : open.entrySet()) {
-      LockView view = view(latch.getKey(), latch.getValue().count() - tallies.get(at).count());
+      LockView view =
+          view(latch.getKey(), latch.getValue().count() - countDowns.get(index).count());
       if (view.inUse()) {
         summaries.add(LockSummary.of(view));
       }
-      at++;
+      index++;
     }
     return summaries;
   }

@@ -7,7 +7,7 @@ import dev.holdfast.etcd.layout.Keys;
 import dev.holdfast.etcd.layout.LatchKeys;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.etcd.wire.WatchMessage.Event;
 import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.LatchState;
@@ -46,7 +46,8 @@ final class LatchWatch implements Watches.Watcher {
   private boolean ended;
 
   /** A waiter that saw the round open at the revision {@code seen}. */
-  record Await(long session, SessionEventDispatcher events, RequestId id, long round, long seen) {}
+  record Await(
+      long session, SessionEventDispatcher events, RequestId id, long round, long seenRevision) {}
 
   LatchWatch(Cluster cluster, Latches latches, ResourceId latch) {
     this.cluster = cluster;
@@ -55,11 +56,11 @@ final class LatchWatch implements Watches.Watcher {
     this.keys = cluster.keys().latch(latch);
   }
 
-  void enter(Await await) {
+  void addWaiter(Await await) {
     serial.run(
         () -> {
           if (ended) {
-            latches.enter(latch, await);
+            latches.addWaiter(latch, await);
             return;
           }
           if (!await.events().hasEnded()) {
@@ -72,10 +73,10 @@ final class LatchWatch implements Watches.Watcher {
         });
   }
 
-  void leave(Predicate<Await> who) {
+  void removeWaiters(Predicate<Await> filter) {
     serial.run(
         () -> {
-          awaits.values().removeIf(who);
+          awaits.values().removeIf(filter);
           endIfIdle();
         });
   }
@@ -85,13 +86,13 @@ final class LatchWatch implements Watches.Watcher {
       ended = true;
       latches.remove(latch, this);
       if (watch != null) {
-        watch.end();
+        watch.cancel();
       }
     }
   }
 
   @Override
-  public void onBegun(long revision) {
+  public void onStarted(long revision) {
     serial.run(
         () -> {
           generation++;
@@ -100,7 +101,7 @@ final class LatchWatch implements Watches.Watcher {
   }
 
   @Override
-  public void onBroken() {
+  public void onInterrupted() {
     serial.run(() -> generation++);
   }
 
@@ -110,13 +111,13 @@ final class LatchWatch implements Watches.Watcher {
     }
     var unused =
         cluster
-            .background(() -> cluster.call(Rpcs.read(LatchSnapshot.steps(keys))))
+            .runInBackground(() -> cluster.call(Rpcs.read(LatchSnapshot.reads(keys))))
             .whenComplete(
-                (answer, failure) ->
+                (response, failure) ->
                     serial.run(
                         () -> {
                           if (failure == null) {
-                            seen(answer);
+                            onRead(response);
                           } else {
                             readLater(forGeneration);
                           }
@@ -128,11 +129,12 @@ final class LatchWatch implements Watches.Watcher {
   }
 
   /** Reports rounds that reached zero. A deleted round is found by the next poll. */
-  private void seen(TxnAnswer answer) {
-    LatchSnapshot snapshot = LatchSnapshot.of(answer.steps(), 0);
+  private void onRead(TxnResult response) {
+    LatchSnapshot snapshot = LatchSnapshot.of(response.results(), 0);
     if (snapshot.isDone()) {
       cluster
-          .background(() -> latches.completeRound(latch, snapshot, cluster.calls().deadline()))
+          .runInBackground(
+              () -> latches.completeRound(latch, snapshot, cluster.rpcClient().deadline()))
           // On failure, the next reader completes it.
           .exceptionally(failure -> false);
     }
@@ -146,14 +148,14 @@ final class LatchWatch implements Watches.Watcher {
     serial.run(
         () -> {
           // The end is written in the transaction that deletes the record.
-          events.stream().filter(event -> !event.deleted()).forEach(this::written);
-          events.stream().filter(Event::deleted).forEach(event -> recordDeleted(event.key()));
-          events.stream().filter(Event::deleted).forEach(event -> awaitDeleted(event.key()));
+          events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
+          events.stream().filter(Event::deleted).forEach(event -> onRecordDeleted(event.key()));
+          events.stream().filter(Event::deleted).forEach(event -> onAwaitDeleted(event.key()));
           endIfIdle();
         });
   }
 
-  private void written(Event event) {
+  private void onWritten(Event event) {
     KeyValue key = event.key();
     if (key.key().equals(keys.ended())) {
       long round = LatchText.parse(key.value()).round();
@@ -163,13 +165,13 @@ final class LatchWatch implements Watches.Watcher {
     }
   }
 
-  private void recordDeleted(KeyValue key) {
+  private void onRecordDeleted(KeyValue key) {
     if (key.key().equals(keys.record())) {
       notifyWaiters(await -> await.round() < key.modRevision(), LatchEnd.DELETED);
     }
   }
 
-  private void awaitDeleted(KeyValue key) {
+  private void onAwaitDeleted(KeyValue key) {
     if (isAwait(key)) {
       forgetOlder(key, await -> true);
     }
@@ -180,15 +182,15 @@ final class LatchWatch implements Watches.Watcher {
   }
 
   /** Drops a waiter that was cancelled or moved to another session. */
-  private void forgetOlder(KeyValue key, Predicate<Await> which) {
+  private void forgetOlder(KeyValue key, Predicate<Await> filter) {
     Await await = awaits.get(Keys.requestOf(keys.awaits(), key.key()));
-    if (await != null && await.seen() < key.modRevision() && which.test(await)) {
+    if (await != null && await.seenRevision() < key.modRevision() && filter.test(await)) {
       awaits.remove(await.id());
     }
   }
 
-  private void notifyWaiters(Predicate<Await> which, LatchEnd end) {
-    List<Await> matching = awaits.values().stream().filter(which).toList();
+  private void notifyWaiters(Predicate<Await> filter, LatchEnd end) {
+    List<Await> matching = awaits.values().stream().filter(filter).toList();
     for (Await await : matching) {
       awaits.remove(await.id());
       await.events().onLatchEnded(await.id(), await.round(), end);

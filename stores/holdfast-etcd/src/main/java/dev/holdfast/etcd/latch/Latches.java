@@ -27,20 +27,20 @@ public final class Latches {
   }
 
   /** Adds a waiter; idempotent. */
-  void enter(ResourceId latch, Await await) {
-    watches.computeIfAbsent(latch, named -> new LatchWatch(cluster, this, named)).enter(await);
+  void addWaiter(ResourceId latch, Await await) {
+    watches.computeIfAbsent(latch, named -> new LatchWatch(cluster, this, named)).addWaiter(await);
   }
 
-  void leave(ResourceId latch, RequestId id) {
+  void removeWaiter(ResourceId latch, RequestId id) {
     LatchWatch watch = watches.get(latch);
     if (watch != null) {
-      watch.leave(await -> await.id().equals(id));
+      watch.removeWaiters(await -> await.id().equals(id));
     }
   }
 
   /** Removes the waiters of a session. */
-  public void leaveAll(long session) {
-    watches.values().forEach(watch -> watch.leave(await -> await.session() == session));
+  public void removeWaiters(long session) {
+    watches.values().forEach(watch -> watch.removeWaiters(await -> await.session() == session));
   }
 
   void remove(ResourceId latch, LatchWatch watch) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class RetentionLease {
 
   /** The minimum retention. */
-  private static final Duration KEPT = Duration.ofDays(1);
+  private static final Duration RETENTION = Duration.ofDays(1);
 
   private record Granted(long lease, long untilNanos) {}
 
@@ -29,11 +29,11 @@ final class RetentionLease {
       return CompletableFuture.completedFuture(present.lease());
     }
     long lease = Rpcs.newLeaseId();
-    Granted fresh = new Granted(lease, cluster.context().time().nanos() + KEPT.toNanos());
+    Granted fresh = new Granted(lease, cluster.context().time().nanos() + RETENTION.toNanos());
     return cluster
-        .calls()
+        .rpcClient()
         // Used for one day; the last record is retained for another.
-        .once(Rpcs.grant(lease, KEPT.multipliedBy(2)), deadlineNanos)
+        .callOnce(Rpcs.grant(lease, RETENTION.multipliedBy(2)), deadlineNanos)
         .thenApply(
             seconds -> {
               granted.set(fresh);

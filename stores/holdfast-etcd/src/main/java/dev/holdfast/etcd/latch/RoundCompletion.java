@@ -9,7 +9,7 @@ import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletableFuture;
 
@@ -35,33 +35,34 @@ final class RoundCompletion {
     return write(snapshot, true);
   }
 
-  private CompletableFuture<Boolean> write(LatchSnapshot snapshot, boolean again) {
-    return retention.lease(deadlineNanos).thenCompose(lease -> write(snapshot, lease, again));
+  private CompletableFuture<Boolean> write(LatchSnapshot snapshot, boolean mayRetry) {
+    return retention.lease(deadlineNanos).thenCompose(lease -> write(snapshot, lease, mayRetry));
   }
 
-  private CompletableFuture<Boolean> write(LatchSnapshot snapshot, long lease, boolean again) {
-    Rpc<TxnAnswer> txn =
+  private CompletableFuture<Boolean> write(LatchSnapshot snapshot, long lease, boolean mayRetry) {
+    Rpc<TxnResult> txn =
         Rpcs.onlyIf(
-            Compare.createdAt(keys.record(), snapshot.open()),
-            Op.put(keys.ended(), snapshot.end().format(), lease),
+            Compare.createdAt(keys.record(), snapshot.openRound()),
+            Op.put(keys.ended(), snapshot.endRecord().format(), lease),
             Op.delete(keys.record()),
             Op.delete(keys.awaits()),
-            Op.delete(keys.tallies()));
+            Op.delete(keys.countDowns()));
     return cluster
-        .calls()
-        .repeat(txn, deadlineNanos)
-        .thenApply(TxnAnswer::held)
+        .rpcClient()
+        .callWithRetry(txn, deadlineNanos)
+        .thenApply(TxnResult::succeeded)
         .exceptionallyCompose(
             failure -> {
-              if (!CallFailedException.saysNoLease(failure)) {
+              if (!CallFailedException.isLeaseNotFound(failure)) {
                 return failedFuture(failure);
               }
               // The retention lease was revoked, not the session's.
               retention.forget(lease);
-              String what = "lost the lease for the result of latch '" + latch.name() + "'; retry";
-              return again
+              String message =
+                  "lost the lease for the result of latch '" + latch.name() + "'; retry";
+              return mayRetry
                   ? write(snapshot, false)
-                  : failedFuture(cluster.errors().unavailable(what, latch.name(), failure));
+                  : failedFuture(cluster.errors().unavailable(message, latch.name(), failure));
             });
   }
 }

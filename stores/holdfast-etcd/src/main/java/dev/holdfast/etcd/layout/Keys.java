@@ -5,7 +5,7 @@ import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.codec.KeyValueText;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -79,7 +79,7 @@ public final class Keys {
   }
 
   /** Where a session hears that somebody has begun to wait. */
-  public String waitOf(long lease) {
+  public String waiterNotice(long lease) {
     return session(lease) + "/wait";
   }
 
@@ -94,7 +94,7 @@ public final class Keys {
   }
 
   /** All that is about a session; ids are of one length. */
-  public KeyRange aboutSession(long lease) {
+  public KeyRange sessionRange(long lease) {
     String record = session(lease);
     // '0' follows '/', so the range has the record and what stands below it.
     return new KeyRange(record, record + "0");
@@ -102,7 +102,7 @@ public final class Keys {
 
   /** All requests for a resource. */
   public KeyRange requests(ResourceId resource) {
-    return KeyRange.startingWith(folder(resource));
+    return KeyRange.startingWith(keyPrefix(resource));
   }
 
   /** All requests for resources of a kind. */
@@ -116,7 +116,7 @@ public final class Keys {
   }
 
   /** Whether a key is about a resource of a kind. */
-  public boolean isAmong(ResourceKind kind, String key) {
+  public boolean isOfKind(ResourceKind kind, String key) {
     return key.startsWith(requests(kind).first());
   }
 
@@ -130,7 +130,7 @@ public final class Keys {
   public ResourceId resourceOf(ResourceKind kind, String key) {
     String rest = key.substring(requests(kind).first().length());
     int end = rest.indexOf('/');
-    return new ResourceId(kind, Words.plain(end < 0 ? rest : rest.substring(0, end)));
+    return new ResourceId(kind, KeyValueText.decode(end < 0 ? rest : rest.substring(0, end)));
   }
 
   /**
@@ -140,7 +140,8 @@ public final class Keys {
    * @param number tells its requests for the resource from each other; 0 in the shared layout
    */
   public String request(ResourceId resource, long lease, int number) {
-    return folder(resource) + (shared ? Long.toHexString(lease) : sessionId(lease) + "." + number);
+    return keyPrefix(resource)
+        + (shared ? Long.toHexString(lease) : sessionId(lease) + "." + number);
   }
 
   /** Whether a key that stands among the requests for a resource is one of them. */
@@ -160,7 +161,7 @@ public final class Keys {
     return new RequestId(key.substring(folder.first().length()));
   }
 
-  private String folder(ResourceId resource) {
+  private String keyPrefix(ResourceId resource) {
     return shared
         ? locks + resource.name() + "/"
         : requests(resource.kind()).first() + escaped(resource.name()) + "/";

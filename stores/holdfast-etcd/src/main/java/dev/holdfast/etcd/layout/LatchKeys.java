@@ -18,7 +18,7 @@ import dev.holdfast.spi.RequestId;
 public final class LatchKeys {
 
   private static final String AWAIT = "await/";
-  private static final String TALLY = "tally/";
+  private static final String COUNT_DOWN = "tally/";
 
   private final KeyRange all;
 
@@ -52,17 +52,17 @@ public final class LatchKeys {
   }
 
   /** A count-down. */
-  public String tally(RequestId id) {
-    return all.first() + TALLY + id.value();
+  public String countDown(RequestId id) {
+    return all.first() + COUNT_DOWN + id.value();
   }
 
   /** All count-downs of the open round. */
-  public KeyRange tallies() {
-    return KeyRange.startingWith(all.first() + TALLY);
+  public KeyRange countDowns() {
+    return KeyRange.startingWith(all.first() + COUNT_DOWN);
   }
 
   /** All but the count-downs. */
   public KeyRange watched() {
-    return new KeyRange(all.first(), all.first() + TALLY);
+    return new KeyRange(all.first(), all.first() + COUNT_DOWN);
   }
 }

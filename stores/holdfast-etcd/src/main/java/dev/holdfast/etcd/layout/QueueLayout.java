@@ -1,9 +1,9 @@
 package dev.holdfast.etcd.layout;
 
-import dev.holdfast.etcd.wire.Found;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -54,16 +54,16 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   }
 
   /** Appends the read of a short queue. It is unsorted, since sorting makes etcd read all keys. */
-  public List<Op> limited(Op... before) {
-    return with(Op.inOrder(range, READ_LIMIT), before);
+  public List<Op> limitedRead(Op... before) {
+    return append(Op.inOrder(range, READ_LIMIT), before);
   }
 
   /** Appends the read of the whole queue. */
-  public List<Op> whole(Op... before) {
-    return with(Op.inOrder(range, 0), before);
+  public List<Op> fullRead(Op... before) {
+    return append(Op.inOrder(range, 0), before);
   }
 
-  private static List<Op> with(Op entries, Op... before) {
+  private static List<Op> append(Op entries, Op... before) {
     List<Op> steps = new ArrayList<>(List.of(before));
     steps.add(entries);
 
@@ -75,11 +75,11 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
     return Op.any(new KeyRange(range.first() + '!', range.end()));
   }
 
-  /** Decodes the result of {@link #limited} or {@link #whole}, which starts at an index. */
-  public QueueSnapshot snapshot(List<Found> steps, int at) {
-    Found found = steps.get(at);
+  /** Decodes the result of {@link #limitedRead} or {@link #fullRead}, which starts at an index. */
+  public QueueSnapshot snapshot(List<OpResult> steps, int index) {
+    OpResult found = steps.get(index);
     // The permits key sorts first, so a limited read includes it.
-    return found.isAll() ? snapshot(found.keys()) : unread(found.keys());
+    return found.isComplete() ? snapshot(found.keys()) : permitsOnly(found.keys());
   }
 
   /** Decodes all keys of the resource. */
@@ -95,7 +95,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   }
 
   /** Decodes only the permits. */
-  public QueueSnapshot unread(List<KeyValue> stored) {
+  public QueueSnapshot permitsOnly(List<KeyValue> stored) {
     return QueueSnapshot.unread(resource, permits(stored));
   }
 
@@ -120,11 +120,11 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
 
   /** The reads that check whether entries exist. */
   public static List<Op> lookUp(List<QueueEntry> entries) {
-    return entries.stream().map(entry -> Op.look(entry.key())).toList();
+    return entries.stream().map(entry -> Op.getMetadata(entry.key())).toList();
   }
 
   /** The entries that {@link #lookUp} did not find. */
-  public static List<QueueEntry> missing(List<QueueEntry> entries, List<Found> found) {
+  public static List<QueueEntry> missing(List<QueueEntry> entries, List<OpResult> found) {
     return IntStream.range(0, entries.size())
         .filter(i -> !found.get(i).isCreatedAt(entries.get(i).sequence()))
         .mapToObj(entries::get)

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * Changes a semaphore's permits: reads the queue, writes if it is unchanged, and otherwise retries.
  */
 public final class PermitsOperation {
-  private static final int TRIES = 50;
+  private static final int MAX_ATTEMPTS = 50;
 
   private final Cluster cluster;
   private final EtcdEntryStore store;
@@ -36,7 +36,7 @@ public final class PermitsOperation {
 
   /** Runs the call. */
   public CompletableFuture<PermitsAnswer> run() {
-    return attempt(TRIES);
+    return attempt(MAX_ATTEMPTS);
   }
 
   private CompletableFuture<PermitsWrite> read() {
@@ -45,11 +45,11 @@ public final class PermitsOperation {
         .thenApply(seen -> new PermitsWrite(cluster, store.session(), change, seen, deadlineNanos));
   }
 
-  private CompletableFuture<PermitsAnswer> attempt(int tries) {
-    return read().thenCompose(write -> apply(write, tries));
+  private CompletableFuture<PermitsAnswer> attempt(int attemptsLeft) {
+    return read().thenCompose(write -> apply(write, attemptsLeft));
   }
 
-  private CompletableFuture<PermitsAnswer> apply(PermitsWrite write, int tries) {
+  private CompletableFuture<PermitsAnswer> apply(PermitsWrite write, int attemptsLeft) {
     Optional<PermitsAnswer> known = write.update.answerWithoutWrite();
     if (known.isPresent()) {
       return completedFuture(known.get());
@@ -61,16 +61,16 @@ public final class PermitsOperation {
             result ->
                 switch (result) {
                   case WRITTEN -> completedFuture(changed);
-                  case TOMBSTONE -> removeTombstone(TRIES).thenApply(removed -> changed);
+                  case TOMBSTONE -> removeTombstone(MAX_ATTEMPTS).thenApply(removed -> changed);
                   case CONFLICT ->
-                      mayRetry(tries)
-                          ? attempt(tries - 1)
+                      mayRetry(attemptsLeft)
+                          ? attempt(attemptsLeft - 1)
                           : failedFuture(store.contended(change.semaphore()));
                 });
   }
 
   /** Best effort: a tombstone that remains counts as "not set". */
-  private CompletableFuture<Void> removeTombstone(int tries) {
+  private CompletableFuture<Void> removeTombstone(int attemptsLeft) {
     return read()
         .thenCompose(
             write ->
@@ -79,13 +79,13 @@ public final class PermitsOperation {
                     : completedFuture(Result.WRITTEN))
         .thenCompose(
             result ->
-                result != Result.WRITTEN && mayRetry(tries)
-                    ? removeTombstone(tries - 1)
+                result != Result.WRITTEN && mayRetry(attemptsLeft)
+                    ? removeTombstone(attemptsLeft - 1)
                     : completedFuture(null))
         .exceptionally(failure -> null);
   }
 
-  private boolean mayRetry(int tries) {
-    return tries > 1 && cluster.calls().leavesTime(deadlineNanos);
+  private boolean mayRetry(int attemptsLeft) {
+    return attemptsLeft > 1 && cluster.rpcClient().hasTimeForRetry(deadlineNanos);
   }
 }

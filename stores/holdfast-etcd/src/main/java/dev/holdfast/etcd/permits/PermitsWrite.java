@@ -6,7 +6,7 @@ import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.store.codec.PermitsText;
@@ -53,18 +53,18 @@ final class PermitsWrite {
 
   /** Starts from the answer of {@link EtcdEntryStore#readWithSession}. */
   PermitsWrite(
-      Cluster cluster, long session, PermitsChange change, TxnAnswer seen, long deadlineNanos) {
+      Cluster cluster, long session, PermitsChange change, TxnResult seen, long deadlineNanos) {
     this.cluster = cluster;
     this.change = change;
     this.deadlineNanos = deadlineNanos;
     this.layout = new QueueLayout(cluster.keys(), change.semaphore());
     this.revision = seen.revision();
-    this.queue = layout.snapshot(seen.steps(), 1);
+    this.queue = layout.snapshot(seen.results(), 1);
     this.update = new PermitsUpdate(change, queue);
     this.deletes = change.action() == Action.DELETE;
     this.unchanged =
         List.of(
-            Compare.writtenAt(cluster.keys().session(session), seen.steps().get(0).modRevision()),
+            Compare.writtenAt(cluster.keys().session(session), seen.results().get(0).modRevision()),
             Compare.unchangedSince(layout.range(), revision),
             queue.permits().isPresent()
                 ? Compare.present(layout.permitsKey())
@@ -77,9 +77,10 @@ final class PermitsWrite {
       queue.holders().forEach(holder -> conditions.add(exists(holder)));
     }
     return cluster
-        .calls()
+        .rpcClient()
         .txnLimit()
-        .fit(limit -> conditions.size() <= limit ? inOneStep(conditions, limit) : inTwoSteps());
+        .runWithinLimit(
+            limit -> conditions.size() <= limit ? inOneStep(conditions, limit) : inTwoSteps());
   }
 
   private CompletableFuture<Result> inOneStep(List<Compare> conditions, int limit) {
@@ -93,11 +94,11 @@ final class PermitsWrite {
         conditions,
         ops,
         deletes && !removesKey,
-        answer -> remove(refused.subList(batch, refused.size()), answer.revision()));
+        response -> remove(refused.subList(batch, refused.size()), response.revision()));
   }
 
   private CompletableFuture<Result> inTwoSteps() {
-    List<Op> ops = new ArrayList<>(layout.whole());
+    List<Op> ops = new ArrayList<>(layout.fullRead());
     ops.add(put(update.after().unsettledUpTo(revision)));
     return commit(unchanged, ops, deletes, this::settle);
   }
@@ -106,25 +107,26 @@ final class PermitsWrite {
       List<Compare> conditions,
       List<Op> ops,
       boolean tombstone,
-      Function<TxnAnswer, CompletableFuture<Void>> followUp) {
+      Function<TxnResult, CompletableFuture<Void>> followUp) {
     return cluster
-        .calls()
-        .once(Rpcs.txn(conditions, ops, List.of()), deadlineNanos)
+        .rpcClient()
+        .callOnce(Rpcs.txn(conditions, ops, List.of()), deadlineNanos)
         .thenCompose(
-            answer ->
-                answer.held()
+            response ->
+                response.succeeded()
                     ? followUp
-                        .apply(answer)
+                        .apply(response)
                         .thenApply(done -> tombstone ? Result.TOMBSTONE : Result.WRITTEN)
                     : CompletableFuture.completedFuture(Result.CONFLICT));
   }
 
   /** If another change comes first, refused waiters remove themselves at their next check. */
-  private CompletableFuture<Void> settle(TxnAnswer first) {
-    PermitsUpdate exact = new PermitsUpdate(change, layout.snapshot(first.steps(), 0));
-    return ifStillAt(first.revision(), List.of(put(exact.after())))
+  private CompletableFuture<Void> settle(TxnResult first) {
+    PermitsUpdate exact = new PermitsUpdate(change, layout.snapshot(first.results(), 0));
+    return applyIfUnchanged(first.revision(), List.of(put(exact.after())))
         .thenCompose(
-            answer -> remove(answer.held() ? exact.refused() : List.of(), answer.revision()));
+            response ->
+                remove(response.succeeded() ? exact.refused() : List.of(), response.revision()));
   }
 
   /** Each is compared separately: it may have left, and a newer request may have its key. */
@@ -133,9 +135,9 @@ final class PermitsWrite {
       return CompletableFuture.completedFuture(null);
     }
     return cluster
-        .calls()
+        .rpcClient()
         .txnLimit()
-        .fit(
+        .runWithinLimit(
             limit -> {
               int batch = batch(waiters, limit);
               List<Op> deletions =
@@ -143,15 +145,15 @@ final class PermitsWrite {
                       .limit(batch)
                       .map(waiter -> Op.onlyIf(exists(waiter), Op.delete(waiter.key())))
                       .toList();
-              return ifStillAt(written, deletions)
-                  .thenCompose(answer -> remove(waiters.subList(batch, waiters.size()), written));
+              return applyIfUnchanged(written, deletions)
+                  .thenCompose(response -> remove(waiters.subList(batch, waiters.size()), written));
             });
   }
 
   /** Applies operations unless the permits were changed again. */
-  private CompletableFuture<TxnAnswer> ifStillAt(long written, List<Op> ops) {
+  private CompletableFuture<TxnResult> applyIfUnchanged(long written, List<Op> ops) {
     List<Compare> conditions = List.of(Compare.writtenAt(layout.permitsKey(), written));
-    return cluster.calls().repeat(Rpcs.txn(conditions, ops, List.of()), deadlineNanos);
+    return cluster.rpcClient().callWithRetry(Rpcs.txn(conditions, ops, List.of()), deadlineNanos);
   }
 
   private Op put(PermitsText text) {

@@ -2,7 +2,7 @@ package dev.holdfast.etcd.session;
 
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.hold.QueuedHolds;
-import dev.holdfast.etcd.session.PerLockSequencer.Turn;
+import dev.holdfast.etcd.session.PerLockSequencer.LockQueue;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
 final class ConcurrencySession implements EntrySession {
 
   /** The polling interval of a request that waits locally. */
-  private static final Duration CHECK_AGAIN = Duration.ofSeconds(5);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
   private final Cluster cluster;
   private final EtcdSession session;
   private final QueuedHolds holds;
-  private final PerLockSequencer turns = new PerLockSequencer();
+  private final PerLockSequencer sequencer = new PerLockSequencer();
 
   ConcurrencySession(Cluster cluster, EtcdSession session) {
     this.cluster = cluster;
@@ -68,23 +68,23 @@ final class ConcurrencySession implements EntrySession {
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
     return request.units() == Request.ALL
-        ? inTurn(request.resource(), turn -> acquire(turn, request))
+        ? runSequentially(request.resource(), state -> acquire(state, request))
         : refused("shared locks", request.resource());
   }
 
-  private CompletionStage<RequestAnswer> acquire(Turn turn, Request request) {
-    RequestId leaving = turn.leaving;
-    if (leaving != null && !leaving.equals(request.id())) {
+  private CompletionStage<RequestAnswer> acquire(LockQueue state, Request request) {
+    RequestId releasing = state.releasing;
+    if (releasing != null && !releasing.equals(request.id())) {
       // Retry a release with an unknown outcome, so that it does not make the lock appear busy.
-      return releaseInStore(turn, request.resource(), leaving)
-          .thenCompose(done -> acquire(turn, request));
+      return releaseInStore(state, request.resource(), releasing)
+          .thenCompose(done -> acquire(state, request));
     }
-    if (turn.queue.isEmpty() || request.mayWait()) {
-      turn.queue.putIfAbsent(request.id(), request);
+    if (state.queue.isEmpty() || request.mayWait()) {
+      state.queue.putIfAbsent(request.id(), request);
     }
-    if (!turn.isFirst(request.id()) && !session.events().hasEnded()) {
+    if (!state.isFirst(request.id()) && !session.events().hasEnded()) {
       return request.mayWait()
-          ? CompletableFuture.completedFuture(new RequestAnswer.Queued(0, CHECK_AGAIN))
+          ? CompletableFuture.completedFuture(new RequestAnswer.Queued(0, POLL_INTERVAL))
           : refused();
     }
     return session
@@ -92,7 +92,7 @@ final class ConcurrencySession implements EntrySession {
         .thenApply(
             answer -> {
               if (answer instanceof RequestAnswer.Refused) {
-                leave(turn, request.resource(), request.id());
+                dequeue(state, request.resource(), request.id());
               }
               return answer;
             });
@@ -100,44 +100,44 @@ final class ConcurrencySession implements EntrySession {
 
   @Override
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
-    return inTurn(
+    return runSequentially(
         resource,
-        turn -> {
-          if (turn.queue.containsKey(id) && !turn.isFirst(id)) {
-            turn.queue.remove(id);
+        state -> {
+          if (state.queue.containsKey(id) && !state.isFirst(id)) {
+            state.queue.remove(id);
             return CompletableFuture.completedFuture(
                 new ReleaseAnswer(ReleaseAnswer.Outcome.RELEASED, true));
           }
-          return releaseInStore(turn, resource, id);
+          return releaseInStore(state, resource, id);
         });
   }
 
   private CompletionStage<ReleaseAnswer> releaseInStore(
-      Turn turn, ResourceId resource, RequestId id) {
-    if (turn.isFirst(id)) {
-      turn.leaving = id;
+      LockQueue state, ResourceId resource, RequestId id) {
+    if (state.isFirst(id)) {
+      state.releasing = id;
     }
     return session
         .release(resource, id)
         .thenApply(
             answer -> {
-              leave(turn, resource, id);
+              dequeue(state, resource, id);
               return answer;
             });
   }
 
   /** Starts the next request, now that this one has no entry. */
-  private void leave(Turn turn, ResourceId resource, RequestId id) {
+  private void dequeue(LockQueue state, ResourceId resource, RequestId id) {
     holds.forget(id);
-    if (id.equals(turn.leaving)) {
-      turn.leaving = null;
+    if (id.equals(state.releasing)) {
+      state.releasing = null;
     }
-    if (turn.queue.remove(id) == null || turn.queue.isEmpty()) {
+    if (state.queue.remove(id) == null || state.queue.isEmpty()) {
       return;
     }
     // The engine sets the lease time when it receives the grant.
-    Request next = turn.queue.values().iterator().next().withoutLeaseTime();
-    inTurn(resource, same -> same.isFirst(next.id()) ? acquire(same, next) : refused())
+    Request next = state.queue.values().iterator().next().withoutLeaseTime();
+    runSequentially(resource, same -> same.isFirst(next.id()) ? acquire(same, next) : refused())
         .whenComplete((answer, failure) -> report(next, answer, failure));
   }
 
@@ -158,29 +158,29 @@ final class ConcurrencySession implements EntrySession {
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return inTurn(
+    return runSequentially(
         resource,
-        turn ->
+        state ->
             session
                 .settle(resource, id, leaseTime)
                 .thenApply(
                     answer -> {
                       if (answer == SettleAnswer.NOT_HOLDING) {
-                        leave(turn, resource, id);
+                        dequeue(state, resource, id);
                       }
                       return answer;
                     }));
   }
 
   /** Runs a call after the earlier ones, unless they have used up its timeout. */
-  private <T> CompletionStage<T> inTurn(
-      ResourceId resource, Function<Turn, CompletionStage<T>> call) {
-    long deadlineNanos = cluster.calls().deadline();
-    return turns.call(
+  private <T> CompletionStage<T> runSequentially(
+      ResourceId resource, Function<LockQueue, CompletionStage<T>> call) {
+    long deadlineNanos = cluster.rpcClient().deadline();
+    return sequencer.call(
         resource,
-        turn ->
-            cluster.calls().leavesTime(deadlineNanos)
-                ? call.apply(turn)
+        state ->
+            cluster.rpcClient().hasTimeForRetry(deadlineNanos)
+                ? call.apply(state)
                 : CompletableFuture.failedFuture(
                     cluster
                         .errors()
@@ -211,8 +211,8 @@ final class ConcurrencySession implements EntrySession {
     return refused("semaphores", change.semaphore());
   }
 
-  private <T> CompletionStage<T> refused(String what, ResourceId resource) {
-    return CompletableFuture.failedFuture(cluster.errors().notInLayout(what, resource.name()));
+  private <T> CompletionStage<T> refused(String feature, ResourceId resource) {
+    return CompletableFuture.failedFuture(cluster.errors().notInLayout(feature, resource.name()));
   }
 
   @Override

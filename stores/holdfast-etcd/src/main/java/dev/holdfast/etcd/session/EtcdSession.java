@@ -5,9 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.etcd.connection.CallFailedException;
-import dev.holdfast.etcd.connection.Calls;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.KeepAlive;
+import dev.holdfast.etcd.connection.RpcClient;
 import dev.holdfast.etcd.connection.Watches;
 import dev.holdfast.etcd.entry.BatchAcquire;
 import dev.holdfast.etcd.entry.EtcdEntryStore;
@@ -22,7 +22,7 @@ import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -62,7 +62,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   private static final int RENEWALS_PER_TTL = 6;
 
   private final Cluster cluster;
-  private final Calls calls;
+  private final RpcClient rpcClient;
   private final EtcdEntryStore entries;
   private final Latches latches;
   private final PendingReleases releases;
@@ -79,7 +79,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
       SessionListener listener) {
     super(entries, cluster.context(), releases, new SessionEventDispatcher(listener));
     this.cluster = cluster;
-    this.calls = cluster.calls();
+    this.rpcClient = cluster.rpcClient();
     this.entries = entries;
     this.latches = latches;
     this.releases = releases;
@@ -87,7 +87,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   void startWatching() {
-    KeyRange keys = cluster.keys().aboutSession(lease());
+    KeyRange keys = cluster.keys().sessionRange(lease());
     watch.complete(cluster.watches().watch(keys, new SessionWatcher(cluster, this)));
   }
 
@@ -121,11 +121,11 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   private CompletionStage<RenewAnswer> keepAlive(List<Known> held) {
-    Duration limit = Collections.min(List.of(ttl.dividedBy(RENEWALS_PER_TTL), calls.timeout()));
+    Duration limit = Collections.min(List.of(ttl.dividedBy(RENEWALS_PER_TTL), rpcClient.timeout()));
     long validUntilNanos = cluster.context().time().nanos() + ttl.toNanos();
     CompletableFuture<Void> checked = checkHeld(held, granted -> findMissing(granted, limit));
     return new KeepAlive(cluster, lease())
-        .secondsLeft(limit)
+        .renewAndGetSeconds(limit)
         .thenCombine(checked, (seconds, done) -> seconds)
         .thenCompose(
             seconds -> {
@@ -133,16 +133,17 @@ final class EtcdSession extends OrderedSession implements EntrySession {
                 throw new SessionGoneException();
               }
               revocations().redeliver();
-              return Futures.forEach(holds.values(), hold -> hold.renewed(validUntilNanos, limit));
+              return Futures.forEach(
+                  holds.values(), hold -> hold.onSessionRenewed(validUntilNanos, limit));
             })
         .thenApply(covered -> RenewAnswer.RENEWED);
   }
 
   /** A failure does not fail the renewal; the next one checks again. */
   private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> held, Duration limit) {
-    return calls
+    return rpcClient
         .txnLimit()
-        .read(QueueLayout.lookUp(held), rpc -> calls.inTurn(rpc, limit))
+        .read(QueueLayout.lookUp(held), rpc -> rpcClient.callRoundRobin(rpc, limit))
         .thenApply(found -> QueueLayout.missing(held, found))
         .exceptionally(
             failure -> {
@@ -176,7 +177,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         ? call(
             resource.name(),
             new ReleaseAnswer(Outcome.GONE, false),
-            () -> onLatch(resource).leave(id))
+            () -> latchOperation(resource).cancelAwait(id))
         : super.release(resource, id);
   }
 
@@ -189,10 +190,10 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     ReleaseAnswer released = new ReleaseAnswer(Outcome.RELEASED, false);
     return entries
         .epoch()
-        .current(calls.deadline())
+        .current(rpcClient.deadline())
         .exceptionallyCompose(
             failure ->
-                CallFailedException.saysNoSpace(failure)
+                CallFailedException.isQuotaExceeded(failure)
                     ? completedFuture(0L)
                     : failedFuture(failure))
         .thenCompose(fenced -> hold.detach())
@@ -208,30 +209,30 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         .exceptionallyCompose(
             failure ->
                 held(id)
-                    .filter(entry -> CallFailedException.saysNoSpace(failure))
+                    .filter(entry -> CallFailedException.isQuotaExceeded(failure))
                     .map(entry -> deleteUnfenced(resource, entry))
                     .orElseGet(() -> failedFuture(failure)));
   }
 
   private CompletableFuture<ReleaseAnswer> deleteUnfenced(ResourceId resource, QueueEntry entry) {
     Op anyOther = new QueueLayout(cluster.keys(), resource).anyEntry();
-    return calls
-        .once(
+    return rpcClient
+        .callOnce(
             Rpcs.txn(
                 List.of(Compare.createdAt(entry.key(), entry.sequence())),
                 List.of(Op.delete(entry.key()), anyOther),
-                List.of(Op.look(cluster.keys().session(lease())), anyOther)),
-            calls.deadline())
+                List.of(Op.getMetadata(cluster.keys().session(lease())), anyOther)),
+            rpcClient.deadline())
         .thenApply(
-            answer -> {
-              if (!answer.held()) {
-                SessionEpoch.requireAlive(answer.steps().get(0));
+            response -> {
+              if (!response.succeeded()) {
+                SessionEpoch.requireAlive(response.results().get(0));
               }
               forget(entry.id());
               entries.finished(entry.id());
               return new ReleaseAnswer(
-                  answer.held() ? Outcome.RELEASED : Outcome.NOT_HOLDING,
-                  !answer.steps().get(1).keys().isEmpty());
+                  response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING,
+                  !response.results().get(1).keys().isEmpty());
             });
   }
 
@@ -245,7 +246,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   protected CompletableFuture<Boolean> isHeld(ResourceId resource) {
     return cluster
         .call(Rpcs.read(new QueueLayout(cluster.keys(), resource).anyEntry()))
-        .thenApply(answer -> !answer.steps().get(0).keys().isEmpty());
+        .thenApply(response -> !response.results().get(0).keys().isEmpty());
   }
 
   @Override
@@ -279,8 +280,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
     Op delete = Op.delete(cluster.keys().revocation(lease(), id));
-    return call("", 0L, () -> cluster.call(Rpcs.read(delete)).thenApply(TxnAnswer::revision))
-        .thenAccept(revision -> revocations().deleted(id, revision));
+    return call("", 0L, () -> cluster.call(Rpcs.read(delete)).thenApply(TxnResult::revision))
+        .thenAccept(revision -> revocations().onDeleted(id, revision));
   }
 
   @Override
@@ -288,10 +289,10 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     return call(
         request.latch().name(),
         new LatchAnswer.Gone(),
-        () -> onLatch(request.latch()).run(request));
+        () -> latchOperation(request.latch()).run(request));
   }
 
-  private LatchOperation onLatch(ResourceId latch) {
+  private LatchOperation latchOperation(ResourceId latch) {
     return new LatchOperation(cluster, latches, entries, events(), latch);
   }
 
@@ -312,8 +313,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   protected void onEnd() {
-    var unused = watch.thenAccept(Watches.Watch::end);
-    latches.leaveAll(lease());
+    var unused = watch.thenAccept(Watches.Watch::cancel);
+    latches.removeWaiters(lease());
   }
 
   @Override
@@ -321,14 +322,14 @@ final class EtcdSession extends OrderedSession implements EntrySession {
       String lockName,
       Supplier<CompletionStage<T>> ifGone,
       Supplier<CompletionStage<T>> operation) {
-    return cluster.closed()
+    return cluster.isClosed()
         ? failedFuture(cluster.errors().unavailable("was closed", lockName, null))
         : super.callOrElse(lockName, ifGone, operation);
   }
 
   @Override
   protected RuntimeException translate(Throwable failure, String lockName) {
-    return CallFailedException.saysNoLease(failure)
+    return CallFailedException.isLeaseNotFound(failure)
         ? new SessionGoneException()
         : cluster.errors().of(failure, lockName);
   }

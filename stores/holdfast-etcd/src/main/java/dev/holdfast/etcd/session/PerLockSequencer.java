@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class PerLockSequencer {
 
   /** A lock for which there are requests. */
-  static final class Turn {
+  static final class LockQueue {
 
     /** The requests in FIFO order; only the first is stored. Confined to the running call. */
     final Map<RequestId, Request> queue = new LinkedHashMap<>();
 
     /** The request whose release was attempted. Confined to the running call. */
-    @Nullable RequestId leaving;
+    @Nullable RequestId releasing;
 
     // Touched by tasks of the serial only.
     private final Deque<Runnable> calls = new ArrayDeque<>();
@@ -43,42 +43,43 @@ final class PerLockSequencer {
   private final Serial serial = new Serial();
 
   // Touched by tasks of the serial only.
-  private final Map<ResourceId, Turn> turns = new HashMap<>();
+  private final Map<ResourceId, LockQueue> queues = new HashMap<>();
 
   /** Runs a call when the earlier calls for the lock have completed. */
-  <T> CompletableFuture<T> call(ResourceId lock, Function<Turn, CompletionStage<T>> call) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+  <T> CompletableFuture<T> call(ResourceId lock, Function<LockQueue, CompletionStage<T>> call) {
+    CompletableFuture<T> result = new CompletableFuture<>();
     serial.run(
         () -> {
-          Turn turn = turns.computeIfAbsent(lock, first -> new Turn());
-          turn.calls.add(
+          LockQueue state = queues.computeIfAbsent(lock, first -> new LockQueue());
+          state.calls.add(
               () -> {
-                CompletableFuture<T> made =
-                    CompletableFuture.completedFuture(turn).thenCompose(call);
+                CompletableFuture<T> running =
+                    CompletableFuture.completedFuture(state).thenCompose(call);
                 var unused =
-                    made.whenComplete((value, failure) -> serial.run(() -> ended(lock, turn)));
-                Futures.pass(() -> made, answer);
+                    running.whenComplete(
+                        (value, failure) -> serial.run(() -> onCallCompleted(lock, state)));
+                Futures.pass(() -> running, result);
               });
-          runNext(lock, turn);
+          runNext(lock, state);
         });
-    return answer;
+    return result;
   }
 
-  private void ended(ResourceId lock, Turn turn) {
-    turn.busy = false;
-    runNext(lock, turn);
+  private void onCallCompleted(ResourceId lock, LockQueue state) {
+    state.busy = false;
+    runNext(lock, state);
   }
 
-  private void runNext(ResourceId lock, Turn turn) {
-    if (turn.busy) {
+  private void runNext(ResourceId lock, LockQueue state) {
+    if (state.busy) {
       return;
     }
-    Runnable next = turn.calls.poll();
+    Runnable next = state.calls.poll();
     if (next != null) {
-      turn.busy = true;
+      state.busy = true;
       next.run();
-    } else if (turn.queue.isEmpty()) {
-      turns.remove(lock, turn);
+    } else if (state.queue.isEmpty()) {
+      queues.remove(lock, state);
     }
   }
 }

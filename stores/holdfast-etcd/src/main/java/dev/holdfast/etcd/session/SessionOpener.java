@@ -3,8 +3,8 @@ package dev.holdfast.etcd.session;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.etcd.connection.CallFailedException;
-import dev.holdfast.etcd.connection.Calls;
 import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.RpcClient;
 import dev.holdfast.etcd.entry.EtcdEntryStore;
 import dev.holdfast.etcd.entry.SessionEpoch;
 import dev.holdfast.etcd.latch.Latches;
@@ -12,7 +12,7 @@ import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.ordered.PendingReleases;
@@ -28,35 +28,35 @@ import java.util.concurrent.CompletionStage;
 public final class SessionOpener {
 
   private final Cluster cluster;
-  private final Calls calls;
+  private final RpcClient rpcClient;
   private final PendingReleases releases;
   private final Latches latches;
 
   /** The sessions record their releases in {@code releases}. */
   public SessionOpener(Cluster cluster, PendingReleases releases) {
     this.cluster = cluster;
-    this.calls = cluster.calls();
+    this.rpcClient = cluster.rpcClient();
     this.releases = releases;
     this.latches = new Latches(cluster);
   }
 
   /** Opens a session. Its TTL is rounded up to whole seconds. */
   public CompletionStage<StoreSession> open(Duration ttl, SessionListener listener) {
-    return open(ttl, listener, calls.deadline(), calls.attempts());
+    return open(ttl, listener, rpcClient.deadline(), rpcClient.maxAttempts());
   }
 
   private CompletableFuture<StoreSession> open(
       Duration ttl, SessionListener listener, long deadlineNanos, int attempts) {
     long lease = Rpcs.newLeaseId();
-    return calls
-        .once(Rpcs.grant(lease, ttl), deadlineNanos)
+    return rpcClient
+        .callOnce(Rpcs.grant(lease, ttl), deadlineNanos)
         .thenCompose(
             granted -> register(lease, Duration.ofSeconds(granted), listener, deadlineNanos))
         .exceptionallyCompose(
             failure ->
                 attempts > 1
-                        && CallFailedException.passes(failure)
-                        && calls.leavesTime(deadlineNanos)
+                        && CallFailedException.isTransient(failure)
+                        && rpcClient.hasTimeForRetry(deadlineNanos)
                     ? open(ttl, listener, deadlineNanos, attempts - 1)
                     : failedFuture(failure));
   }
@@ -65,13 +65,16 @@ public final class SessionOpener {
       long lease, Duration ttl, SessionListener listener, long deadlineNanos) {
     String key = cluster.keys().session(lease);
     Op put = Op.put(key, SessionEpoch.sessionRecord(cluster.context()), lease);
-    Rpc<TxnAnswer> txn =
-        Rpcs.txn(List.of(Compare.absent(key)), List.of(put), List.of(Op.look(key)));
-    return calls
-        .repeat(txn, deadlineNanos)
+    Rpc<TxnResult> txn =
+        Rpcs.txn(List.of(Compare.absent(key)), List.of(put), List.of(Op.getMetadata(key)));
+    return rpcClient
+        .callWithRetry(txn, deadlineNanos)
         .thenApply(
-            answer -> {
-              long epoch = answer.held() ? answer.revision() : answer.steps().get(0).modRevision();
+            response -> {
+              long epoch =
+                  response.succeeded()
+                      ? response.revision()
+                      : response.results().get(0).modRevision();
               var entries = new EtcdEntryStore(cluster, lease, epoch);
               var session = new EtcdSession(cluster, entries, latches, releases, ttl, listener);
               session.startWatching();

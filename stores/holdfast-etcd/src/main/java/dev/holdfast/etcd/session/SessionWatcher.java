@@ -16,28 +16,28 @@ final class SessionWatcher implements Watches.Watcher {
 
   private final Cluster cluster;
   private final EtcdSession session;
-  private final String record;
-  private final String wait;
+  private final String sessionKey;
+  private final String waiterNoticeKey;
   private final KeyRange revocations;
 
   SessionWatcher(Cluster cluster, EtcdSession session) {
     this.cluster = cluster;
     this.session = session;
-    this.record = cluster.keys().session(session.lease());
-    this.wait = cluster.keys().waitOf(session.lease());
+    this.sessionKey = cluster.keys().session(session.lease());
+    this.waiterNoticeKey = cluster.keys().waiterNotice(session.lease());
     this.revocations = cluster.keys().revocations(session.lease());
   }
 
   @Override
-  public void onBegun(long revision) {
+  public void onStarted(long revision) {
     cluster
-        .call(Rpcs.read(Op.look(record), Op.inOrder(revocations, 0)))
+        .call(Rpcs.read(Op.getMetadata(sessionKey), Op.inOrder(revocations, 0)))
         .thenAccept(
-            answer -> {
-              if (answer.steps().get(0).keys().isEmpty()) {
+            response -> {
+              if (response.results().get(0).keys().isEmpty()) {
                 session.expire();
               }
-              answer.steps().get(1).keys().forEach(this::revoked);
+              response.results().get(1).keys().forEach(this::onRevocationNotice);
             })
         // The next renewal also detects an expired session.
         .exceptionally(failure -> null);
@@ -46,22 +46,22 @@ final class SessionWatcher implements Watches.Watcher {
   @Override
   public void onEvents(long revision, List<Event> events) {
     for (Event event : events) {
-      if (event.deleted() && event.key().key().equals(record)) {
+      if (event.deleted() && event.key().key().equals(sessionKey)) {
         session.expire();
-      } else if (!event.deleted() && event.key().key().equals(wait)) {
+      } else if (!event.deleted() && event.key().key().equals(waiterNoticeKey)) {
         session.othersWait(new RequestId(event.key().value()));
       } else if (event.key().key().startsWith(revocations.first())) {
         if (event.deleted()) {
-          session.revocations().deleted(requestOf(event.key()), event.key().modRevision());
+          session.revocations().onDeleted(requestOf(event.key()), event.key().modRevision());
         } else {
-          revoked(event.key());
+          onRevocationNotice(event.key());
         }
       }
     }
   }
 
-  private void revoked(KeyValue notice) {
-    session.revocations().written(requestOf(notice), notice.value(), notice.modRevision());
+  private void onRevocationNotice(KeyValue notice) {
+    session.revocations().onWritten(requestOf(notice), notice.value(), notice.modRevision());
   }
 
   private RequestId requestOf(KeyValue notice) {
@@ -69,7 +69,7 @@ final class SessionWatcher implements Watches.Watcher {
   }
 
   @Override
-  public void onBroken() {
+  public void onInterrupted() {
     session.othersMayWait();
   }
 }

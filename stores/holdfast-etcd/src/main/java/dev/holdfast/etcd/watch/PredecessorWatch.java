@@ -6,7 +6,7 @@ import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.etcd.wire.WatchMessage.Event;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
@@ -92,27 +92,28 @@ final class PredecessorWatch {
             : Op.inOrder(layout.range(), QueueLayout.READ_LIMIT);
     var unused =
         cluster
-            .background(() -> cluster.call(Rpcs.read(read)))
+            .runInBackground(() -> cluster.call(Rpcs.read(read)))
             .whenComplete(
-                (answer, failure) -> serial.run(() -> onRead(current, answer, changedAt, local)));
+                (response, failure) ->
+                    serial.run(() -> onRead(current, response, changedAt, local)));
   }
 
-  private void onRead(Waiter reader, @Nullable TxnAnswer answer, long changedAt, boolean local) {
+  private void onRead(Waiter reader, @Nullable TxnResult response, long changedAt, boolean local) {
     reading = false;
-    if (!reader.equals(waiter) || (local && answer != null && answer.revision() < changedAt)) {
+    if (!reader.equals(waiter) || (local && response != null && response.revision() < changedAt)) {
       readIfChanged(false);
       return;
     }
     waiter = null;
-    if (answer == null || answer.revision() < changedAt) {
+    if (response == null || response.revision() < changedAt) {
       fallback.accept(reader.entry());
       return;
     }
-    QueueSnapshot queue = layout.snapshot(answer.steps(), 0);
+    QueueSnapshot queue = layout.snapshot(response.results(), 0);
     reader.observer().onQueue(queue, !local);
     if (!queue.holds(reader.entry().id())) {
       follow(
-          new Waiter(reader.entry(), reader.observer(), answer.revision(), reader.sinceNanos()),
+          new Waiter(reader.entry(), reader.observer(), response.revision(), reader.sinceNanos()),
           queue);
     }
   }
@@ -129,7 +130,7 @@ final class PredecessorWatch {
 
   void close() {
     if (watch != null) {
-      watch.handle.end();
+      watch.handle.cancel();
       watch = null;
     }
   }
@@ -147,20 +148,20 @@ final class PredecessorWatch {
     }
 
     @Override
-    public void onBegun(long revision) {
-      changed(revision);
+    public void onStarted(long revision) {
+      onChanged(revision);
     }
 
     @Override
     public void onEvents(long revision, List<Event> events) {
-      changed(events.get(events.size() - 1).key().modRevision());
+      onChanged(events.get(events.size() - 1).key().modRevision());
     }
 
-    /** The next {@link #onBegun} covers the gap. */
+    /** The next {@link #onStarted} covers the gap. */
     @Override
-    public void onBroken() {}
+    public void onInterrupted() {}
 
-    private void changed(long revision) {
+    private void onChanged(long revision) {
       serial.run(
           () -> {
             changedAt = Math.max(changedAt, revision);

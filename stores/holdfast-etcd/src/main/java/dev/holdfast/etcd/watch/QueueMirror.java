@@ -27,25 +27,25 @@ final class QueueMirror {
   private long revision;
 
   /** Events up to this revision are part of what was read. */
-  private long begun;
+  private long loadedRevision;
 
   QueueMirror(QueueLayout layout) {
     this.layout = layout;
   }
 
   /** Replaces the content with the result of a read. */
-  void begin(long at, List<KeyValue> stored) {
+  void load(long readRevision, List<KeyValue> stored) {
     entries.clear();
     inOrder.clear();
     permits = Optional.empty();
     stored.forEach(this::write);
-    revision = at;
-    begun = at;
+    revision = readRevision;
+    loadedRevision = readRevision;
   }
 
   /** Applies an event, and returns the entry that it deleted, if any. */
   Optional<QueueEntry> apply(Event event) {
-    if (event.key().modRevision() <= begun) {
+    if (event.key().modRevision() <= loadedRevision) {
       return Optional.empty();
     }
     revision = Math.max(revision, event.key().modRevision());
@@ -83,8 +83,8 @@ final class QueueMirror {
   }
 
   /** Whether an entry that was created at a revision has been deleted since. */
-  boolean lacks(String key, long created) {
-    return revision >= created && !has(key, created);
+  boolean wasDeleted(String key, long created) {
+    return revision >= created && !contains(key, created);
   }
 
   int size() {
@@ -97,7 +97,7 @@ final class QueueMirror {
   }
 
   /** Whether the key still belongs to the entry created at this revision. */
-  boolean has(String key, long created) {
+  boolean contains(String key, long created) {
     QueueEntry entry = entries.get(key);
     return entry != null && entry.sequence() == created;
   }

@@ -5,7 +5,7 @@ import dev.holdfast.etcd.connection.Watches;
 import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.etcd.wire.WatchMessage.Event;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Serial;
@@ -48,7 +48,7 @@ final class QueueWatch implements Watches.Watcher {
   // Identifies the read that may load the mirror.
   private int generation;
   // The last generation for which the watch has begun.
-  private int wanted;
+  private int requestedGeneration;
   private boolean reading;
   private int failures;
 
@@ -106,7 +106,7 @@ final class QueueWatch implements Watches.Watcher {
   boolean sweep() {
     if (watch != null && !mirrorUsed && isIdle()) {
       invalidate();
-      watch.end();
+      watch.cancel();
       watch = null;
       isLong = false;
     }
@@ -120,12 +120,12 @@ final class QueueWatch implements Watches.Watcher {
   }
 
   @Override
-  public void onBegun(long revision) {
+  public void onStarted(long revision) {
     serial.run(this::reload);
   }
 
   @Override
-  public void onBroken() {
+  public void onInterrupted() {
     isLong = false;
     serial.run(this::invalidate);
   }
@@ -161,41 +161,42 @@ final class QueueWatch implements Watches.Watcher {
 
   /** One read at a time, however often the watch restarts while it awaits its turn. */
   private void read() {
-    wanted = generation;
+    requestedGeneration = generation;
     if (!reading && watch != null) {
       reading = true;
       int forGeneration = generation;
       int failed = failures;
       var unused =
           cluster
-              .background(() -> readAll(failed))
-              .whenComplete((answer, failure) -> serial.run(() -> load(forGeneration, answer)));
+              .runInBackground(() -> readAll(failed))
+              .whenComplete((response, failure) -> serial.run(() -> load(forGeneration, response)));
     }
   }
 
   /** On a slow link, a long queue may need more than the timeout of a call. Runs on any thread. */
-  private CompletableFuture<TxnAnswer> readAll(int failed) {
-    Rpc<TxnAnswer> read = Rpcs.read(layout.whole());
-    Duration limit = cluster.calls().timeout().multipliedBy(1L << Math.min(failed, DOUBLINGS_MAX));
-    return failed == 0 ? cluster.call(read) : cluster.calls().within(read, limit);
+  private CompletableFuture<TxnResult> readAll(int failed) {
+    Rpc<TxnResult> read = Rpcs.read(layout.fullRead());
+    Duration limit =
+        cluster.rpcClient().timeout().multipliedBy(1L << Math.min(failed, DOUBLINGS_MAX));
+    return failed == 0 ? cluster.call(read) : cluster.rpcClient().callWithTimeout(read, limit);
   }
 
-  private void readIfWanted() {
+  private void readIfRequested() {
     reading = false;
-    if (wanted == generation) {
+    if (requestedGeneration == generation) {
       read();
     }
   }
 
-  private void load(int forGeneration, @Nullable TxnAnswer answer) {
-    failures = answer == null && forGeneration == generation ? failures + 1 : 0;
-    if (answer == null) {
-      cluster.schedule(() -> serial.run(this::readIfWanted), RETRY_NANOS);
+  private void load(int forGeneration, @Nullable TxnResult response) {
+    failures = response == null && forGeneration == generation ? failures + 1 : 0;
+    if (response == null) {
+      cluster.schedule(() -> serial.run(this::readIfRequested), RETRY_NANOS);
     } else if (forGeneration != generation) {
-      readIfWanted();
+      readIfRequested();
     } else {
       reading = false;
-      mirror.begin(answer.revision(), answer.steps().get(0).keys());
+      mirror.load(response.revision(), response.results().get(0).keys());
       applyBuffered();
       loaded = true;
       report(List.copyOf(waiters.values()));
@@ -209,7 +210,7 @@ final class QueueWatch implements Watches.Watcher {
     }
     QueueSnapshot front = mirror.front();
     for (QueueEntry entry : possiblyDeleted) {
-      if (waiters.containsKey(entry.id()) && mirror.lacks(entry.key(), entry.sequence())) {
+      if (waiters.containsKey(entry.id()) && mirror.wasDeleted(entry.key(), entry.sequence())) {
         observer.onDeleted(entry, front);
       }
     }

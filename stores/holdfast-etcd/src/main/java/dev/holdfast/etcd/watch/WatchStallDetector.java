@@ -2,7 +2,7 @@ package dev.holdfast.etcd.watch;
 
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.layout.QueueLayout;
-import dev.holdfast.etcd.wire.Found;
+import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.store.ordered.QueueEntry;
 import java.time.Duration;
@@ -25,7 +25,7 @@ final class WatchStallDetector {
   private final Cluster cluster;
   private final Serial serial;
   private final QueueMirror mirror;
-  private final BooleanSupplier awaited;
+  private final BooleanSupplier hasWaiters;
   private final Runnable reload;
   private final Random random = new Random();
   private boolean scheduled;
@@ -35,12 +35,12 @@ final class WatchStallDetector {
       Cluster cluster,
       Serial serial,
       QueueMirror mirror,
-      BooleanSupplier awaited,
+      BooleanSupplier hasWaiters,
       Runnable reload) {
     this.cluster = cluster;
     this.serial = serial;
     this.mirror = mirror;
-    this.awaited = awaited;
+    this.hasWaiters = hasWaiters;
     this.reload = reload;
   }
 
@@ -57,7 +57,7 @@ final class WatchStallDetector {
 
   private void check(long revision) {
     scheduled = false;
-    if (!awaited.getAsBoolean()) {
+    if (!hasWaiters.getAsBoolean()) {
       return;
     }
     start();
@@ -69,20 +69,20 @@ final class WatchStallDetector {
     probing = true;
     var unused =
         cluster
-            .background(
+            .runInBackground(
                 () ->
                     cluster
-                        .calls()
-                        .readEach(QueueLayout.lookUp(probed), cluster.calls().deadline()))
-            .thenAccept(answer -> serial.run(() -> compare(probed, answer)))
+                        .rpcClient()
+                        .readEach(QueueLayout.lookUp(probed), cluster.rpcClient().deadline()))
+            .thenAccept(response -> serial.run(() -> compare(probed, response)))
             // The next check retries.
             .exceptionally(failure -> null)
             .thenRun(() -> serial.run(() -> probing = false));
   }
 
-  private void compare(List<QueueEntry> probed, List<Found> answer) {
-    if (QueueLayout.missing(probed, answer).stream()
-        .anyMatch(entry -> mirror.has(entry.key(), entry.sequence()))) {
+  private void compare(List<QueueEntry> probed, List<OpResult> response) {
+    if (QueueLayout.missing(probed, response).stream()
+        .anyMatch(entry -> mirror.contains(entry.key(), entry.sequence()))) {
       reload.run();
     }
   }

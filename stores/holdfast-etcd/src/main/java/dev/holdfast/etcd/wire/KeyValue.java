@@ -12,7 +12,7 @@ package dev.holdfast.etcd.wire;
 public record KeyValue(
     String key, String value, long createRevision, long modRevision, long lease) {
 
-  static KeyValue read(ProtoReader in) {
+  static KeyValue parse(ProtoReader in) {
     String key = "";
     String value = "";
     long created = 0;

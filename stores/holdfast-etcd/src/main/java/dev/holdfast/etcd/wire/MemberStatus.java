@@ -13,7 +13,7 @@ import java.util.List;
  */
 public record MemberStatus(String version, long size, long quota, List<String> errors) {
 
-  static MemberStatus read(ProtoReader in) {
+  static MemberStatus parse(ProtoReader in) {
     String version = "";
     long size = 0;
     long quota = 0;

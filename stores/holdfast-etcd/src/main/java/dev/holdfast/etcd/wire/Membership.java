@@ -8,7 +8,7 @@ package dev.holdfast.etcd.wire;
  */
 public record Membership(long cluster, int voters) {
 
-  static Membership read(ProtoReader in) {
+  static Membership parse(ProtoReader in) {
     long cluster = 0;
     int voters = 0;
     while (in.next()) {

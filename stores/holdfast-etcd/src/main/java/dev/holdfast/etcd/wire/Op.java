@@ -20,7 +20,7 @@ public final class Op {
   }
 
   /** Tells of one key all but its value. */
-  public static Op look(String key) {
+  public static Op getMetadata(String key) {
     return new Op(1, new ProtoWriter().text(1, key).flag(8, true));
   }
 

@@ -22,10 +22,10 @@ final class ProtoReader {
 
   private final byte[] bytes;
   private final int end;
-  private int at;
+  private int position;
   private int field;
   private int type;
-  private boolean taken = true;
+  private boolean consumed = true;
 
   ProtoReader(byte[] bytes) {
     this(bytes, 0, bytes.length);
@@ -33,22 +33,22 @@ final class ProtoReader {
 
   private ProtoReader(byte[] bytes, int start, int end) {
     this.bytes = bytes;
-    this.at = start;
+    this.position = start;
     this.end = end;
   }
 
   /** Goes on to the next field; false at the end. */
   boolean next() {
-    if (!taken) {
+    if (!consumed) {
       skip();
     }
-    if (at == end) {
+    if (position == end) {
       return false;
     }
     long tag = varint();
     field = (int) (tag >>> 3);
     type = (int) (tag & 7);
-    taken = false;
+    consumed = false;
     return true;
   }
 
@@ -67,32 +67,32 @@ final class ProtoReader {
 
   String text() {
     int length = length();
-    String text = new String(bytes, at, length, StandardCharsets.UTF_8);
-    at += length;
+    String text = new String(bytes, position, length, StandardCharsets.UTF_8);
+    position += length;
     return text;
   }
 
   ProtoReader message() {
     int length = length();
-    ProtoReader message = new ProtoReader(bytes, at, at + length);
-    at += length;
+    ProtoReader message = new ProtoReader(bytes, position, position + length);
+    position += length;
     return message;
   }
 
   private int length() {
     expect(BYTES);
     long length = varint();
-    if (length < 0 || length > end - at) {
+    if (length < 0 || length > end - position) {
       throw malformed();
     }
     return (int) length;
   }
 
   private void expect(int expected) {
-    if (type != expected || taken) {
+    if (type != expected || consumed) {
       throw malformed();
     }
-    taken = true;
+    consumed = true;
   }
 
   private void skip() {
@@ -100,28 +100,28 @@ final class ProtoReader {
       case VARINT -> {
         long unused = number();
       }
-      case FIXED_64 -> jump(8);
-      case BYTES -> jump(length());
-      case FIXED_32 -> jump(4);
+      case FIXED_64 -> skipBytes(8);
+      case BYTES -> skipBytes(length());
+      case FIXED_32 -> skipBytes(4);
       default -> throw malformed();
     }
   }
 
-  private void jump(int length) {
-    taken = true;
-    if (length > end - at) {
+  private void skipBytes(int length) {
+    consumed = true;
+    if (length > end - position) {
       throw malformed();
     }
-    at += length;
+    position += length;
   }
 
   private long varint() {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
-      if (at == end) {
+      if (position == end) {
         throw malformed();
       }
-      byte next = bytes[at++];
+      byte next = bytes[position++];
       value |= (long) (next & 0x7F) << shift;
       if (next >= 0) {
         return value;

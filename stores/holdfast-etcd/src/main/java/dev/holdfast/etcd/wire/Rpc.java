@@ -11,12 +11,12 @@ public final class Rpc<T> {
 
   private final String method;
   private final byte[] request;
-  private final Function<ProtoReader, T> answer;
+  private final Function<ProtoReader, T> parser;
 
-  Rpc(String method, ProtoWriter request, Function<ProtoReader, T> answer) {
+  Rpc(String method, ProtoWriter request, Function<ProtoReader, T> parser) {
     this.method = method;
     this.request = request.toBytes();
-    this.answer = answer;
+    this.parser = parser;
   }
 
   /** The full name of the method. */
@@ -34,7 +34,7 @@ public final class Rpc<T> {
    *
    * @throws IllegalStateException if it is malformed
    */
-  public T read(byte[] bytes) {
-    return answer.apply(new ProtoReader(bytes));
+  public T parse(byte[] bytes) {
+    return parser.apply(new ProtoReader(bytes));
   }
 }

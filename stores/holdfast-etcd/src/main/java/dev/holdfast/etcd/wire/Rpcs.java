@@ -23,26 +23,26 @@ public final class Rpcs {
   }
 
   /** A transaction: one branch or the other, as a whole. */
-  public static Rpc<TxnAnswer> txn(List<Compare> conditions, List<Op> then, List<Op> otherwise) {
+  public static Rpc<TxnResult> txn(List<Compare> conditions, List<Op> then, List<Op> otherwise) {
     ProtoWriter request = new ProtoWriter();
     conditions.forEach(condition -> request.message(1, condition.message()));
     then.forEach(op -> request.message(2, op.message()));
     otherwise.forEach(op -> request.message(3, op.message()));
-    return new Rpc<>("etcdserverpb.KV/Txn", request, TxnAnswer::read);
+    return new Rpc<>("etcdserverpb.KV/Txn", request, TxnResult::parse);
   }
 
   /** A transaction with one condition and no else branch. */
-  public static Rpc<TxnAnswer> onlyIf(Compare condition, Op... then) {
+  public static Rpc<TxnResult> onlyIf(Compare condition, Op... then) {
     return txn(List.of(condition), List.of(then), List.of());
   }
 
   /** Reads several things at one moment, the newest that the cluster has agreed on. */
-  public static Rpc<TxnAnswer> read(Op... ops) {
+  public static Rpc<TxnResult> read(Op... ops) {
     return read(List.of(ops));
   }
 
   /** Reads several things at one moment, the newest that the cluster has agreed on. */
-  public static Rpc<TxnAnswer> read(List<Op> ops) {
+  public static Rpc<TxnResult> read(List<Op> ops) {
     return txn(List.of(), ops, List.of());
   }
 
@@ -100,12 +100,12 @@ public final class Rpcs {
 
   /** Asks a member about itself. */
   public static Rpc<MemberStatus> status() {
-    return new Rpc<>("etcdserverpb.Maintenance/Status", new ProtoWriter(), MemberStatus::read);
+    return new Rpc<>("etcdserverpb.Maintenance/Status", new ProtoWriter(), MemberStatus::parse);
   }
 
   /** Asks a member about its cluster. */
   public static Rpc<Membership> members() {
-    return new Rpc<>("etcdserverpb.Cluster/MemberList", new ProtoWriter(), Membership::read);
+    return new Rpc<>("etcdserverpb.Cluster/MemberList", new ProtoWriter(), Membership::parse);
   }
 
   static long numberOf(ProtoReader in, int field) {

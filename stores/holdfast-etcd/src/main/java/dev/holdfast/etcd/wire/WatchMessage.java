@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * What the server says on a stream of watches.
  *
- * @param watch which watch it is about; negative if none
+ * @param watchId which watch it is about; negative if none
  * @param revision the revision of the store
  * @param created whether the watch begins
  * @param canceled whether it has ended, and not by its own connection
@@ -14,7 +14,7 @@ import java.util.List;
  * @param events what has changed
  */
 public record WatchMessage(
-    long watch,
+    long watchId,
     long revision,
     boolean created,
     boolean canceled,
@@ -29,13 +29,13 @@ public record WatchMessage(
    */
   public record Event(boolean deleted, KeyValue key) {
 
-    private static Event read(ProtoReader in) {
+    private static Event parse(ProtoReader in) {
       boolean deleted = false;
       KeyValue key = new KeyValue("", "", 0, 0, 0);
       while (in.next()) {
         switch (in.field()) {
           case 1 -> deleted = in.number() == 1;
-          case 2 -> key = KeyValue.read(in.message());
+          case 2 -> key = KeyValue.parse(in.message());
           default -> {}
         }
       }
@@ -44,15 +44,15 @@ public record WatchMessage(
   }
 
   /** Asks to watch a range from now on, under a number that is chosen here. */
-  public static byte[] create(long watch, KeyRange range) {
+  public static byte[] create(long watchId, KeyRange range) {
     ProtoWriter create =
-        new ProtoWriter().text(1, range.first()).text(2, range.end()).number(7, watch);
+        new ProtoWriter().text(1, range.first()).text(2, range.end()).number(7, watchId);
     return new ProtoWriter().message(1, create).toBytes();
   }
 
   /** Asks to end a watch. */
-  public static byte[] cancel(long watch) {
-    return new ProtoWriter().message(2, new ProtoWriter().number(1, watch)).toBytes();
+  public static byte[] cancel(long watchId) {
+    return new ProtoWriter().message(2, new ProtoWriter().number(1, watchId)).toBytes();
   }
 
   /** Asks for a sign of life. */
@@ -65,9 +65,9 @@ public record WatchMessage(
    *
    * @throws IllegalStateException if it is malformed
    */
-  public static WatchMessage read(byte[] bytes) {
+  public static WatchMessage parse(byte[] bytes) {
     ProtoReader in = new ProtoReader(bytes);
-    long watch = 0;
+    long watchId = 0;
     long revision = 0;
     boolean created = false;
     boolean canceled = false;
@@ -76,14 +76,14 @@ public record WatchMessage(
     while (in.next()) {
       switch (in.field()) {
         case 1 -> revision = Rpcs.revision(in.message());
-        case 2 -> watch = in.number();
+        case 2 -> watchId = in.number();
         case 3 -> created = in.flag();
         case 4 -> canceled = in.flag();
         case 6 -> reason = in.text();
-        case 11 -> events.add(Event.read(in.message()));
+        case 11 -> events.add(Event.parse(in.message()));
         default -> {}
       }
     }
-    return new WatchMessage(watch, revision, created, canceled, reason, List.copyOf(events));
+    return new WatchMessage(watchId, revision, created, canceled, reason, List.copyOf(events));
   }
 }

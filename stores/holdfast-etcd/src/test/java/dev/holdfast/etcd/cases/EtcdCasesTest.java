@@ -11,11 +11,11 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
-import dev.holdfast.tck.arena.NextRenewal;
+import dev.holdfast.tck.fixture.NextRenewal;
 import dev.holdfast.testing.process.LiveThreads;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
-import dev.holdfast.testing.server.RawEtcd.Stored;
+import dev.holdfast.testing.server.RawEtcd.StoredKey;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,13 +63,13 @@ class EtcdCasesTest {
     return LockClient.builder(server.uri()).sessionTtl(TTL).connect();
   }
 
-  private static List<Stored> entries(String name) {
+  private static List<StoredKey> entries(String name) {
     return raw.keys("hf/lock/" + name + "/");
   }
 
   @Test
-  void c008_closedAtAnyMomentOfARenewal_everyCloseEnds() throws Exception {
-    List<String> ofOthers = LiveThreads.named("holdfast-");
+  void closeAtAnyPointOfARenewal_terminates() throws Exception {
+    List<String> threadsBefore = LiveThreads.named("holdfast-");
     List<CompletableFuture<Void>> closing = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       LockClient client = LockClient.connect(server.uri() + "?ttl=1s");
@@ -79,38 +79,37 @@ class EtcdCasesTest {
           CompletableFuture.runAsync(
               client::close, CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS)));
     }
-    for (CompletableFuture<Void> one : closing) {
-      one.get(WAIT.toSeconds(), TimeUnit.SECONDS);
+    for (CompletableFuture<Void> future : closing) {
+      future.get(WAIT.toSeconds(), TimeUnit.SECONDS);
     }
-    await().atMost(WAIT).until(() -> LiveThreads.named("holdfast-"), ofOthers::containsAll);
+    await().atMost(WAIT).until(() -> LiveThreads.named("holdfast-"), threadsBefore::containsAll);
   }
 
   /** C011 and C018: to delete the entry is to give the lock to the next. */
   @Test
-  void c011_c018_entryDeleted_holderKnowsAtItsNextRenewal_andLeavesTheNextOneAlone()
-      throws Exception {
+  void entryDeleted_nextRenewalReportsLoss_andSuccessorIsUnaffected() throws Exception {
     try (LockClient a = client();
         LockClient b = client()) {
-      AtomicInteger told = new AtomicInteger();
-      Lease ofA = a.lock("deleted").acquire(WAIT);
-      ofA.onLost(told::incrementAndGet);
+      AtomicInteger lossCallbacks = new AtomicInteger();
+      Lease leaseA = a.lock("deleted").acquire(WAIT);
+      leaseA.onLost(lossCallbacks::incrementAndGet);
       Lease other = a.lock("other").acquire(WAIT);
       raw.delete(entries("deleted").get(0).key());
-      try (Lease ofB = b.lock("deleted").acquire(Duration.ZERO)) {
-        NextRenewal.assertLoses(a, ofA);
-        assertThat(ofA.lossReason()).contains(LossReason.STORE_SAID);
-        await().atMost(WAIT).until(() -> told.get() == 1);
-        assertThatThrownBy(ofA::close).isInstanceOf(LockLostException.class);
-        assertThat(ofB.fencingToken()).isGreaterThan(ofA.fencingToken());
-        assertThat(ofB.isHeld() && other.isHeld()).isTrue();
+      try (Lease leaseB = b.lock("deleted").acquire(Duration.ZERO)) {
+        NextRenewal.assertLoses(a, leaseA);
+        assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
+        await().atMost(WAIT).until(() -> lossCallbacks.get() == 1);
+        assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
+        assertThat(leaseB.fencingToken()).isGreaterThan(leaseA.fencingToken());
+        assertThat(leaseB.isHeld() && other.isHeld()).isTrue();
         assertThat(entries("deleted")).hasSize(1);
       }
-      assertThat(told).hasValue(1);
+      assertThat(lossCallbacks).hasValue(1);
     }
   }
 
   @Test
-  void c031_clientsOfOneName_excludeEachOther() throws Exception {
+  void clientsWithTheSameName_excludeEachOther() throws Exception {
     try (LockClient a = LockClient.builder(server.uri()).clientName("same").connect();
         LockClient b = LockClient.builder(server.uri()).clientName("same").connect();
         Lease lease = a.lock("same").acquire(WAIT)) {
@@ -120,7 +119,7 @@ class EtcdCasesTest {
   }
 
   @Test
-  void c036_firstRequestsAtOneMoment_shareOneLease() throws Exception {
+  void concurrentFirstRequests_shareOneEtcdLease() throws Exception {
     for (int round = 0; round < 5; round++) {
       Set<Long> before = leases();
       try (LockClient client = client()) {
@@ -128,12 +127,12 @@ class EtcdCasesTest {
         for (int i = 0; i < 6; i++) {
           all.add(client.lock("first" + i).acquireAsync(WAIT).toCompletableFuture());
         }
-        for (CompletableFuture<Lease> one : all) {
-          one.get(WAIT.toSeconds(), TimeUnit.SECONDS);
+        for (CompletableFuture<Lease> future : all) {
+          future.get(WAIT.toSeconds(), TimeUnit.SECONDS);
         }
         assertThat(leases()).hasSize(before.size() + 1);
-        for (CompletableFuture<Lease> one : all) {
-          one.join().close();
+        for (CompletableFuture<Lease> future : all) {
+          future.join().close();
         }
       }
       assertThat(leases()).isEqualTo(before);
@@ -151,7 +150,7 @@ class EtcdCasesTest {
 
   /** C042 and C043: interrupts at any moment, and many of them. */
   @Test
-  void c042_c043_interruptedWhileQueueing_noEntryIsLeft() throws Exception {
+  void interruptedWhileQueueing_noEntryIsLeft() throws Exception {
     try (LockClient a = client();
         LockClient b = client()) {
       for (int round = 0; round < 100; round++) {
@@ -180,18 +179,19 @@ class EtcdCasesTest {
   }
 
   @Test
-  void c068_handover_costsTheSameHoweverManyWait() throws Exception {
+  void handoffCost_isIndependentOfQueueLength() throws Exception {
     // So long that hardly anybody asks again.
     try (LockClient a = LockClient.connect(server.uri() + "?ttl=5m");
         LockClient b = LockClient.connect(server.uri() + "?ttl=5m")) {
-      long few = requestsOf(10, a, b);
-      long many = requestsOf(100, a, b);
+      long few = countHandoffRequests(10, a, b);
+      long many = countHandoffRequests(100, a, b);
       System.out.printf("10 waiters cost %d requests, 100 cost %d%n", few, many);
       assertThat(many).isLessThan(4 * 100);
     }
   }
 
-  private static long requestsOf(int waiters, LockClient a, LockClient b) throws Exception {
+  private static long countHandoffRequests(int waiters, LockClient a, LockClient b)
+      throws Exception {
     Lease first = a.lock("many").acquire(WAIT);
     List<CompletableFuture<Void>> served = new ArrayList<>();
     for (int i = 0; i < waiters; i++) {
@@ -204,14 +204,14 @@ class EtcdCasesTest {
             + "grpc_type=\"unary\"}";
     long before = raw.metric(txn);
     first.close();
-    for (CompletableFuture<Void> one : served) {
-      one.get(WAIT.toSeconds(), TimeUnit.SECONDS);
+    for (CompletableFuture<Void> future : served) {
+      future.get(WAIT.toSeconds(), TimeUnit.SECONDS);
     }
     return raw.metric(txn) - before;
   }
 
   @Test
-  void c077_locksNamedLikeData_leaveItAlone() throws Exception {
+  void lockNamedLikeAnExistingKey_leavesThatKeyIntact() throws Exception {
     raw.put("order:1", "text", 0);
     raw.put("order:1/part", "text", 0);
     try (LockClient own = client();
@@ -219,20 +219,20 @@ class EtcdCasesTest {
       own.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
       shared.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
     }
-    assertThat(raw.keys("order:1")).extracting(Stored::value).containsExactly("text", "text");
+    assertThat(raw.keys("order:1")).extracting(StoredKey::value).containsExactly("text", "text");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "?layout=concurrency"})
-  void c079_manyNames_leaveNoObjectBehind(String layout) throws Exception {
+  void manyLockNames_leakNoObjects(String layout) throws Exception {
     try (LockClient a = LockClient.connect(server.uri() + layout);
         LockClient b = LockClient.connect(server.uri() + layout)) {
       use(a, b, "warm-up");
-      long before = objectsOfOurs();
+      long before = countHoldfastObjects();
       for (int i = 0; i < NAMES; i++) {
         use(a, b, "name-" + i);
       }
-      await().atMost(WAIT).until(() -> objectsOfOurs() < before + NAMES / 2);
+      await().atMost(WAIT).until(() -> countHoldfastObjects() < before + NAMES / 2);
     }
   }
 
@@ -243,7 +243,7 @@ class EtcdCasesTest {
     }
   }
 
-  private static long objectsOfOurs() throws JMException {
+  private static long countHoldfastObjects() throws JMException {
     String histogram =
         (String)
             ManagementFactory.getPlatformMBeanServer()
@@ -260,21 +260,21 @@ class EtcdCasesTest {
   }
 
   @Test
-  void c146_failingCalls_leaveNeitherEntriesNorLeases() throws Exception {
+  void failingCalls_leaveNeitherEntriesNorLeases() throws Exception {
     Set<Long> before = leases();
     try (LockClient holder = client();
         Lease held = holder.lock("f").acquire(WAIT)) {
-      Set<String> ends = new TreeSet<>();
+      Set<String> outcomes = new TreeSet<>();
       LockClient failing = client();
       for (int i = 0; i < 100; i++) {
         if (i % 5 == 0) {
           Thread.currentThread().interrupt();
         }
-        ends.add(fail(i % 2 == 0 ? failing.fairLock("f") : failing.lock("f")));
+        outcomes.add(tryLockOutcome(i % 2 == 0 ? failing.fairLock("f") : failing.lock("f")));
       }
       failing.close();
-      ends.add(fail(failing.lock("f")));
-      assertThat(ends)
+      outcomes.add(tryLockOutcome(failing.lock("f")));
+      assertThat(outcomes)
           .containsExactly(
               ClientClosedException.class.getSimpleName(), "InterruptedException", "false");
       assertThat(held.isHeld()).isTrue();
@@ -284,7 +284,7 @@ class EtcdCasesTest {
     assertThat(entries("f")).isEmpty();
   }
 
-  private static String fail(DistributedLock lock) {
+  private static String tryLockOutcome(DistributedLock lock) {
     try {
       return Boolean.toString(lock.tryLock(Duration.ofMillis(5)));
     } catch (InterruptedException | HoldfastException e) {

@@ -43,13 +43,13 @@ class EtcdNetworkCasesTest {
     server.close();
   }
 
-  private LockClient behindTheNetwork(String options) {
+  private LockClient connectThroughProxy(String options) {
     return LockClient.connect("etcd://127.0.0.1:" + network.port() + "?" + options);
   }
 
   @Test
-  void c005_slowAnswers_theHoldSurvives_andOtherLocksToo() throws Exception {
-    try (LockClient a = behindTheNetwork("ttl=6s")) {
+  void slowResponses_leaseStaysHeld_andOtherLocksWork() throws Exception {
+    try (LockClient a = connectThroughProxy("ttl=6s")) {
       Lease held = a.lock("long").acquire(WAIT);
       network.delay(Direction.TO_CLIENT, Duration.ofMillis(300));
       long start = System.nanoTime();
@@ -62,29 +62,29 @@ class EtcdNetworkCasesTest {
   }
 
   @Test
-  void c010_cutOffPastItsTtl_isToldOnce_andTakesNothingBack() throws Exception {
-    try (LockClient a = behindTheNetwork("ttl=2s")) {
-      AtomicInteger told = new AtomicInteger();
-      Lease ofA = a.lock("k").acquire(WAIT);
-      ofA.onLost(told::incrementAndGet);
+  void partitionedPastItsTtl_holderIsNotifiedOnce_andDoesNotReacquire() throws Exception {
+    try (LockClient a = connectThroughProxy("ttl=2s")) {
+      AtomicInteger lossCallbacks = new AtomicInteger();
+      Lease leaseA = a.lock("k").acquire(WAIT);
+      leaseA.onLost(lossCallbacks::incrementAndGet);
       network.refuse();
       network.cut();
-      try (Lease ofB = b.lock("k").acquire(WAIT)) {
-        assertThat(ofA.isHeld()).isFalse();
+      try (Lease leaseB = b.lock("k").acquire(WAIT)) {
+        assertThat(leaseA.isHeld()).isFalse();
         network.restore();
         // It works again, with another session.
         a.lock("other").acquire(WAIT).close();
-        assertThatThrownBy(ofA::close).isInstanceOf(LockLostException.class);
-        assertThat(ofB.isHeld()).isTrue();
+        assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
+        assertThat(leaseB.isHeld()).isTrue();
         assertThat(raw.keys("hf/lock/k/")).hasSize(1);
-        await().until(() -> told.get() == 1);
+        await().until(() -> lossCallbacks.get() == 1);
       }
     }
   }
 
   @Test
-  void c033_releaseWithoutConnection_isRepeatedAfterwards() throws Exception {
-    try (LockClient a = behindTheNetwork("ttl=60s")) {
+  void releaseWhileDisconnected_isRetriedAfterReconnect() throws Exception {
+    try (LockClient a = connectThroughProxy("ttl=60s")) {
       DistributedLock lock = a.lock("k");
       lock.lock();
       network.refuse();
@@ -99,38 +99,38 @@ class EtcdNetworkCasesTest {
   }
 
   @Test
-  void c038_interruptBeforeTheAnswerIsRead_theLockIsFreeAtOnce() throws Exception {
-    try (LockClient a = behindTheNetwork("ttl=60s")) {
+  void interruptBeforeTheResponseArrives_lockIsReleased() throws Exception {
+    try (LockClient a = connectThroughProxy("ttl=60s")) {
       a.lock("other").acquire(WAIT).close();
       network.delay(Direction.TO_CLIENT, Duration.ofMillis(300));
-      CompletableFuture<String> ended = new CompletableFuture<>();
+      CompletableFuture<String> outcome = new CompletableFuture<>();
       Thread thread =
           new Thread(
               () -> {
                 try {
                   a.lock("k").lockInterruptibly();
-                  ended.complete("locked");
+                  outcome.complete("locked");
                 } catch (InterruptedException e) {
-                  ended.complete("interrupted");
+                  outcome.complete("interrupted");
                 }
               });
       thread.start();
       await().atMost(WAIT).until(() -> raw.keys("hf/lock/k/").size() == 1);
       thread.interrupt();
-      assertThat(ended.get(WAIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("interrupted");
+      assertThat(outcome.get(WAIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("interrupted");
       assertThat(b.lock("k").tryLock(WAIT)).isTrue();
     }
   }
 
   @Test
-  void c040_unlockWhileInterrupted_nextOwnerIsAlone() throws Exception {
-    try (LockClient a = behindTheNetwork("ttl=60s")) {
+  void unlockWhileInterrupted_nextOwnerHasExclusiveAccess() throws Exception {
+    try (LockClient a = connectThroughProxy("ttl=60s")) {
       network.delay(Direction.TO_SERVER, Duration.ofMillis(2));
       DistributedLock lock = a.lock("k");
       for (int round = 0; round < 30; round++) {
         lock.lock();
         CompletableFuture<Boolean> next =
-            CompletableFuture.supplyAsync(() -> keepsOut(lock, b.lock("k")));
+            CompletableFuture.supplyAsync(() -> excludes(lock, b.lock("k")));
         Thread.currentThread().interrupt();
         lock.unlock();
         assertThat(Thread.interrupted()).isTrue();
@@ -139,7 +139,7 @@ class EtcdNetworkCasesTest {
     }
   }
 
-  private static boolean keepsOut(DistributedLock lock, DistributedLock other) {
+  private static boolean excludes(DistributedLock lock, DistributedLock other) {
     lock.lock();
     try {
       return !other.tryLock();
@@ -150,7 +150,7 @@ class EtcdNetworkCasesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "&layout=concurrency"})
-  void c054_serverSilent_everyCallEnds_andNoneSaysBusy(String layout) throws Exception {
+  void unresponsiveServer_callsFailInsteadOfReportingBusy(String layout) throws Exception {
     try (LockClient a = LockClient.connect(server.uri() + "?ttl=10m&timeout=500ms" + layout)) {
       DistributedLock held = a.lock("held");
       held.lock();
@@ -168,9 +168,9 @@ class EtcdNetworkCasesTest {
   }
 
   @Test
-  void c059_waiterThatFailed_delaysTheNextOnlyUntilItsSessionExpires() throws Exception {
+  void failedWaiter_delaysTheNextOnlyUntilItsSessionExpires() throws Exception {
     Lease held = b.lock("k").acquire(WAIT);
-    try (LockClient a = behindTheNetwork("ttl=3s")) {
+    try (LockClient a = connectThroughProxy("ttl=3s")) {
       CompletableFuture<Lease> waiting =
           a.fairLock("k").acquireAsync(Duration.ofSeconds(5)).toCompletableFuture();
       await().atMost(WAIT).until(() -> raw.keys("hf/lock/k/").size() == 2);

@@ -40,15 +40,15 @@ class EtcdProcessCasesTest {
     server.close();
   }
 
-  private static LineProcess start(String name, String how, Duration ttl) {
+  private static LineProcess start(String name, String mode, Duration ttl) {
     String uri = server.uri() + "?ttl=" + ttl.toSeconds() + "s";
-    LineProcess process = ChildJvm.of(HoldingProcess.class, uri, name, how).start();
+    LineProcess process = ChildJvm.of(HoldingProcess.class, uri, name, mode).start();
     process.await("ready", WAIT);
     return process;
   }
 
   @Test
-  void c086_c099_killedHolder_lockAndPermitAreFreeWithinTheTtl() throws Exception {
+  void killedHolder_lockAndPermitAreFreeWithinTheTtl() throws Exception {
     try (LineProcess holder = start("k", "permit", TTL)) {
       assertThat(client.lock("k").tryLock()).isFalse();
       assertThat(client.semaphore("k").tryAcquire()).isEmpty();
@@ -60,7 +60,7 @@ class EtcdProcessCasesTest {
 
   /** All places of a client hang on one lease. */
   @Test
-  void c061_killedWithManyWaiters_costsOneTtl() throws Exception {
+  void killedClientWithManyWaiters_delaysOthersByOneTtl() throws Exception {
     Lease held = client.lock("q").acquire(WAIT);
     try (LineProcess waiting = start("q", "wait", TTL)) {
       await().atMost(WAIT).until(() -> server.raw().keys("hf/lock/q/").size() > 20);
@@ -72,11 +72,11 @@ class EtcdProcessCasesTest {
 
   /** etcd keeps no time for a single key: who waits counts the bound once more, from its coming. */
   @Test
-  void c126_boundedLeaseOfADeadHolder_newcomerWaitsForItsTimeAtMost() throws Exception {
+  void deadHolderWithLeaseTime_newWaiterWaitsAtMostThatTime() throws Exception {
     try (LineProcess holder = start("b", "bounded", Duration.ofMinutes(5))) {
       holder.kill();
       assertThat(client.lock("b").tryLock()).isFalse();
-      client.lock("b").acquire(HoldingProcess.BOUND.plusSeconds(4)).close();
+      client.lock("b").acquire(HoldingProcess.LEASE_TIME.plusSeconds(4)).close();
     }
   }
 }

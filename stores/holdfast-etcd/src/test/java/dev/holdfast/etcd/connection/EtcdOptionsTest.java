@@ -25,7 +25,7 @@ class EtcdOptionsTest {
   }
 
   @Test
-  void userAndPassword_stayOutOfEveryText() {
+  void userAndPassword_areParsed_andNeverPrinted() {
     EtcdOptions options = options("etcds://me:s%2Fecret@a?timeout=500ms&prefix=my/app");
     assertThat(options.user()).isEqualTo("me");
     assertThat(options.password()).isEqualTo("s/ecret");
@@ -62,7 +62,7 @@ class EtcdOptionsTest {
         "etcd://a, b; commas and nothing else",
         "etcd://a?layout=go; layout=go is unknown"
       })
-  void whatCannotBe_isNamed(String uri, String message) {
+  void invalidAddress_isRejectedWithTheReason(String uri, String message) {
     assertThatThrownBy(() -> options(uri))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);

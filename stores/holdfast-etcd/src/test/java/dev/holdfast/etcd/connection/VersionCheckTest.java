@@ -34,7 +34,7 @@ class VersionCheckTest {
   }
 
   @Test
-  void memberThatRevealsNothing_passesNothing() {
+  void memberWithoutStatusOrMetrics_isRatedUnknown() {
     assertThat(MemberCheck.of("", Optional.empty(), MetricsPage.UNAVAILABLE))
         .extracting(StoreFinding::status)
         .containsOnly(Status.UNKNOWN);

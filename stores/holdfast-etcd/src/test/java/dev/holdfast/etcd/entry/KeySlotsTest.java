@@ -29,22 +29,22 @@ class KeySlotsTest {
   }
 
   @Test
-  void eachRequest_keepsAKeyOfItsOwn_untilItIsFreed() {
-    String first = slots.take(LOCK, id(1));
-    String second = slots.take(LOCK, id(2));
+  void eachRequest_keepsItsOwnKeyUntilFreed() {
+    String first = slots.assign(LOCK, id(1));
+    String second = slots.assign(LOCK, id(2));
     assertThat(second).isNotEqualTo(first);
-    assertThat(slots.take(LOCK, id(1))).isEqualTo(first);
+    assertThat(slots.assign(LOCK, id(1))).isEqualTo(first);
     assertThat(slots.find(id(2))).contains(second);
 
     slots.free(id(1));
     slots.free(id(1));
     assertThat(slots.find(id(1))).isEmpty();
-    assertThat(slots.take(LOCK, id(3))).isEqualTo(first);
-    assertThat(slots.take(LOCK, id(4))).isNotIn(first, second);
+    assertThat(slots.assign(LOCK, id(3))).isEqualTo(first);
+    assertThat(slots.assign(LOCK, id(4))).isNotIn(first, second);
   }
 
   @Test
-  void lockThatIsTakenAgainAndAgain_hasOneKey() throws Exception {
+  void repeatedAcquisitions_reuseOneKey() throws Exception {
     Set<String> keys = new HashSet<>();
     Set<Long> revisions = new HashSet<>();
     try (EtcdServer server = EtcdServer.start();

@@ -17,14 +17,14 @@ class KeysTest {
   }
 
   @Test
-  void namesAreReadable_andOthersAreEscaped() {
+  void plainNamesStayReadable_andSpecialCharactersAreEscaped() {
     assertThat(keys.request(lock("order:42"), 0x1f, 2))
         .isEqualTo("hf/lock/order:42/000000000000001f.2");
     assertThat(Keys.escaped("a/b %ä\n")).isEqualTo("a%2Fb%20%25%C3%A4%0A");
   }
 
   @Test
-  void noLocksKeys_lieAmongThoseOfAnother() {
+  void keyRangesOfDifferentLocks_doNotOverlap() {
     List<String> names = List.of("a", "a/", "a/b", "a%2Fb", "a0", "aa", "%", "%25", "ä", "");
     for (String name : names) {
       KeyRange range = keys.requests(lock(name));
@@ -37,10 +37,10 @@ class KeysTest {
   }
 
   @Test
-  void aSessionsRange_hasItsRecordAndWhatIsBelow_andNoOther() {
-    KeyRange range = keys.aboutSession(0x1f);
+  void sessionRange_containsOnlyThatSessionsKeys() {
+    KeyRange range = keys.sessionRange(0x1f);
     assertThat(keys.session(0x1f)).isEqualTo("hf/session/000000000000001f");
-    assertThat(List.of(keys.session(0x1f), keys.waitOf(0x1f)))
+    assertThat(List.of(keys.session(0x1f), keys.waiterNotice(0x1f)))
         .allMatch(key -> key.compareTo(range.first()) >= 0 && key.compareTo(range.end()) < 0);
     assertThat(keys.session(0x20)).isGreaterThan(range.end());
   }

@@ -66,7 +66,7 @@ class QueueLayoutTest {
   }
 
   @Test
-  void whoShares_holdsBesideOthers_butOvertakesNobody() {
+  void readers_holdTogether_butDoNotOvertakeAWriter() {
     QueueSnapshot queue =
         queue(
             List.of(
@@ -79,14 +79,14 @@ class QueueLayoutTest {
   }
 
   @Test
-  void othersWait_onlyIfTheyAreOfAnotherSession() {
+  void othersWait_countsOnlyOtherSessions() {
     QueueSnapshot queue = queue(List.of(entry("a", 1, Request.ALL), entry("b", 2, Request.ALL)));
     assertThat(queue.othersWait(1)).isTrue();
     assertThat(queue.othersWait(2)).isFalse();
   }
 
   @Test
-  void permits_areHeldInOrder_andNobodyLosesAnyWhenTheyBecomeFewer() {
+  void permits_areGrantedInOrder_andHoldersSurviveAReduction() {
     KeyValue a = entry(SEMAPHORE, "a", 2, 2);
     KeyValue b = entry(SEMAPHORE, "b", 3, 2);
     KeyValue c = entry(SEMAPHORE, "c", 4, 1);
@@ -94,7 +94,7 @@ class QueueLayoutTest {
     assertThat(ids(four.holders())).containsExactly("a", "b");
     assertThat(four.free()).isZero();
 
-    PermitsText fewer = four.permits().orElseThrow().changed(3, 3, new RequestId("x"));
+    PermitsText fewer = four.permits().orElseThrow().withChange(3, 3, new RequestId("x"));
     QueueSnapshot three = semaphore(fewer, a, b, c);
     assertThat(ids(three.holders())).containsExactly("a", "b");
     assertThat(three.free()).isEqualTo(-1);
@@ -103,7 +103,7 @@ class QueueLayoutTest {
   }
 
   @Test
-  void withoutPermits_whoHoldsGoesOn_andEveryRequestIsInVain() {
+  void permitsNotSet_holdersRemain_andNewRequestsAreUnsatisfiable() {
     QueueSnapshot queue =
         new QueueLayout(KEYS, SEMAPHORE).snapshot(List.of(entry(SEMAPHORE, "a", 2, 2)));
     assertThat(ids(queue.holders())).containsExactly("a");

@@ -13,7 +13,7 @@ import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
-import dev.holdfast.etcd.wire.TxnAnswer;
+import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer.Gone;
@@ -25,8 +25,8 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.ordered.PendingReleases;
-import dev.holdfast.tck.arena.SessionLog;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.SessionLog;
+import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.testing.server.EtcdServer;
 import java.time.Duration;
 import java.util.List;
@@ -55,28 +55,28 @@ class SessionEpochTest {
     StoreContext context = new StoreContext("fence", "host", 1, new SystemTime(), timer);
     cluster = new Cluster(options, errors, context);
     // The first call takes long on a busy machine.
-    Visitor.await(cluster.check("hf/"));
+    TestSession.await(cluster.check("hf/"));
     session =
         (EtcdSession)
-            Visitor.await(
+            TestSession.await(
                 new SessionOpener(cluster, new PendingReleases())
                     .open(Duration.ofSeconds(30), new SessionLog()));
   }
 
   @AfterEach
   void close() {
-    Visitor.await(cluster.close());
+    TestSession.await(cluster.close());
     timer.close();
     server.close();
   }
 
   private long epoch() {
-    return Visitor.await(session.entries().epoch().current(cluster.calls().deadline()));
+    return TestSession.await(session.entries().epoch().current(cluster.rpcClient().deadline()));
   }
 
   /** The transaction of a request, as it may still be on its way. */
-  private Rpc<TxnAnswer> late(RequestId id, long epoch) {
-    String key = session.entries().slots().take(LOCK, id);
+  private Rpc<TxnResult> delayedEnqueue(RequestId id, long epoch) {
+    String key = session.entries().slots().assign(LOCK, id);
     return Rpcs.txn(
         List.of(
             Compare.writtenAt(cluster.keys().session(session.lease()), epoch), Compare.absent(key)),
@@ -89,55 +89,60 @@ class SessionEpochTest {
   }
 
   @Test
-  void requestWithoutAnswer_thatArrivesAfterItsRelease_makesNoEntry() {
+  void requestDelayedPastItsRelease_createsNoEntry() {
     RequestId id = new RequestId("r1");
     long sentWith = epoch();
-    session.entries().epoch().doubt(sentWith);
+    session.entries().epoch().markInDoubt(sentWith);
 
-    assertThat(Visitor.await(session.release(LOCK, id)).outcome()).isEqualTo(Outcome.NOT_HOLDING);
-    TxnAnswer arrived =
-        Visitor.await(cluster.calls().once(late(id, sentWith), cluster.calls().deadline()));
+    assertThat(TestSession.await(session.release(LOCK, id)).outcome())
+        .isEqualTo(Outcome.NOT_HOLDING);
+    TxnResult arrived =
+        TestSession.await(
+            cluster
+                .rpcClient()
+                .callOnce(delayedEnqueue(id, sentWith), cluster.rpcClient().deadline()));
 
-    assertThat(arrived.held()).isFalse();
+    assertThat(arrived.succeeded()).isFalse();
     assertThat(server.raw().keys("hf/lock/")).isEmpty();
     assertThat(epoch()).isGreaterThan(sentWith);
   }
 
   @Test
-  void requestsAfterADoubt_goOnWithTheNewEpoch() {
-    session.entries().epoch().doubt(epoch());
-    assertThat(Visitor.await(session.request(request(new RequestId("r1")))))
+  void epochInDoubt_laterRequestsUseTheNewEpoch() {
+    session.entries().epoch().markInDoubt(epoch());
+    assertThat(TestSession.await(session.request(request(new RequestId("r1")))))
         .isInstanceOf(Granted.class);
-    session.entries().epoch().doubt(epoch());
-    assertThat(Visitor.await(session.release(LOCK, new RequestId("r1"))).outcome())
+    session.entries().epoch().markInDoubt(epoch());
+    assertThat(TestSession.await(session.release(LOCK, new RequestId("r1"))).outcome())
         .isEqualTo(Outcome.RELEASED);
   }
 
   @Test
-  void doubtAboutAnOldEpoch_isSettledAlready() {
+  void markingAnOldEpochInDoubt_hasNoEffect() {
     long first = epoch();
-    session.entries().epoch().doubt(first);
+    session.entries().epoch().markInDoubt(first);
     long second = epoch();
-    session.entries().epoch().doubt(first);
+    session.entries().epoch().markInDoubt(first);
     assertThat(epoch()).isEqualTo(second);
   }
 
   @Test
-  void endedSession_isFoundWhenTheEpochIsRaised() {
-    session.entries().epoch().doubt(epoch());
+  void expiredSession_isDetectedWhenTheEpochIsRaised() {
+    session.entries().epoch().markInDoubt(epoch());
     server.raw().revoke(session.lease());
-    assertThat(Visitor.await(session.request(request(new RequestId("r1"))))).isEqualTo(new Gone());
+    assertThat(TestSession.await(session.request(request(new RequestId("r1")))))
+        .isEqualTo(new Gone());
   }
 
   /** The answer to a request may come before the watch tells of the session's end. */
   @Test
-  void endedSession_whoseEndNobodyHasSeen_isFoundByEachKindOfRequest() {
-    EtcdSession one = unwatched();
-    EtcdSession several = unwatched();
+  void expiredSession_isDetectedBySingleAndBatchRequests() {
+    EtcdSession single = sessionWithoutWatch();
+    EtcdSession batch = sessionWithoutWatch();
     server.raw().revoke(session.lease());
     Request request = request(new RequestId("r1"));
-    assertThat(Visitor.await(one.request(request))).isEqualTo(new Gone());
-    assertThat(Visitor.await(several.requestTogether(List.of(request), true)))
+    assertThat(TestSession.await(single.request(request))).isEqualTo(new Gone());
+    assertThat(TestSession.await(batch.requestTogether(List.of(request), true)))
         .containsExactly(new Gone());
   }
 
@@ -145,19 +150,19 @@ class SessionEpochTest {
   void retriedBatch_thatHasLostALock_leavesNoEntryForTheLocksAfterIt() {
     for (boolean allOrNone : List.of(true, false)) {
       List<Request> batch = Stream.of("a", "b", "c").map(n -> attempt(n, n)).toList();
-      assertThat(Visitor.await(session.requestTogether(batch, allOrNone)))
+      assertThat(TestSession.await(session.requestTogether(batch, allOrNone)))
           .hasOnlyElementsOfType(Granted.class);
       // As after a lost response and a forced revocation.
       Request other = attempt("other", "b");
-      Visitor.await(session.release(other.resource(), batch.get(1).id()));
-      assertThat(Visitor.await(session.request(other))).isInstanceOf(Granted.class);
+      TestSession.await(session.release(other.resource(), batch.get(1).id()));
+      assertThat(TestSession.await(session.request(other))).isInstanceOf(Granted.class);
 
-      assertThat(Visitor.await(session.requestTogether(batch, allOrNone)))
+      assertThat(TestSession.await(session.requestTogether(batch, allOrNone)))
           .hasExactlyElementsOfTypes(allOrNone ? Refused.class : Granted.class, Refused.class);
 
       assertThat(server.raw().keys("hf/lock/a/")).hasSize(allOrNone ? 0 : 1);
       assertThat(server.raw().keys("hf/lock/c/")).isEmpty();
-      Visitor.await(session.release(other.resource(), other.id()));
+      TestSession.await(session.release(other.resource(), other.id()));
     }
   }
 
@@ -166,7 +171,7 @@ class SessionEpochTest {
     return new Request(new RequestId(id), lock, false, false, Optional.empty(), "", "");
   }
 
-  private EtcdSession unwatched() {
+  private EtcdSession sessionWithoutWatch() {
     return new EtcdSession(
         cluster,
         new EtcdEntryStore(cluster, session.lease(), epoch()),

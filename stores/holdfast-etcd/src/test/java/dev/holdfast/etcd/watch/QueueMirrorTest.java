@@ -43,8 +43,8 @@ class QueueMirrorTest {
     mirror.apply(new Event(false, written));
   }
 
-  private void delete(String key, long at) {
-    mirror.apply(new Event(true, new KeyValue(key, "", 0, at, 0)));
+  private void delete(String key, long revision) {
+    mirror.apply(new Event(true, new KeyValue(key, "", 0, revision, 0)));
   }
 
   private List<String> holders() {
@@ -56,8 +56,8 @@ class QueueMirrorTest {
   }
 
   @Test
-  void changes_moveTheFront() {
-    mirror.begin(5, List.of(entry("b", 4, 4, 2), permits(3, 1), entry("a", 3, 3, 2)));
+  void events_updateHoldersAndWaiters() {
+    mirror.load(5, List.of(entry("b", 4, 4, 2), permits(3, 1), entry("a", 3, 3, 2)));
     write(entry("c", 6, 6, 1));
     assertThat(holders()).containsExactly("a");
     assertThat(waiters()).containsExactly("b", "c");
@@ -68,15 +68,15 @@ class QueueMirrorTest {
   }
 
   @Test
-  void entryWrittenAnew_keepsItsPlace() {
-    mirror.begin(5, List.of(permits(2, 1), entry("a", 3, 3, 2), entry("b", 4, 4, 1)));
+  void rewrittenEntry_keepsItsPosition() {
+    mirror.load(5, List.of(permits(2, 1), entry("a", 3, 3, 2), entry("b", 4, 4, 1)));
     write(entry("a", 3, 6, 1));
     assertThat(holders()).containsExactly("a", "b");
   }
 
   @Test
   void permits_areSetAndDeleted() {
-    mirror.begin(5, List.of(permits(1, 1), entry("a", 3, 3, 2)));
+    mirror.load(5, List.of(permits(1, 1), entry("a", 3, 3, 2)));
     assertThat(holders()).isEmpty();
     write(permits(2, 6));
     assertThat(holders()).containsExactly("a");
@@ -86,13 +86,13 @@ class QueueMirrorTest {
   }
 
   @Test
-  void entryIsMissed_onlyIfItWouldHaveBeenSeen() {
-    mirror.begin(5, List.of(permits(1, 1)));
-    assertThat(mirror.lacks(key("a"), 4)).isTrue();
-    assertThat(mirror.lacks(key("a"), 6)).as("the watch is behind").isFalse();
+  void entryCountsAsDeleted_onlyOnceTheMirrorHasReachedItsRevision() {
+    mirror.load(5, List.of(permits(1, 1)));
+    assertThat(mirror.wasDeleted(key("a"), 4)).isTrue();
+    assertThat(mirror.wasDeleted(key("a"), 6)).as("the watch is behind").isFalse();
     write(entry("a", 6, 6, 1));
-    assertThat(mirror.lacks(key("a"), 6)).isFalse();
+    assertThat(mirror.wasDeleted(key("a"), 6)).isFalse();
     delete(key("a"), 7);
-    assertThat(mirror.lacks(key("a"), 6)).isTrue();
+    assertThat(mirror.wasDeleted(key("a"), 6)).isTrue();
   }
 }

@@ -19,7 +19,7 @@ import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
 import java.util.List;
@@ -37,19 +37,19 @@ class WatchStallDetectorTest {
   private static final String KEY = new Keys("hf").request(LOCK, 0x4711, 0);
 
   /** What the store has answered so far of what looks into it. */
-  private static final String ANSWERED =
+  private static final String TRANSACTIONS =
       "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Txn\","
           + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
 
   private final BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
-  private final AtomicInteger readAnew = new AtomicInteger();
+  private final AtomicInteger reloads = new AtomicInteger();
   private EtcdServer server;
   private RawEtcd raw;
   private Cluster cluster;
   private QueueMirror mirror;
 
   @BeforeEach
-  void mirrorOfOneHolder_whoseWatchTellsNothing() {
+  void createMirrorWithStalledWatch() {
     server = EtcdServer.start();
     raw = server.raw();
     EtcdOptions options = EtcdOptions.of(StoreAddress.parse(server.uri()));
@@ -66,39 +66,38 @@ class WatchStallDetectorTest {
             });
     cluster = new Cluster(options, errors, context);
     // The first call takes long on a busy machine.
-    Visitor.await(cluster.check("hf/"));
+    TestSession.await(cluster.check("hf/"));
     raw.put(KEY, "", 0);
     long created = raw.keys(KEY).get(0).createRevision();
     mirror = new QueueMirror(new QueueLayout(cluster.keys(), LOCK));
     String text = new EntryText(new RequestId("r"), Request.ALL, 0, Party.UNKNOWN).format();
-    mirror.begin(created, List.of(new KeyValue(KEY, text, created, created, 0)));
-    WatchStallDetector silence =
-        new WatchStallDetector(
-            cluster, new Serial(), mirror, () -> true, readAnew::incrementAndGet);
-    silence.start();
+    mirror.load(created, List.of(new KeyValue(KEY, text, created, created, 0)));
+    WatchStallDetector detector =
+        new WatchStallDetector(cluster, new Serial(), mirror, () -> true, reloads::incrementAndGet);
+    detector.start();
   }
 
   @AfterEach
   void close() {
-    Visitor.await(cluster.close());
+    TestSession.await(cluster.close());
     server.close();
   }
 
   @Test
-  void holderIsGone_allIsReadAnew() throws Exception {
+  void holderDeleted_mirrorIsReloaded() throws Exception {
     raw.delete(KEY);
     timers.take().run();
-    await().until(() -> readAnew.get() == 1);
+    await().until(() -> reloads.get() == 1);
     assertThat(timers).as("what looks again").hasSize(1);
   }
 
   @Test
-  void holderIsThere_nothingIsRead() throws Exception {
-    long before = raw.metric(ANSWERED);
+  void holderExists_mirrorIsNotReloaded() throws Exception {
+    long before = raw.metric(TRANSACTIONS);
     timers.take().run();
-    await().until(() -> raw.metric(ANSWERED) > before);
+    await().until(() -> raw.metric(TRANSACTIONS) > before);
     raw.delete(KEY);
     timers.take().run();
-    await().until(() -> readAnew.get() == 1);
+    await().until(() -> reloads.get() == 1);
   }
 }

@@ -23,7 +23,7 @@ import net.jqwik.api.constraints.Positive;
 /** Compares our protobuf codec with the classes that protoc generated for jetcd. */
 class CodecPropertiesTest {
 
-  private static final Rpc<TxnAnswer> TXN = Rpcs.read(Op.get("k"));
+  private static final Rpc<TxnResult> TXN = Rpcs.read(Op.get("k"));
 
   @Property(seed = "1")
   void transactionRequest(@ForAll("keys") KeyValue key) throws InvalidProtocolBufferException {
@@ -48,7 +48,7 @@ class CodecPropertiesTest {
     expected.addFailureBuilder().getRequestRangeBuilder().setKey(name);
     expected.addFailureBuilder().getRequestDeleteRangeBuilder().setKey(name);
 
-    Rpc<TxnAnswer> ours =
+    Rpc<TxnResult> actual =
         Rpcs.txn(
             List.of(
                 Compare.createdAt(key.key(), key.createRevision()),
@@ -56,14 +56,14 @@ class CodecPropertiesTest {
             List.of(Op.put(key.key(), key.value(), key.lease())),
             List.of(Op.get(key.key()), Op.delete(key.key())));
 
-    assertThat(TxnRequest.parseFrom(ours.request())).isEqualTo(expected.build());
+    assertThat(TxnRequest.parseFrom(actual.request())).isEqualTo(expected.build());
   }
 
   @Property(seed = "2")
   void transactionResponse(
       @ForAll("keys") KeyValue key, @ForAll boolean succeeded, @ForAll long revision) {
-    assertThat(TXN.read(response(key, succeeded, revision).toByteArray()))
-        .isEqualTo(new TxnAnswer(succeeded, revision, List.of(new Found(List.of(key), 1))));
+    assertThat(TXN.parse(response(key, succeeded, revision).toByteArray()))
+        .isEqualTo(new TxnResult(succeeded, revision, List.of(new OpResult(List.of(key), 1))));
   }
 
   @Property(seed = "3")
@@ -74,10 +74,10 @@ class CodecPropertiesTest {
         .setType(deleted ? EventType.DELETE : EventType.PUT)
         .setKv(generated(key));
 
-    WatchMessage ours = WatchMessage.read(response.build().toByteArray());
+    WatchMessage actual = WatchMessage.parse(response.build().toByteArray());
 
-    assertThat(ours.watch()).isEqualTo(id);
-    assertThat(ours.events()).containsExactly(new WatchMessage.Event(deleted, key));
+    assertThat(actual.watchId()).isEqualTo(id);
+    assertThat(actual.events()).containsExactly(new WatchMessage.Event(deleted, key));
   }
 
   @Property(seed = "4")
@@ -87,7 +87,7 @@ class CodecPropertiesTest {
     byte[] bytes = Arrays.copyOf(response.toByteArray(), response.getSerializedSize() - missing);
 
     assertThatIllegalStateException()
-        .isThrownBy(() -> TXN.read(bytes))
+        .isThrownBy(() -> TXN.parse(bytes))
         .withMessageContaining("etcd");
   }
 

@@ -14,7 +14,7 @@ class MessagesTest {
   }
 
   @Test
-  void numbersAndTexts_areEncodedAsTheFormatHasIt() {
+  void numbersAndStrings_followTheProtobufEncoding() {
     byte[] written =
         new ProtoWriter()
             .number(1, 150)
@@ -28,7 +28,7 @@ class MessagesTest {
   }
 
   @Test
-  void whatIsWritten_isReadBack_andUnknownFieldsAreSkipped() {
+  void fieldsRoundTrip_andUnknownFieldsAreSkipped() {
     ProtoReader in =
         new ProtoReader(
             new ProtoWriter()
@@ -50,7 +50,7 @@ class MessagesTest {
   }
 
   @Test
-  void whatIsCutOff_isRefused() {
+  void truncatedMessage_isRejected() {
     byte[] whole = new ProtoWriter().text(2, "testing").toBytes();
     for (int length = 1; length < whole.length; length++) {
       ProtoReader in = new ProtoReader(Arrays.copyOf(whole, length));
@@ -65,7 +65,7 @@ class MessagesTest {
   }
 
   @Test
-  void aWatchsMessage_tellsWhatHasChanged() {
+  void watchMessage_containsItsEvents() {
     ProtoWriter stored = new ProtoWriter().text(1, "k").number(2, 5).number(3, 6).text(5, "v");
     byte[] message =
         new ProtoWriter()
@@ -74,8 +74,8 @@ class MessagesTest {
             .message(11, new ProtoWriter().message(2, stored))
             .message(11, new ProtoWriter().number(1, 1).message(2, new ProtoWriter().text(1, "d")))
             .toBytes();
-    WatchMessage read = WatchMessage.read(message);
-    assertThat(read.watch()).isEqualTo(4);
+    WatchMessage read = WatchMessage.parse(message);
+    assertThat(read.watchId()).isEqualTo(4);
     assertThat(read.revision()).isEqualTo(9);
     assertThat(read.events())
         .containsExactly(
@@ -84,7 +84,7 @@ class MessagesTest {
   }
 
   @Test
-  void aPrefix_endsBeforeTheNextOne() {
+  void prefixRange_endsAtTheNextPrefix() {
     assertThat(KeyRange.startingWith("a/")).isEqualTo(new KeyRange("a/", "a0"));
   }
 }

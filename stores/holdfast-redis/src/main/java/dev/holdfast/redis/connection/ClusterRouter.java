@@ -3,6 +3,9 @@ package dev.holdfast.redis.connection;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.topology.ClusterPrimaryLocator;
+import dev.holdfast.redis.topology.SlotMap;
 import dev.holdfast.spi.Endpoint;
 import io.lettuce.core.cluster.SlotHash;
 import java.nio.charset.StandardCharsets;
@@ -22,15 +25,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterRouter implements KeyRouter {
 
-  private final ClusterPrimaries primaries;
-  private final Wires wires;
-  private final Map<Endpoint, Link> links = new ConcurrentHashMap<>();
-  private final Events events = new Events();
+  private final ClusterPrimaryLocator locator;
+  private final NodeConnectionPool nodes;
+  private final Map<Endpoint, ShardConnection> connections = new ConcurrentHashMap<>();
+  private final ConnectionListener listener = new ConnectionListener();
   private volatile @Nullable SlotMap cached;
 
-  ClusterRouter(ClusterPrimaries primaries, Wires wires) {
-    this.primaries = primaries;
-    this.wires = wires;
+  ClusterRouter(ClusterPrimaryLocator locator, NodeConnectionPool nodes) {
+    this.locator = locator;
+    this.nodes = nodes;
   }
 
   private static int slot(String key) {
@@ -38,17 +41,19 @@ final class ClusterRouter implements KeyRouter {
   }
 
   @Override
-  public CompletionStage<Link> link(String key) {
+  public CompletionStage<ShardConnection> connectionFor(String key) {
     int slot = slot(key);
-    return map(false)
+    return slotMap(false)
         .thenCompose(
             map ->
                 map.primary(slot)
-                    .map(this::linkTo)
+                    .map(this::connectionTo)
                     .orElseGet(
-                        () -> failedFuture(new LinkDownException("no server has slot " + slot))))
+                        () ->
+                            failedFuture(
+                                new ConnectionDownException("no server has slot " + slot))))
         .whenComplete(
-            (link, failure) -> {
+            (connection, failure) -> {
               if (failure != null) {
                 cached = null;
               }
@@ -56,29 +61,29 @@ final class ClusterRouter implements KeyRouter {
   }
 
   @Override
-  public CompletionStage<List<Link>> all(boolean refresh) {
-    return map(refresh)
+  public CompletionStage<List<ShardConnection>> allPrimaries(boolean refresh) {
+    return slotMap(refresh)
         .thenCompose(
             map -> {
-              List<CompletableFuture<Link>> each =
+              List<CompletableFuture<ShardConnection>> pending =
                   map.ranges().stream()
                       .sorted(Comparator.comparingInt(SlotMap.Range::first))
                       .map(SlotMap.Range::primary)
                       .distinct()
-                      .map(server -> linkTo(server).toCompletableFuture())
+                      .map(server -> connectionTo(server).toCompletableFuture())
                       .toList();
-              return CompletableFuture.allOf(each.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(done -> each.stream().map(CompletableFuture::join).toList());
+              return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
+                  .thenApply(done -> pending.stream().map(CompletableFuture::join).toList());
             });
   }
 
-  private CompletionStage<SlotMap> map(boolean refresh) {
+  private CompletionStage<SlotMap> slotMap(boolean refresh) {
     SlotMap known = cached;
     if (known != null && !refresh) {
       return completedFuture(known);
     }
-    return primaries
-        .map()
+    return locator
+        .fetchSlotMap()
         .thenApply(
             map -> {
               cached = map;
@@ -86,45 +91,49 @@ final class ClusterRouter implements KeyRouter {
             });
   }
 
-  private CompletionStage<Link> linkTo(Endpoint server) {
-    Link present = links.get(server);
-    if (present != null && !present.isDown()) {
-      return completedFuture(present);
+  private CompletionStage<ShardConnection> connectionTo(Endpoint server) {
+    ShardConnection current = connections.get(server);
+    if (current != null && !current.isDown()) {
+      return completedFuture(current);
     }
-    return wires
-        .link(server, 0, events, events)
+    return nodes
+        .openShardConnection(server, 0, listener, listener)
         .thenApply(
-            made -> {
-              Link kept =
-                  links.merge(server, made, (first, second) -> first.isDown() ? second : first);
-              if (kept != made) {
-                made.fail(new LinkDownException("another connection was established first"));
+            created -> {
+              ShardConnection kept =
+                  connections.merge(
+                      server, created, (first, second) -> first.isDown() ? second : first);
+              if (kept != created) {
+                created.fail(
+                    new ConnectionDownException("another connection was established first"));
               }
               return kept;
             });
   }
 
-  private final class Events implements Link.Listener, Link.Redirects {
+  private final class ConnectionListener
+      implements ShardConnection.Listener, ShardConnection.RedirectHandler {
     @Override
     public void onMessage(String channel, String message) {
       // These links have watchers only.
     }
 
     @Override
-    public void onDown(Link link) {
-      if (links.remove(link.server(), link)) {
+    public void onDown(ShardConnection connection) {
+      if (connections.remove(connection.server(), connection)) {
         cached = null;
       }
     }
 
     @Override
-    public void moved(Endpoint server) {
+    public void onMoved(Endpoint server) {
       cached = null;
     }
 
     @Override
-    public CompletionStage<Wire> join(Endpoint server, Link link) {
-      return wires.join(server, link);
+    public CompletionStage<NodeConnection> attachToNode(
+        Endpoint server, ShardConnection connection) {
+      return nodes.attach(server, connection);
     }
   }
 }

@@ -17,16 +17,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class DeferredSubscriptions {
 
   private static final Logger LOGGER = System.getLogger(DeferredSubscriptions.class.getName());
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-  private final Link link;
+  private final ShardConnection connection;
   private final AtomicBoolean retrying = new AtomicBoolean();
 
   /** What to run once subscribed, by channel. */
   private final Map<String, Runnable> callbacks = new ConcurrentHashMap<>();
 
-  DeferredSubscriptions(Link link) {
-    this.link = link;
+  DeferredSubscriptions(ShardConnection connection) {
+    this.connection = connection;
   }
 
   void add(String channel, Runnable onSubscribed) {
@@ -36,7 +36,7 @@ final class DeferredSubscriptions {
           Level.WARNING,
           "Redis at {0} is out of memory and refuses subscriptions; waiters poll until it accepts"
               + " them",
-          link.server());
+          connection.server());
       retryLater();
     }
   }
@@ -50,18 +50,19 @@ final class DeferredSubscriptions {
   }
 
   private void retryLater() {
-    link.wire().schedule(this::retry, PAUSE);
+    connection.node().schedule(this::retry, RETRY_DELAY);
   }
 
   private void retry() {
-    if (link.isDown()) {
+    if (connection.isDown()) {
       return;
     }
     callbacks.keySet().stream().findAny().ifPresentOrElse(this::retry, this::stop);
   }
 
   private void retry(String channel) {
-    link.resubscribe(channel)
+    connection
+        .resubscribe(channel)
         .whenComplete(
             (subscribed, failure) -> {
               if (failure != null) {
@@ -69,7 +70,7 @@ final class DeferredSubscriptions {
                 return;
               }
               Runnable callback = callbacks.remove(channel);
-              link.wire().schedule(this::retry, Duration.ZERO);
+              connection.node().schedule(this::retry, Duration.ZERO);
               if (callback != null) {
                 callback.run();
               }

@@ -7,22 +7,22 @@ import java.util.concurrent.CompletionStage;
 public interface KeyRouter {
 
   /** The link to the primary that serves a key or channel. */
-  CompletionStage<Link> link(String key);
+  CompletionStage<ShardConnection> connectionFor(String key);
 
   /** One link to each primary, in the order of their slots; optionally by a fresh slot map. */
-  CompletionStage<List<Link>> all(boolean refresh);
+  CompletionStage<List<ShardConnection>> allPrimaries(boolean refresh);
 
   /** Outside of a Cluster, the only shard's link serves every key. */
-  static KeyRouter single(LinkKeeper keeper) {
+  static KeyRouter single(ShardReconnector reconnector) {
     return new KeyRouter() {
       @Override
-      public CompletionStage<Link> link(String key) {
-        return keeper.firstLink();
+      public CompletionStage<ShardConnection> connectionFor(String key) {
+        return reconnector.awaitConnection();
       }
 
       @Override
-      public CompletionStage<List<Link>> all(boolean refresh) {
-        return keeper.firstLink().thenApply(List::of);
+      public CompletionStage<List<ShardConnection>> allPrimaries(boolean refresh) {
+        return reconnector.awaitConnection().thenApply(List::of);
       }
     };
   }

@@ -24,8 +24,8 @@ final class ServerWarnings {
   void update(int shard, List<String> warnings) {
     Map<Integer, List<String>> before =
         byShard.getAndUpdate(
-            now -> {
-              Map<Integer, List<String>> next = new TreeMap<>(now);
+            current -> {
+              Map<Integer, List<String>> next = new TreeMap<>(current);
               next.put(shard, warnings);
               return next;
             });

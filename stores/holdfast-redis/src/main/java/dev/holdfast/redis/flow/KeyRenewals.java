@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyRenewals<T> {
 
-  private static final int WINDOW = 256;
+  private static final int IN_FLIGHT_MAX = 256;
 
   /** A lease must last for two passes and the pause between them, with room for a retry. */
   private static final int PASSES_PER_TTL_MIN = 4;
@@ -39,13 +39,13 @@ public final class KeyRenewals<T> {
   private final Function<T, CompletionStage<?>> extend;
   private final Executor executor;
   private final TimeSource time;
-  private final long slowNanos;
+  private final long passLimitNanos;
   private @Nullable Pass running;
   private @Nullable Pass next;
   private int passes;
   // Read and written by any thread.
   private final Set<T> held = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger measureAt = new AtomicInteger(2 * WINDOW);
+  private final AtomicInteger measureAt = new AtomicInteger(2 * IN_FLIGHT_MAX);
   private volatile long capacity = Long.MAX_VALUE;
 
   /**
@@ -65,7 +65,7 @@ public final class KeyRenewals<T> {
     this.extend = extend;
     this.executor = executor;
     this.time = time;
-    this.slowNanos = ttl.toNanos() / PASSES_PER_TTL_MIN;
+    this.passLimitNanos = ttl.toNanos() / PASSES_PER_TTL_MIN;
   }
 
   /** Completes when a pass that began after this call has extended every lock. */
@@ -82,7 +82,7 @@ public final class KeyRenewals<T> {
   }
 
   /** One of the locks is now held, and no longer only waits. */
-  public void held(T lock) {
+  public void onHeld(T lock) {
     held.add(lock);
     int limit = measureAt.get();
     if (held.size() >= limit && measureAt.compareAndSet(limit, 2 * limit)) {
@@ -91,17 +91,17 @@ public final class KeyRenewals<T> {
   }
 
   /** A lock has been removed from the session. */
-  public void removed(T lock) {
+  public void onRemoved(T lock) {
     held.remove(lock);
   }
 
   /** Whether another lock would make a pass so slow that it endangers those that are held. */
-  public boolean overloaded() {
-    return held.size() >= Math.max(WINDOW, capacity);
+  public boolean isOverloaded() {
+    return held.size() >= Math.max(IN_FLIGHT_MAX, capacity);
   }
 
-  /** The failure of an acquisition while {@link #overloaded}. */
-  public static ClientOverloadedException refusal(String lockName, String store) {
+  /** The failure of an acquisition while {@link #isOverloaded}. */
+  public static ClientOverloadedException overloadError(String lockName, String store) {
     return new ClientOverloadedException(
         "The lock client is overloaded: renewing its locks takes a quarter of the session TTL,"
             + " so it acquires no more. Release locks, or raise the TTL",
@@ -126,7 +126,7 @@ public final class KeyRenewals<T> {
     private long startNanos;
     private int size;
     private int heldAtStart;
-    private int ended;
+    private int completed;
     private int inFlight;
     private int failures;
     private @Nullable Throwable firstFailure;
@@ -134,27 +134,27 @@ public final class KeyRenewals<T> {
     void start() {
       List<T> all = new ArrayList<>(locks);
       size = all.size();
-      if (size > WINDOW) {
+      if (size > IN_FLIGHT_MAX) {
         // A node that falls behind misses the end of a pass, which must not always be the same
         // keys.
         Collections.rotate(all, -Math.floorMod(passes++, 3) * (size / 3));
       }
       remaining = all.iterator();
       heldAtStart = held.size();
-      measureAt.set(2 * Math.max(WINDOW, heldAtStart));
+      measureAt.set(2 * Math.max(IN_FLIGHT_MAX, heldAtStart));
       startNanos = time.nanos();
       advance();
     }
 
     private void advance() {
       // One failure must not let the other keys expire. A window of them means an outage.
-      while (inFlight < WINDOW && failures < WINDOW && remaining.hasNext()) {
+      while (inFlight < IN_FLIGHT_MAX && failures < IN_FLIGHT_MAX && remaining.hasNext()) {
         T lock = remaining.next();
         inFlight++;
         CompletableFuture<Boolean> extended = new CompletableFuture<>();
         Futures.pass(() -> extend.apply(lock).thenApply(result -> true), extended);
         var unused =
-            extended.whenComplete((result, failure) -> executor.execute(() -> extended(failure)));
+            extended.whenComplete((result, failure) -> executor.execute(() -> onExtended(failure)));
       }
       // A failed pass measures an outage, not the cost of a lock.
       if (failures == 0) {
@@ -167,17 +167,18 @@ public final class KeyRenewals<T> {
 
     private void measure() {
       long elapsedNanos = Math.max(1, time.nanos() - startNanos);
-      if (heldAtStart < WINDOW) {
+      if (heldAtStart < IN_FLIGHT_MAX) {
         capacity = Long.MAX_VALUE;
-      } else if (inFlight == 0 || (ended >= WINDOW && elapsedNanos > slowNanos / 4)) {
-        double extended = (double) heldAtStart * ended / size;
-        capacity = (long) (extended * slowNanos / elapsedNanos);
+      } else if (inFlight == 0
+          || (completed >= IN_FLIGHT_MAX && elapsedNanos > passLimitNanos / 4)) {
+        double extended = (double) heldAtStart * completed / size;
+        capacity = (long) (extended * passLimitNanos / elapsedNanos);
       }
     }
 
-    private void extended(@Nullable Throwable failure) {
+    private void onExtended(@Nullable Throwable failure) {
       inFlight--;
-      ended++;
+      completed++;
       if (failure != null && failures++ == 0) {
         firstFailure = failure;
       }

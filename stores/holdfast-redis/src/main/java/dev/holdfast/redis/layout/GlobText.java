@@ -11,7 +11,7 @@ import java.util.List;
 public final class GlobText {
 
   private static final int STARS_MAX = 2;
-  private static final String SPECIAL = "*?[]^-\\";
+  private static final String SPECIAL_CHARACTERS = "*?[]^-\\";
 
   private GlobText() {}
 
@@ -25,7 +25,7 @@ public final class GlobText {
   }
 
   private static void literal(char c, StringBuilder glob) {
-    if (SPECIAL.indexOf(c) >= 0) {
+    if (SPECIAL_CHARACTERS.indexOf(c) >= 0) {
       glob.append('\\');
     }
     glob.append(c);

@@ -11,22 +11,22 @@ public record LatchKeys(ShardKeys shard, String name) {
   /** The keys of the scripts that may change the latch or who is told of it. */
   public String[] forRounds() {
     return new String[] {
-      shard.sessions(), shard.latch(name), shard.counted(name), shard.awaiting(name)
+      shard.sessions(), shard.latch(name), shard.countDowns(name), shard.latchWaiters(name)
     };
   }
 
   /** The keys of the script that only looks. */
   public String[] forInspection() {
-    return new String[] {shard.sessions(), shard.latch(name), shard.counted(name)};
+    return new String[] {shard.sessions(), shard.latch(name), shard.countDowns(name)};
   }
 
   /** The keys of the script that looks without a session. */
   public String[] forReading() {
-    return new String[] {shard.latch(name), shard.counted(name)};
+    return new String[] {shard.latch(name), shard.countDowns(name)};
   }
 
   /** The keys of the script that takes an await back. */
   public String[] forLeaving() {
-    return new String[] {shard.sessions(), shard.awaiting(name)};
+    return new String[] {shard.sessions(), shard.latchWaiters(name)};
   }
 }

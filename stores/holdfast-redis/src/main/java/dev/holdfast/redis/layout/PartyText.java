@@ -17,8 +17,8 @@ public final class PartyText {
 
   /** Describes a client. */
   public static String ofClient(long pid, String host, String client) {
-    String itsHost = host.isEmpty() ? "-" : oneLine(host).replace(' ', '_');
-    return pid + " " + itsHost + " " + oneLine(client);
+    String hostField = host.isEmpty() ? "-" : oneLine(host).replace(' ', '_');
+    return pid + " " + hostField + " " + oneLine(client);
   }
 
   /** Describes a request. */
@@ -28,30 +28,30 @@ public final class PartyText {
 
   /** Reads both back. What does not have the form is left out. */
   public static Party parse(String client, String request) {
-    String[] words = client.split(" ", 3);
-    boolean described = words.length == 3 && words[0].matches("\\d{1,18}");
+    String[] fields = client.split(" ", 3);
+    boolean wellFormed = fields.length == 3 && fields[0].matches("\\d{1,18}");
     int tab = request.indexOf('\t');
     return DisplayText.escape(
         new Party(
-            described ? words[2] : "",
-            described && !words[1].equals("-") ? words[1] : "",
-            described ? Long.parseLong(words[0]) : 0,
+            wellFormed ? fields[2] : "",
+            wellFormed && !fields[1].equals("-") ? fields[1] : "",
+            wellFormed ? Long.parseLong(fields[0]) : 0,
             tab < 0 ? request : request.substring(0, tab),
             tab < 0 ? "" : request.substring(tab + 1)));
   }
 
   private static String oneLine(String text) {
     // Nearly every text is one already, and this runs once for every request.
-    boolean controls = false;
+    boolean hasControls = false;
     for (int i = 0; i < text.length(); i++) {
-      controls |= Character.isISOControl(text.charAt(i));
+      hasControls |= Character.isISOControl(text.charAt(i));
     }
-    String line = controls ? CONTROLS.matcher(text).replaceAll(" ") : text;
-    return line.length() <= TEXT_MAX ? line : cut(line);
+    String line = hasControls ? CONTROLS.matcher(text).replaceAll(" ") : text;
+    return line.length() <= TEXT_MAX ? line : truncate(line);
   }
 
   /** A character of two code units is not cut in two. */
-  private static String cut(String line) {
+  private static String truncate(String line) {
     int end = Character.isHighSurrogate(line.charAt(TEXT_MAX - 1)) ? TEXT_MAX - 1 : TEXT_MAX;
     return line.substring(0, end);
   }

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  */
 public final class RevocationText {
 
-  private static final int WORDS = 4;
+  private static final int FIELDS = 4;
   private static final String ANY = "*";
   private static final String ANY_BY_FORCE = "!";
   private static final Pattern TOKEN = Pattern.compile("[*!]|[0-9]{1,19}");
@@ -30,32 +30,33 @@ public final class RevocationText {
    *
    * @param force whether the lock passes on at once; then whichever lease is present is meant
    * @param record the key of the record of what is held
-   * @param by the description of the operator's client
+   * @param revoker the description of the operator's client
    */
   public static String of(
-      String request, OptionalLong token, boolean force, String record, String by) {
+      String request, OptionalLong token, boolean force, String record, String revoker) {
     String any = force ? ANY_BY_FORCE : ANY;
-    String lease = token.isPresent() && !force ? Long.toString(token.getAsLong()) : any;
-    return request + " " + lease + " " + escaped(record) + " " + escaped(by);
+    String tokenField = token.isPresent() && !force ? Long.toString(token.getAsLong()) : any;
+    return request + " " + tokenField + " " + escape(record) + " " + escape(revoker);
   }
 
   /** Reads a note; empty if it has another form. */
   public static Optional<Revocation> parse(ShardKeys keys, String note) {
-    String[] words = note.split(" ", -1);
-    if (words.length != WORDS || !TOKEN.matcher(words[1]).matches()) {
+    String[] fields = note.split(" ", -1);
+    if (fields.length != FIELDS || !TOKEN.matcher(fields[1]).matches()) {
       return Optional.empty();
     }
-    boolean force = words[1].equals(ANY_BY_FORCE);
+    boolean force = fields[1].equals(ANY_BY_FORCE);
     OptionalLong token =
-        words[1].equals(ANY) || force
+        fields[1].equals(ANY) || force
             ? OptionalLong.empty()
-            : OptionalLong.of(Long.parseUnsignedLong(words[1]));
-    Optional<ResourceId> resource = keys.resourceOf(plain(words[2]));
-    Party by = PartyText.parse(plain(words[3]), "");
-    return resource.map(held -> new Revocation(new RequestId(words[0]), held, token, force, by));
+            : OptionalLong.of(Long.parseUnsignedLong(fields[1]));
+    Optional<ResourceId> resource = keys.resourceOf(unescape(fields[2]));
+    Party revoker = PartyText.parse(unescape(fields[3]), "");
+    return resource.map(
+        held -> new Revocation(new RequestId(fields[0]), held, token, force, revoker));
   }
 
-  private static String escaped(String text) {
+  private static String escape(String text) {
     StringBuilder word = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -68,7 +69,7 @@ public final class RevocationText {
     return word.toString();
   }
 
-  private static String plain(String word) {
+  private static String unescape(String word) {
     return ESCAPED
         .matcher(word)
         .replaceAll(

@@ -27,7 +27,7 @@ public final class ShardKeys {
   private static final int CLUSTER_SHARDS = 16;
 
   /** One in sixteen lies where it should. */
-  private static final int TRIES_MAX = 100_000;
+  private static final int TAG_ATTEMPTS_MAX = 100_000;
 
   private final String tag;
   private final String sessions;
@@ -57,10 +57,10 @@ public final class ShardKeys {
    */
   public static ShardKeys inCluster(String prefix, int shard) {
     String name = prefix + ":" + shard;
-    for (int i = 1; i < TRIES_MAX; i++) {
-      String longer = name + "." + i;
-      if (SlotHash.getSlot(longer) / (SlotHash.SLOT_COUNT / CLUSTER_SHARDS) == shard) {
-        return new ShardKeys(longer);
+    for (int i = 1; i < TAG_ATTEMPTS_MAX; i++) {
+      String candidate = name + "." + i;
+      if (SlotHash.getSlot(candidate) / (SlotHash.SLOT_COUNT / CLUSTER_SHARDS) == shard) {
+        return new ShardKeys(candidate);
       }
     }
     throw new IllegalStateException("No tag for shard " + shard + " of " + prefix);
@@ -115,7 +115,7 @@ public final class ShardKeys {
    * The key that is written before replicas are asked for what they have. It is the session table,
    * so that during a slot migration the write reaches the server that executes renewals.
    */
-  public String sign() {
+  public String replicationMarker() {
     return sessions;
   }
 
@@ -140,12 +140,12 @@ public final class ShardKeys {
   }
 
   /** The count-downs of a latch. */
-  String counted(String name) {
+  String countDowns(String name) {
     return tag + "dc:" + name;
   }
 
   /** Who awaits a latch. */
-  String awaiting(String name) {
+  String latchWaiters(String name) {
     return tag + "dw:" + name;
   }
 
@@ -181,7 +181,7 @@ public final class ShardKeys {
    * The pattern of the keys of all records of locks, semaphores and latches whose names could
    * match, as the server compares keys.
    */
-  public String records(NamePattern names) {
+  public String recordPattern(NamePattern names) {
     return GlobText.literal(tag) + "[dlm]:" + GlobText.of(names);
   }
 

@@ -14,10 +14,10 @@ import java.util.Optional;
 /** Reads the texts of holders and waiters for people. The scripts alone write them. */
 public final class ViewText {
 
-  private static final String HOLD = "hold:";
-  private static final int HOLDER_WORDS = 6;
-  private static final int SHARER_WORDS = 6;
-  private static final int WAITER_WORDS = 5;
+  private static final String HOLD_PREFIX = "hold:";
+  private static final int HOLDER_FIELDS = 6;
+  private static final int SHARER_FIELDS = 6;
+  private static final int WAITER_FIELDS = 5;
 
   private ViewText() {}
 
@@ -26,8 +26,8 @@ public final class ViewText {
    * clock in microseconds at the grant, unless the clock was behind an earlier sequence.
    */
   public static Holder holder(String record, Duration remaining, String client) {
-    String[] words = words(record, HOLDER_WORDS);
-    return holder(words[2], LockView.ALL_UNITS, PartyText.parse(client, words[5]), remaining);
+    String[] fields = split(record, HOLDER_FIELDS);
+    return holder(fields[2], LockView.ALL_UNITS, PartyText.parse(client, fields[5]), remaining);
   }
 
   /** Whether a text is that of a sharer, and not of a waiter. */
@@ -37,29 +37,29 @@ public final class ViewText {
 
   /** The sequence of the grant, from a record or the text of a sharer. */
   public static long sequence(String text) {
-    return Long.parseLong(words(text, HOLDER_WORDS)[2]);
+    return Long.parseLong(split(text, HOLDER_FIELDS)[2]);
   }
 
   /** The request that holds, from a record. */
   public static String request(String record) {
-    return words(record, HOLDER_WORDS)[3];
+    return split(record, HOLDER_FIELDS)[3];
   }
 
   /** The session that holds, from a record. */
   public static String session(String record) {
-    return words(record, HOLDER_WORDS)[4];
+    return split(record, HOLDER_FIELDS)[4];
   }
 
   /** The session that holds, from the text of a sharer. */
   public static String sharerSession(String text) {
-    return words(text, SHARER_WORDS)[1];
+    return split(text, SHARER_FIELDS)[1];
   }
 
   /** Reads a sharer: {@code h SESSION SEQUENCE UNITS BOUND ABOUT}. */
   public static Holder sharer(String text, Duration remaining, String client) {
-    String[] words = words(text, SHARER_WORDS);
+    String[] fields = split(text, SHARER_FIELDS);
     return holder(
-        words[2], Integer.parseInt(words[3]), PartyText.parse(client, words[5]), remaining);
+        fields[2], Integer.parseInt(fields[3]), PartyText.parse(client, fields[5]), remaining);
   }
 
   private static Holder holder(String digits, int units, Party party, Duration remaining) {
@@ -74,34 +74,34 @@ public final class ViewText {
 
   /** Reads a waiter: {@code FLAG SESSION SINCE UNITS ABOUT}. */
   public static Waiter waiter(String text, String request, String client) {
-    String[] words = words(text, WAITER_WORDS);
+    String[] fields = split(text, WAITER_FIELDS);
     return new Waiter(
-        PartyText.parse(client, words[4]),
-        Optional.of(Instant.ofEpochMilli(Long.parseLong(words[2]))),
+        PartyText.parse(client, fields[4]),
+        Optional.of(Instant.ofEpochMilli(Long.parseLong(fields[2]))),
         request,
-        words[3].equals("all") ? LockView.ALL_UNITS : Integer.parseInt(words[3]));
+        fields[3].equals("all") ? LockView.ALL_UNITS : Integer.parseInt(fields[3]));
   }
 
   /** The request and session id of a grant's minimum hold. */
   public static String holdId(long sequence) {
-    return String.format(Locale.ROOT, "%s%016d", HOLD, sequence);
+    return String.format(Locale.ROOT, "%s%016d", HOLD_PREFIX, sequence);
   }
 
   /** Whether a request is a minimum hold. */
   public static boolean isHold(String request) {
-    return request.startsWith(HOLD);
+    return request.startsWith(HOLD_PREFIX);
   }
 
   /** A minimum hold, with the token and time of the grant that it belongs to. */
   public static Holder hold(String request, int units, Party party, Duration remaining) {
-    return holder(request.substring(HOLD.length()), units, party, remaining);
+    return holder(request.substring(HOLD_PREFIX.length()), units, party, remaining);
   }
 
-  private static String[] words(String text, int count) {
-    String[] words = text.split(" ", count);
-    if (words.length < count) {
+  private static String[] split(String text, int count) {
+    String[] fields = text.split(" ", count);
+    if (fields.length < count) {
       throw new IllegalArgumentException("Unrecognized lock record in Redis: " + text);
     }
-    return words;
+    return fields;
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HashLease {
 
-  private final SessionParts parts;
+  private final RedissonSessionState state;
   private final String name;
   private final RequestId id;
   private final long sequence;
@@ -25,8 +25,8 @@ final class HashLease {
   private @Nullable Duration leaseTime;
   private long leaseStartNanos;
 
-  HashLease(SessionParts parts, Request request, long sequence, Duration ttl) {
-    this.parts = parts;
+  HashLease(RedissonSessionState state, Request request, long sequence, Duration ttl) {
+    this.state = state;
     this.name = request.resource().name();
     this.id = request.id();
     this.sequence = sequence;
@@ -37,19 +37,19 @@ final class HashLease {
     return sequence;
   }
 
-  boolean held() {
+  boolean isHeld() {
     return held;
   }
 
-  CompletionStage<Hashes.Attempt> acquire() {
-    long renewals = parts.renewals;
-    return parts
-        .resume(parts.hashes.acquire(name, id, sequence, expiryMillis()))
+  CompletionStage<HashCommands.Attempt> acquire() {
+    long renewals = state.renewals;
+    return state
+        .onDispatcher(state.hashes.acquire(name, id, sequence, expiryMillis()))
         .thenCompose(
             attempt -> {
               held = attempt.busyFor().isEmpty();
               // A session renewal that began meanwhile may have skipped this hash.
-              return renewals == parts.renewals
+              return renewals == state.renewals
                   ? completedFuture(attempt)
                   : renew().thenApply(renewed -> attempt);
             });
@@ -72,8 +72,8 @@ final class HashLease {
   }
 
   private CompletionStage<Boolean> expire(Expiry expiry) {
-    return parts
-        .resume(parts.hashes.renew(name, id, sequence, expiry))
+    return state
+        .onDispatcher(state.hashes.renew(name, id, sequence, expiry))
         .thenApply(
             found -> {
               held &= found;
@@ -82,29 +82,29 @@ final class HashLease {
   }
 
   /** Caps the expiry of later renewals. Only the first call counts. */
-  void limit(Duration time) {
+  void setLeaseTime(Duration time) {
     if (leaseTime == null) {
       leaseTime = time;
-      leaseStartNanos = parts.context.time().nanos();
+      leaseStartNanos = state.context.time().nanos();
     }
   }
 
   /** Whether the lease time has passed, after which renewals no longer extend the hash. */
-  boolean expired() {
+  boolean isExpired() {
     return expiryMillis() == 0;
   }
 
   CompletionStage<ExpireHash.Answer> release() {
     held = false;
-    return parts.resume(parts.hashes.release(name, id, sequence));
+    return state.onDispatcher(state.hashes.release(name, id, sequence));
   }
 
   private long expiryMillis() {
-    Duration left =
+    Duration remaining =
         leaseTime == null
             ? ttl
-            : leaseTime.minusNanos(parts.context.time().nanos() - leaseStartNanos);
-    return millis(left.compareTo(ttl) < 0 ? left : ttl);
+            : leaseTime.minusNanos(state.context.time().nanos() - leaseStartNanos);
+    return millis(remaining.compareTo(ttl) < 0 ? remaining : ttl);
   }
 
   private static long millis(Duration time) {

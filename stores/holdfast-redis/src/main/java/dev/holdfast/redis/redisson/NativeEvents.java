@@ -13,32 +13,32 @@ import java.util.concurrent.TimeUnit;
  */
 final class NativeEvents extends ForwardingSessionListener {
 
-  private final SessionParts parts;
+  private final RedissonSessionState state;
   private final long beforeOpeningNanos;
 
-  NativeEvents(SessionParts parts) {
-    super(parts.events);
-    this.parts = parts;
-    this.beforeOpeningNanos = parts.context.time().nanos() - TimeUnit.DAYS.toNanos(1);
+  NativeEvents(RedissonSessionState state) {
+    super(state.events);
+    this.state = state;
+    this.beforeOpeningNanos = state.context.time().nanos() - TimeUnit.DAYS.toNanos(1);
   }
 
   /** A claim is removed only once its native request is gone, so other grants are outdated. */
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-    parts.events.execute(
+    state.events.execute(
         () -> {
-          Claim claim = parts.claims.get(id);
-          if (claim != null) {
-            claim.wake();
+          RedissonRequest request = state.requests.get(id);
+          if (request != null) {
+            request.wake();
           }
         });
   }
 
   @Override
   public void onDetached() {
-    parts.events.forward(
+    state.events.forward(
         engine -> {
-          parts.disconnects++;
+          state.disconnects++;
           engine.onDetached();
         });
   }
@@ -46,14 +46,14 @@ final class NativeEvents extends ForwardingSessionListener {
   /** A reconnect extends no hash, so it must not count as a renewal. The engine then sends one. */
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
-    parts.events.forward(
+    state.events.forward(
         engine -> {
           engine.onAttached(beforeOpeningNanos, processChanged, missing);
           // The engine forgets these without releasing them.
           missing.stream()
-              .map(parts.claims::remove)
+              .map(state.requests::remove)
               .filter(Objects::nonNull)
-              .forEach(Claim::abandon);
+              .forEach(RedissonRequest::abandon);
         });
   }
 }

@@ -39,49 +39,53 @@ import java.util.function.Function;
  */
 public final class RedissonSession implements StoreSession {
 
-  private final StoreSession inner;
-  private final SessionParts parts;
-  private final KeyRenewals<Claim> renewals;
+  private final StoreSession nativeSession;
+  private final RedissonSessionState state;
+  private final KeyRenewals<RedissonRequest> renewals;
 
-  private RedissonSession(StoreSession inner, SessionParts parts) {
-    this.inner = inner;
-    this.parts = parts;
+  private RedissonSession(StoreSession nativeSession, RedissonSessionState state) {
+    this.nativeSession = nativeSession;
+    this.state = state;
     this.renewals =
         new KeyRenewals<>(
-            parts.claims.values(), Claim::renew, parts.events, parts.context.time(), inner.ttl());
+            state.requests.values(),
+            RedissonRequest::renew,
+            state.events,
+            state.context.time(),
+            nativeSession.ttl());
   }
 
   /** Opens a native session and wraps it. */
   public static CompletionStage<StoreSession> open(
-      Hashes hashes,
+      HashCommands hashes,
       StoreContext context,
       SessionListener listener,
       Function<SessionListener, CompletionStage<StoreSession>> openNative) {
-    SessionParts parts = new SessionParts(hashes, context, listener);
+    RedissonSessionState state = new RedissonSessionState(hashes, context, listener);
     return openNative
-        .apply(new NativeEvents(parts))
-        .thenApply(inner -> new RedissonSession(inner, parts));
+        .apply(new NativeEvents(state))
+        .thenApply(nativeSession -> new RedissonSession(nativeSession, state));
   }
 
   @Override
   public String id() {
-    return inner.id();
+    return nativeSession.id();
   }
 
   @Override
   public Duration ttl() {
-    return inner.ttl();
+    return nativeSession.ttl();
   }
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    return parts.call(
+    return state.call(
         () -> {
-          parts.renewals++;
+          state.renewals++;
           // Hashes come second: an ended session extends none, and a revocation is reported as
           // such.
-          return parts
-              .resume(inner.renew(held))
+          return state
+              .onDispatcher(nativeSession.renew(held))
               .thenCompose(
                   answer ->
                       answer == RenewAnswer.GONE
@@ -92,7 +96,7 @@ public final class RedissonSession implements StoreSession {
 
   @Override
   public Optional<HoldfastException> unavailable(String name) {
-    return inner.unavailable(name);
+    return nativeSession.unavailable(name);
   }
 
   @Override
@@ -100,45 +104,47 @@ public final class RedissonSession implements StoreSession {
     if (request.resource().kind() != ResourceKind.LOCK || request.units() != Request.ALL) {
       return unsupported();
     }
-    return parts.call(
+    return state.call(
         () ->
-            parts
-                .claims
-                .computeIfAbsent(request.id(), id -> new Claim(parts, inner, request, renewals))
+            state
+                .requests
+                .computeIfAbsent(
+                    request.id(),
+                    id -> new RedissonRequest(state, nativeSession, request, renewals))
                 .request(request.leaseTime()));
   }
 
   @Override
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
-    return parts.call(
+    return state.call(
         () -> {
-          Claim claim = parts.claims.get(id);
+          RedissonRequest pending = state.requests.get(id);
           // A forced revocation releases the request of another client.
-          return claim != null
-              ? claim.release()
-              : parts
+          return pending != null
+              ? pending.release()
+              : state
                   .hashes
                   .release(resource.name(), id, 0)
-                  .thenCompose(released -> inner.release(resource, id));
+                  .thenCompose(released -> nativeSession.release(resource, id));
         });
   }
 
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return parts.call(
+    return state.call(
         () -> {
-          Claim claim = parts.claims.get(id);
-          return claim == null
+          RedissonRequest pending = state.requests.get(id);
+          return pending == null
               ? completedFuture(SettleAnswer.NOT_HOLDING)
-              : claim.settle(leaseTime);
+              : pending.settle(leaseTime);
         });
   }
 
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
-    return inner
+    return nativeSession
         .holdAtLeast(resource, id, minimum)
         .thenCompose(
             answer ->
@@ -149,10 +155,10 @@ public final class RedissonSession implements StoreSession {
   }
 
   private CompletionStage<Boolean> holdHashAtLeast(RequestId id, Duration minimum) {
-    return parts.call(
+    return state.call(
         () -> {
-          Claim claim = parts.claims.get(id);
-          return claim == null ? completedFuture(false) : claim.holdHashAtLeast(minimum);
+          RedissonRequest pending = state.requests.get(id);
+          return pending == null ? completedFuture(false) : pending.holdHashAtLeast(minimum);
         });
   }
 
@@ -173,23 +179,26 @@ public final class RedissonSession implements StoreSession {
 
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
-    return inner.acknowledge(id);
+    return nativeSession.acknowledge(id);
   }
 
   @Override
   public CompletionStage<Void> close() {
-    return parts.call(
+    return state.call(
         () -> {
-          parts.events.close();
-          CompletionStage<Void> hashes = Futures.forEach(parts.claims.values(), Claim::close);
-          parts.claims.clear();
+          state.events.close();
+          CompletionStage<Void> hashes =
+              Futures.forEach(state.requests.values(), RedissonRequest::close);
+          state.requests.clear();
           // Releases under way still need the session. A hash that cannot be released expires.
-          return hashes.handle((released, failure) -> true).thenCompose(done -> inner.close());
+          return hashes
+              .handle((released, failure) -> true)
+              .thenCompose(done -> nativeSession.close());
         });
   }
 
   private <T> CompletionStage<T> unsupported() {
     return failedFuture(
-        parts.hashes.errors().refused("layout=redisson supports only exclusive locks", "", null));
+        state.hashes.errors().refused("layout=redisson supports only exclusive locks", "", null));
   }
 }

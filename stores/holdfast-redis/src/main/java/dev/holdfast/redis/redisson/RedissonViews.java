@@ -6,8 +6,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
-import dev.holdfast.redis.connection.Link;
-import dev.holdfast.redis.connection.RedisErrors;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.GlobText;
 import dev.holdfast.redis.script.InspectHash;
 import dev.holdfast.spi.ListPage;
@@ -28,11 +28,12 @@ public final class RedissonViews {
   private static final String HASHES = "hashes ";
   private static final String NATIVE = "native ";
 
-  private final Hashes hashes;
+  private final HashCommands hashes;
   private final Function<ResourceId, CompletionStage<LockView>> nativeView;
 
   /** Sends nothing yet. */
-  public RedissonViews(Hashes hashes, Function<ResourceId, CompletionStage<LockView>> nativeView) {
+  public RedissonViews(
+      HashCommands hashes, Function<ResourceId, CompletionStage<LockView>> nativeView) {
     this.hashes = hashes;
     this.nativeView = nativeView;
   }
@@ -88,8 +89,10 @@ public final class RedissonViews {
   /**
    * A SCAN cursor is valid for one server process only, so a changed topology restarts the scan.
    */
-  private CompletionStage<ListPage> scan(List<Link> primaries, NamePattern pattern, String cursor) {
-    String topology = HASHES + primaries.stream().map(Link::process).toList().hashCode() + " ";
+  private CompletionStage<ListPage> scan(
+      List<ShardConnection> primaries, NamePattern pattern, String cursor) {
+    String topology =
+        HASHES + primaries.stream().map(ShardConnection::serverIdentity).toList().hashCode() + " ";
     String[] position =
         (cursor.startsWith(topology) ? cursor.substring(topology.length()) : "0 0").split(" ", 2);
     int server = Integer.parseInt(position[0]);

@@ -3,8 +3,8 @@ package dev.holdfast.redis.redlock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
-import dev.holdfast.redis.connection.FoundKeys;
-import dev.holdfast.redis.connection.Link;
+import dev.holdfast.redis.connection.ScanPage;
+import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.GlobText;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
@@ -22,24 +22,24 @@ final class CounterScan {
 
   private static final String START = "0";
 
-  private final RedlockParts parts;
+  private final RedlockContext redlock;
   private final NamePattern pattern;
   private final String prefix;
-  private final Node node;
+  private final RedlockNode node;
   private final int scanned;
   private final String epoch;
   private final String position;
 
   /** The cursor has the node, how many were scanned, the link's epoch and the server's cursor. */
-  CounterScan(RedlockParts parts, NamePattern pattern, String cursor) {
-    String[] words = (cursor.isEmpty() ? cursor(0, 0, "", START) : cursor).split(" ", -1);
-    this.parts = parts;
+  CounterScan(RedlockContext redlock, NamePattern pattern, String cursor) {
+    String[] fields = (cursor.isEmpty() ? cursor(0, 0, "", START) : cursor).split(" ", -1);
+    this.redlock = redlock;
     this.pattern = pattern;
-    this.prefix = parts.counter(parts.options().prefix());
-    this.node = parts.nodes().get(Integer.parseInt(words[0]));
-    this.scanned = Integer.parseInt(words[1]);
-    this.epoch = words[2];
-    this.position = words[3];
+    this.prefix = redlock.counterKey(redlock.options().prefix());
+    this.node = redlock.nodes().get(Integer.parseInt(fields[0]));
+    this.scanned = Integer.parseInt(fields[1]);
+    this.epoch = fields[2];
+    this.position = fields[3];
   }
 
   private static String cursor(int node, int scanned, String epoch, String position) {
@@ -47,49 +47,50 @@ final class CounterScan {
   }
 
   CompletionStage<ListPage> page() {
-    Link link;
+    ShardConnection connection;
     try {
-      link = node.link();
-    } catch (HoldfastException away) {
-      return skipNode(away);
+      connection = node.connection();
+    } catch (HoldfastException unavailable) {
+      return skipNode(unavailable);
     }
-    String current = String.valueOf(link.epoch());
-    return link.scan(
+    String current = String.valueOf(connection.epoch());
+    return connection
+        .scan(
             current.equals(epoch) ? position : START,
             GlobText.literal(prefix) + GlobText.of(pattern))
         .handle(
             (found, failure) ->
                 failure == null
                     ? inspect(found.keys(), next(found, current))
-                    : skipNode(parts.failed(node, failure, "")))
+                    : skipNode(redlock.nodeFailure(node, failure, "")))
         .thenCompose(page -> page);
   }
 
-  private Optional<String> next(FoundKeys found, String linkEpoch) {
+  private Optional<String> next(ScanPage found, String connectionEpoch) {
     if (!found.last()) {
-      return Optional.of(cursor(node.index(), scanned, linkEpoch, found.cursor()));
+      return Optional.of(cursor(node.index(), scanned, connectionEpoch, found.cursor()));
     }
-    return scanned + 1 == parts.quorum() ? Optional.empty() : nextNode(scanned + 1);
+    return scanned + 1 == redlock.quorum() ? Optional.empty() : nextNode(scanned + 1);
   }
 
   private Optional<String> nextNode(int done) {
     return Optional.of(cursor(node.index() + 1, done, "", START));
   }
 
-  private CompletionStage<ListPage> skipNode(HoldfastException why) {
-    int possible = scanned + parts.nodes().size() - node.index() - 1;
-    return possible < parts.quorum()
-        ? CompletableFuture.failedFuture(parts.noQuorum(possible, List.of(why), ""))
+  private CompletionStage<ListPage> skipNode(HoldfastException cause) {
+    int possible = scanned + redlock.nodes().size() - node.index() - 1;
+    return possible < redlock.quorum()
+        ? CompletableFuture.failedFuture(redlock.noQuorum(possible, List.of(cause), ""))
         : CompletableFuture.completedFuture(new ListPage(List.of(), nextNode(scanned)));
   }
 
   private CompletionStage<ListPage> inspect(List<String> counters, Optional<String> next) {
     List<CompletableFuture<LockView>> views =
         counters.stream()
-            .filter(key -> !key.startsWith(parts.holdState("")))
+            .filter(key -> !key.startsWith(redlock.holdStateKey("")))
             .map(key -> key.substring(prefix.length()))
             .filter(pattern::matches)
-            .map(name -> new Looking(parts, name).view())
+            .map(name -> new QuorumInspect(redlock, name).view())
             .toList();
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
         .thenApply(

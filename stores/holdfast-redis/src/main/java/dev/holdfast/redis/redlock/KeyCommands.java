@@ -1,6 +1,6 @@
 package dev.holdfast.redis.redlock;
 
-import dev.holdfast.redis.connection.Link;
+import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.script.ExtendPlain;
 import dev.holdfast.redis.script.FreePlain;
 import dev.holdfast.redis.script.HoldPlain;
@@ -19,28 +19,28 @@ import java.util.concurrent.TimeUnit;
  * @param ceilingMillis how long the key can last at most
  */
 record KeyCommands(
-    RedlockParts parts,
+    RedlockContext redlock,
     String key,
     String value,
-    long number,
+    long sequence,
     int edition,
     long holdEndNanos,
     long ceilingMillis) {
 
-  KeyCommands(RedlockParts parts, String key, Round round, long ttlMillis) {
-    this(parts, key, round.value(), round.number(), 0, round.startNanos(), ttlMillis);
+  KeyCommands(RedlockContext redlock, String key, QuorumAcquire round, long ttlMillis) {
+    this(redlock, key, round.value(), round.sequence(), 0, round.startNanos(), ttlMillis);
   }
 
   /** Replaces the minimum hold by one that starts now. */
-  KeyCommands holding(Duration minimum, long ttlMillis) {
+  KeyCommands withMinimumHold(Duration minimum, long ttlMillis) {
     long nanos = minimum.toNanos();
     return new KeyCommands(
-        parts,
+        redlock,
         key,
         value,
-        number,
+        sequence,
         edition + 1,
-        parts.now() + nanos,
+        redlock.now() + nanos,
         Math.max(ttlMillis, roundUp(nanos)));
   }
 
@@ -49,24 +49,33 @@ record KeyCommands(
     return edition == earlier.edition
         ? this
         : new KeyCommands(
-            parts, key, value, number, edition + 1, earlier.holdEndNanos, earlier.ceilingMillis);
+            redlock,
+            key,
+            value,
+            sequence,
+            edition + 1,
+            earlier.holdEndNanos,
+            earlier.ceilingMillis);
   }
 
-  CompletionStage<ExtendPlain.Answer> extend(Link link, long millis, boolean restore) {
+  CompletionStage<ExtendPlain.Answer> extend(
+      ShardConnection connection, long millis, boolean restore) {
     return edition == 0
-        ? ExtendPlain.call(link, key, parts.counter(key), value, millis, number, restore)
-        : HoldPlain.extend(link, parts.target(key, value, number), hold(), millis, restore);
+        ? ExtendPlain.call(
+            connection, key, redlock.counterKey(key), value, millis, sequence, restore)
+        : HoldPlain.extend(
+            connection, redlock.target(key, value, sequence), hold(), millis, restore);
   }
 
-  CompletionStage<FreePlain.Answer> release(Link link) {
+  CompletionStage<FreePlain.Answer> release(ShardConnection connection) {
     return edition == 0
-        ? FreePlain.call(link, key, value)
-        : HoldPlain.release(link, parts.target(key, value, number), hold());
+        ? FreePlain.call(connection, key, value)
+        : HoldPlain.release(connection, redlock.target(key, value, sequence), hold());
   }
 
   private HoldPlain.Hold hold() {
     return new HoldPlain.Hold(
-        edition, roundUp(Math.max(0, holdEndNanos - parts.now())), ceilingMillis);
+        edition, roundUp(Math.max(0, holdEndNanos - redlock.now())), ceilingMillis);
   }
 
   private static long roundUp(long nanos) {

@@ -3,8 +3,8 @@ package dev.holdfast.redis.redlock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
-import dev.holdfast.redis.connection.Link;
-import dev.holdfast.redis.connection.RedisDoctor;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.store.support.Futures;
@@ -17,40 +17,45 @@ import java.util.concurrent.CompletionStage;
 /** Checks each node, and whether the nodes are independent and can vote. */
 final class RedlockDoctor {
 
-  private final RedlockParts parts;
+  private final RedlockContext redlock;
   private final RedisDoctor servers;
 
-  RedlockDoctor(RedlockParts parts, RedisDoctor servers) {
-    this.parts = parts;
+  RedlockDoctor(RedlockContext redlock, RedisDoctor servers) {
+    this.redlock = redlock;
     this.servers = servers;
   }
 
   CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    RedlockOptions options = parts.options();
+    RedlockOptions options = redlock.options();
     return servers
         .diagnose(
             new RedisDoctor.Limits(ttl, options.nodeTimeout(), options.longestTtl()),
-            (node, name) -> RedlockParts.CHANNELS + parts.key(name))
+            (node, name) -> RedlockContext.CHANNEL_PREFIX + redlock.key(name))
         .thenApply(found -> options.isPlain() ? found : withQuorum(found));
   }
 
-  private List<StoreFinding> withQuorum(List<StoreFinding> ofServers) {
-    List<StoreFinding> found = new ArrayList<>(ofServers);
+  private List<StoreFinding> withQuorum(List<StoreFinding> serverFindings) {
+    List<StoreFinding> found = new ArrayList<>(serverFindings);
     List<String> absent =
-        parts.nodes().stream().flatMap(node -> withoutVote(node).stream()).toList();
-    int votes = parts.nodes().size() - absent.size();
+        redlock.nodes().stream().flatMap(node -> noVoteReason(node).stream()).toList();
+    int votes = redlock.nodes().size() - absent.size();
     String detail =
-        votes + " of " + parts.nodes().size() + " nodes vote, " + parts.quorum() + " are needed";
+        votes
+            + " of "
+            + redlock.nodes().size()
+            + " nodes vote, "
+            + redlock.quorum()
+            + " are needed";
     StoreCheck quorum = new StoreCheck("quorum", "");
     found.add(
         absent.isEmpty()
             ? quorum.ok(detail)
             : quorum.problem(
-                votes < parts.quorum() ? Status.FAILED : Status.WARNING,
+                votes < redlock.quorum() ? Status.FAILED : Status.WARNING,
                 detail + ": " + String.join("; ", absent),
                 "Without a majority, no lock is acquired or renewed.",
                 "Restore unreachable nodes, replace duplicates, and wait for restarted ones."));
-    for (String warning : Layout.warnings(parts.options().redis().serverNames())) {
+    for (String warning : TopologyCheck.warnings(redlock.options().redis().serverNames())) {
       found.add(
           new StoreCheck("topology", "")
               .problem(
@@ -62,10 +67,12 @@ final class RedlockDoctor {
     return found;
   }
 
-  private static Optional<String> withoutVote(Node node) {
+  private static Optional<String> noVoteReason(RedlockNode node) {
     try {
-      Link link = node.link();
-      return node.votes(link) ? Optional.empty() : Optional.of(node.voteless(link));
+      ShardConnection connection = node.connection();
+      return node.hasVote(connection)
+          ? Optional.empty()
+          : Optional.of(node.noVoteReason(connection));
     } catch (HoldfastException down) {
       return Optional.of(node.name() + " is not connected");
     }
@@ -73,10 +80,11 @@ final class RedlockDoctor {
 
   /** Deletes the lock's token counters. On an unreachable node, the counter expires instead. */
   CompletionStage<Void> cleanUp(ResourceId scratch) {
-    String counter = parts.counter(parts.key(scratch.name()));
+    String counter = redlock.counterKey(redlock.key(scratch.name()));
     return Futures.forEach(
-            parts.nodes(),
-            node -> node.freed().thenCompose(freed -> servers.delete(node.index(), counter)))
+            redlock.nodes(),
+            node ->
+                node.awaitReleases().thenCompose(released -> servers.delete(node.index(), counter)))
         .exceptionally(failure -> null);
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.redis.redlock;
 
-import dev.holdfast.redis.connection.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.spi.AddressOptions;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreAddress;
@@ -68,7 +68,7 @@ final class RedlockOptions {
     this.nodeTimeout =
         option(NODE_TIMEOUT)
             .map(text -> DurationText.parse(NODE_TIMEOUT, text, NODE_TIMEOUT_MIN, NODE_TIMEOUT_MAX))
-            .orElseGet(() -> isPlain() ? alone() : NODE_TIMEOUT_DEFAULT);
+            .orElseGet(() -> isPlain() ? singleNodeTimeout() : NODE_TIMEOUT_DEFAULT);
     this.longestTtl =
         option(LONGEST_TTL)
             .map(text -> DurationText.parse(LONGEST_TTL, text))
@@ -96,9 +96,9 @@ final class RedlockOptions {
   }
 
   /** Where there are no others, nothing can be decided without it. */
-  private Duration alone() {
-    Duration silence = redis.timeout();
-    return silence.compareTo(NODE_TIMEOUT_MAX) > 0 ? NODE_TIMEOUT_MAX : silence;
+  private Duration singleNodeTimeout() {
+    Duration commandTimeout = redis.timeout();
+    return commandTimeout.compareTo(NODE_TIMEOUT_MAX) > 0 ? NODE_TIMEOUT_MAX : commandTimeout;
   }
 
   private void checkNodes() {

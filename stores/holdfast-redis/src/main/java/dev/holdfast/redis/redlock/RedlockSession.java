@@ -39,27 +39,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class RedlockSession implements StoreSession {
 
-  private final RedlockParts parts;
+  private final RedlockContext redlock;
   private final String id;
   private final Duration ttl;
   private final SessionEventDispatcher events;
-  private final Map<RequestId, Claim> claims = new ConcurrentHashMap<>();
-  private final KeyRenewals<Claim> renewals;
+  private final Map<RequestId, RedlockRequest> requests = new ConcurrentHashMap<>();
+  private final KeyRenewals<RedlockRequest> renewals;
   private final AtomicLong renewalSentNanos;
 
   /** When the last renewal was sent that is confirmed. */
   private final AtomicLong renewedNanos;
 
-  RedlockSession(RedlockParts parts, String id, Duration ttl, SessionListener listener) {
-    this.parts = parts;
+  RedlockSession(RedlockContext redlock, String id, Duration ttl, SessionListener listener) {
+    this.redlock = redlock;
     this.id = id;
     this.ttl = ttl;
     this.events = new SessionEventDispatcher(listener);
     this.renewals =
         new KeyRenewals<>(
-            claims.values(), this::extend, new Serial()::run, parts.context().time(), ttl);
-    this.renewalSentNanos = new AtomicLong(parts.now());
-    this.renewedNanos = new AtomicLong(parts.now());
+            requests.values(), this::extend, new Serial()::run, redlock.context().time(), ttl);
+    this.renewalSentNanos = new AtomicLong(redlock.now());
+    this.renewedNanos = new AtomicLong(redlock.now());
   }
 
   @Override
@@ -78,8 +78,8 @@ final class RedlockSession implements StoreSession {
   }
 
   /** Whether it is over: closed, or not renewed for its whole time, and then it stays so. */
-  private boolean over() {
-    if (parts.now() - renewedNanos.get() > ttl.toNanos()) {
+  private boolean hasEnded() {
+    if (redlock.now() - renewedNanos.get() > ttl.toNanos()) {
       // Keys that cannot be released expire.
       events.expire(
           () -> {
@@ -89,48 +89,49 @@ final class RedlockSession implements StoreSession {
     return events.hasEnded();
   }
 
-  private static void raise(AtomicLong nanos, long to) {
-    nanos.accumulateAndGet(to, (before, now) -> now - before > 0 ? now : before);
+  private static void advance(AtomicLong nanos, long target) {
+    nanos.accumulateAndGet(target, (before, now) -> now - before > 0 ? now : before);
   }
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    if (over()) {
+    if (hasEnded()) {
       return CompletableFuture.completedFuture(RenewAnswer.GONE);
     }
-    long sentNanos = parts.now();
-    raise(renewalSentNanos, sentNanos);
+    long sentNanos = redlock.now();
+    advance(renewalSentNanos, sentNanos);
     CompletableFuture<RenewAnswer> answer = new CompletableFuture<>();
     renewals
         .renew()
-        .whenComplete((done, failure) -> events.execute(() -> renewed(sentNanos, answer, failure)));
+        .whenComplete(
+            (done, failure) -> events.execute(() -> onRenewalFinished(sentNanos, answer, failure)));
     return answer;
   }
 
-  private CompletionStage<Void> extend(Claim claim) {
-    return claim
+  private CompletionStage<Void> extend(RedlockRequest tracked) {
+    return tracked
         .renew()
         .thenAccept(
             renewed -> {
-              if (renewed == Claim.Renewed.LOST) {
-                events.onMissing(Set.of(claim.request().id()));
+              if (renewed == RedlockRequest.RenewResult.LOST) {
+                events.onMissing(Set.of(tracked.request().id()));
               }
             });
   }
 
-  void holds(Claim claim) {
-    renewals.held(claim);
+  void onHeld(RedlockRequest tracked) {
+    renewals.onHeld(tracked);
   }
 
   /** Whether acquisitions are refused, because renewals barely keep up. */
-  boolean overloaded() {
-    return renewals.overloaded();
+  boolean isOverloaded() {
+    return renewals.isOverloaded();
   }
 
-  private void renewed(
+  private void onRenewalFinished(
       long sentNanos, CompletableFuture<RenewAnswer> answer, @Nullable Throwable failure) {
     if (failure == null) {
-      raise(renewedNanos, sentNanos);
+      advance(renewedNanos, sentNanos);
       answer.complete(RenewAnswer.RENEWED);
     } else {
       answer.completeExceptionally(failure);
@@ -140,7 +141,7 @@ final class RedlockSession implements StoreSession {
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
     String name = request.resource().name();
-    if (over()) {
+    if (hasEnded()) {
       return CompletableFuture.completedFuture(new RequestAnswer.Gone());
     }
     if (request.fair()) {
@@ -149,19 +150,20 @@ final class RedlockSession implements StoreSession {
     if (request.units() != Request.ALL) {
       return refused("shared locks or semaphores", name);
     }
-    parts.key(name);
-    Claim claim = claims.computeIfAbsent(request.id(), same -> new Claim(parts, this, request));
-    CompletableFuture<RequestAnswer> answer = claim.ask();
+    redlock.key(name);
+    RedlockRequest tracked =
+        requests.computeIfAbsent(request.id(), same -> new RedlockRequest(redlock, this, request));
+    CompletableFuture<RequestAnswer> answer = tracked.acquire();
     if (events.hasEnded()) {
       // It was closed meanwhile and may not have seen this one.
-      var unused = claim.release();
+      var unused = tracked.release();
     }
     return answer;
   }
 
-  private <T> CompletionStage<T> refused(String what, String lockName) {
+  private <T> CompletionStage<T> refused(String feature, String lockName) {
     return CompletableFuture.failedFuture(
-        RedlockParts.unsupported(what, lockName, parts.options().toString()));
+        RedlockContext.unsupported(feature, lockName, redlock.options().toString()));
   }
 
   @Override
@@ -171,13 +173,13 @@ final class RedlockSession implements StoreSession {
 
   @Override
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId request) {
-    Claim claim = claims.get(request);
-    if (claim != null) {
-      return claim.release();
+    RedlockRequest tracked = requests.get(request);
+    if (tracked != null) {
+      return tracked.release();
     }
     Outcome outcome = events.hasEnded() ? Outcome.GONE : Outcome.NOT_HOLDING;
-    return new Looking(parts, resource.name())
-        .begin()
+    return new QuorumInspect(redlock, resource.name())
+        .start()
         .handle(
             (found, failure) -> new ReleaseAnswer(outcome, failure == null && found.isPresent()));
   }
@@ -185,22 +187,22 @@ final class RedlockSession implements StoreSession {
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId request, Duration leaseTime) {
-    Claim claim = claims.get(request);
-    if (claim == null || over()) {
+    RedlockRequest tracked = requests.get(request);
+    if (tracked == null || hasEnded()) {
       return CompletableFuture.completedFuture(SettleAnswer.NOT_HOLDING);
     }
-    return claim.settle(leaseTime);
+    return tracked.settle(leaseTime);
   }
 
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId request, Duration minimum) {
-    Claim claim = claims.get(request);
-    if (claim == null) {
+    RedlockRequest tracked = requests.get(request);
+    if (tracked == null) {
       return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
     }
-    parts.warnIfBeyondQuarantine(resource.name(), minimum);
-    return claim.holdAtLeast(minimum);
+    redlock.warnIfBeyondQuarantine(resource.name(), minimum);
+    return tracked.holdAtLeast(minimum);
   }
 
   @Override
@@ -225,26 +227,26 @@ final class RedlockSession implements StoreSession {
   }
 
   private CompletableFuture<Void> releaseAll() {
-    return Futures.forEach(claims.values(), Claim::release);
+    return Futures.forEach(requests.values(), RedlockRequest::release);
   }
 
-  void granted(Request request, Grant grant) {
+  void notifyGranted(Request request, Grant grant) {
     events.onGrant(request.id(), request.resource(), grant);
   }
 
-  void askAgain(RequestId request) {
+  void requestRetry(RequestId request) {
     events.onRefused(request);
   }
 
   /**
    * The answer about a request that was taken back: by its caller, or because the session ended.
    */
-  RequestAnswer noMore() {
+  RequestAnswer cancelledAnswer() {
     return events.hasEnded() ? new RequestAnswer.Gone() : new RequestAnswer.Refused();
   }
 
-  void forget(Claim claim) {
-    claims.remove(claim.request().id(), claim);
-    renewals.removed(claim);
+  void forget(RedlockRequest tracked) {
+    requests.remove(tracked.request().id(), tracked);
+    renewals.onRemoved(tracked);
   }
 }

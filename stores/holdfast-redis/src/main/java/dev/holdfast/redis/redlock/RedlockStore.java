@@ -4,8 +4,8 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.redis.connection.Network;
-import dev.holdfast.redis.connection.RedisErrors;
+import dev.holdfast.redis.connection.ConnectionManager;
+import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -41,24 +41,24 @@ final class RedlockStore implements LockStore {
   private static final int NODE_TIMEOUTS_PER_CALL = 4;
 
   /** How long a client that closes waits at most for nodes which its releases do not need. */
-  private static final Duration LAST_ANSWERS_MAX = Duration.ofSeconds(1);
+  private static final Duration CLOSE_WAIT_MAX = Duration.ofSeconds(1);
 
   private final RedlockOptions options;
-  private final RedlockParts parts;
-  private final Network network;
+  private final RedlockContext redlock;
+  private final ConnectionManager network;
   private final CompletableFuture<Void> connected = new CompletableFuture<>();
   private volatile boolean closed;
 
   RedlockStore(RedlockOptions options, StoreContext context) {
     this.options = options;
     RedisErrors errors = new RedisErrors(options.redis());
-    this.parts = new RedlockParts(options, context, errors);
-    this.network = new Network(options.redis(), context, errors);
-    for (Node node : parts.nodes()) {
-      node.keptBy(network.add(node.index(), 0, LAYOUT_KEY, LAYOUT_VERSION, node));
+    this.redlock = new RedlockContext(options, context, errors);
+    this.network = new ConnectionManager(options.redis(), context, errors);
+    for (RedlockNode node : redlock.nodes()) {
+      node.setReconnector(network.addShard(node.index(), 0, LAYOUT_KEY, LAYOUT_VERSION, node));
     }
     if (!options.isPlain()) {
-      Layout.warnings(parts.nodes().stream().map(Node::name).toList())
+      TopologyCheck.warnings(redlock.nodes().stream().map(RedlockNode::name).toList())
           .forEach(warning -> LOGGER.log(Level.WARNING, warning));
     }
   }
@@ -75,7 +75,7 @@ final class RedlockStore implements LockStore {
 
   @Override
   public String description() {
-    return parts.description();
+    return redlock.description();
   }
 
   @Override
@@ -84,8 +84,8 @@ final class RedlockStore implements LockStore {
         options.isPlain()
             ? options.nodeTimeout()
             : options.nodeTimeout().multipliedBy(NODE_TIMEOUTS_PER_CALL);
-    Duration silence = options.redis().timeout();
-    return call.compareTo(silence) > 0 ? call : silence;
+    Duration connectionTimeout = options.redis().timeout();
+    return call.compareTo(connectionTimeout) > 0 ? call : connectionTimeout;
   }
 
   /** Leases end with their session, which speaks for each of them. */
@@ -101,13 +101,13 @@ final class RedlockStore implements LockStore {
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return new RedlockDoctor(parts, network.doctor()).diagnose(ttl);
+    return new RedlockDoctor(redlock, network.doctor()).diagnose(ttl);
   }
 
   @Override
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
     return CompletableFuture.completedFuture(
-        () -> new RedlockDoctor(parts, network.doctor()).cleanUp(scratch));
+        () -> new RedlockDoctor(redlock, network.doctor()).cleanUp(scratch));
   }
 
   @Override
@@ -128,49 +128,50 @@ final class RedlockStore implements LockStore {
   @Override
   public CompletionStage<Void> connect() {
     Serial serial = new Serial();
-    Connecting connecting = new Connecting();
-    for (Node node : parts.nodes()) {
+    InitialConnect initialConnect = new InitialConnect();
+    for (RedlockNode node : redlock.nodes()) {
       node.connect()
-          .whenComplete((up, failure) -> serial.run(() -> connecting.ended(node, failure)));
+          .whenComplete(
+              (up, failure) -> serial.run(() -> initialConnect.onAttemptFinished(node, failure)));
     }
     return connected.copy();
   }
 
   /** Counts the first attempts to connect. Confined to a serial. */
-  private final class Connecting {
+  private final class InitialConnect {
 
     private int up;
     private int failed;
 
-    void ended(Node node, @Nullable Throwable failure) {
+    void onAttemptFinished(RedlockNode node, @Nullable Throwable failure) {
       if (failure == null) {
         up++;
       } else {
         failed++;
-        warn(node, parts.failed(node, failure, ""));
+        warn(node, redlock.nodeFailure(node, failure, ""));
       }
-      int nodes = parts.nodes().size();
+      int nodes = redlock.nodes().size();
       if (up + failed == nodes) {
-        end();
-      } else if (up == parts.quorum() || failed == nodes - parts.quorum() + 1) {
+        finish();
+      } else if (up == redlock.quorum() || failed == nodes - redlock.quorum() + 1) {
         // It is decided; but the others are likely to come in a moment, and are counted too.
-        var unused = parts.schedule(this::end, options.nodeTimeout());
+        var unused = redlock.schedule(this::finish, options.nodeTimeout());
       }
     }
 
-    private void warn(Node node, HoldfastException why) {
+    private void warn(RedlockNode node, HoldfastException cause) {
       // Closing ends the attempts that are left, which is no fault of the nodes.
-      if (parts.nodes().size() > 1 && !closed) {
+      if (redlock.nodes().size() > 1 && !closed) {
         LOGGER.log(
             Level.WARNING,
             "{0} is unavailable; {1} starts without it. {2}",
             node.name(),
             description(),
-            why.getMessage());
+            cause.getMessage());
       }
     }
 
-    private void end() {
+    private void finish() {
       missing(options.nodeTimeout())
           .ifPresentOrElse(connected::completeExceptionally, () -> connected.complete(null));
     }
@@ -180,15 +181,17 @@ final class RedlockStore implements LockStore {
   @Override
   public Optional<HoldfastException> missing(Duration waited) {
     List<HoldfastException> missing = new ArrayList<>();
-    for (Node node : parts.nodes()) {
+    for (RedlockNode node : redlock.nodes()) {
       try {
-        var unused = node.link();
-      } catch (HoldfastException why) {
-        missing.add(why);
+        var unused = node.connection();
+      } catch (HoldfastException cause) {
+        missing.add(cause);
       }
     }
-    int up = parts.nodes().size() - missing.size();
-    return up >= parts.quorum() ? Optional.empty() : Optional.of(parts.noQuorum(up, missing, ""));
+    int up = redlock.nodes().size() - missing.size();
+    return up >= redlock.quorum()
+        ? Optional.empty()
+        : Optional.of(redlock.noQuorum(up, missing, ""));
   }
 
   @Override
@@ -203,7 +206,7 @@ final class RedlockStore implements LockStore {
     Duration millis = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
     // Nothing is opened anywhere; but what is asked before there is any link would fail.
     return connected.handle(
-        (done, failure) -> new RedlockSession(parts, parts.nextId(), millis, listener));
+        (done, failure) -> new RedlockSession(redlock, redlock.nextId(), millis, listener));
   }
 
   @Override
@@ -212,7 +215,7 @@ final class RedlockStore implements LockStore {
       return CompletableFuture.completedFuture(
           new LockView(resource.name(), resource.kind().shown(), 0, List.of(), List.of()));
     }
-    return new Looking(parts, resource.name()).view();
+    return new QuorumInspect(redlock, resource.name()).view();
   }
 
   @Override
@@ -222,32 +225,34 @@ final class RedlockStore implements LockStore {
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return new CounterScan(parts, pattern, cursor).page();
+    return new CounterScan(redlock, pattern, cursor).page();
   }
 
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return resource.kind() == ResourceKind.LOCK
-        ? new HoldRevocation(parts, resource.name()).run(sequence, force)
+        ? new HoldRevocation(redlock, resource.name()).run(sequence, force)
         : CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
   }
 
-  private <T> CompletionStage<T> refused(String what, String lockName) {
-    return CompletableFuture.failedFuture(RedlockParts.unsupported(what, lockName, address()));
+  private <T> CompletionStage<T> refused(String feature, String lockName) {
+    return CompletableFuture.failedFuture(RedlockContext.unsupported(feature, lockName, address()));
   }
 
   /** What a quorum has confirmed as free may still be on its way to others. */
   @Override
   public CompletionStage<Void> close() {
     closed = true;
-    CompletableFuture<Void> freed =
+    CompletableFuture<Void> released =
         CompletableFuture.allOf(
-            parts.nodes().stream().map(Node::freed).toArray(CompletableFuture<?>[]::new));
-    boolean patient = options.nodeTimeout().compareTo(LAST_ANSWERS_MAX) > 0;
-    Scheduler.Timer limit =
-        parts.schedule(
-            () -> freed.complete(null), patient ? LAST_ANSWERS_MAX : options.nodeTimeout());
-    return freed.thenRun(limit::cancel).thenCompose(done -> network.close());
+            redlock.nodes().stream()
+                .map(RedlockNode::awaitReleases)
+                .toArray(CompletableFuture<?>[]::new));
+    boolean capped = options.nodeTimeout().compareTo(CLOSE_WAIT_MAX) > 0;
+    Scheduler.Timer timeout =
+        redlock.schedule(
+            () -> released.complete(null), capped ? CLOSE_WAIT_MAX : options.nodeTimeout());
+    return released.thenRun(timeout::cancel).thenCompose(done -> network.close());
   }
 }

@@ -8,19 +8,19 @@ import org.jspecify.annotations.Nullable;
 /** One timer at a time, whose task runs on a serial. Confined to that serial. */
 final class SerialTimer {
 
-  private final RedlockParts parts;
+  private final RedlockContext redlock;
   private final Serial serial;
   private Scheduler.@Nullable Timer timer;
 
-  SerialTimer(RedlockParts parts, Serial serial) {
-    this.parts = parts;
+  SerialTimer(RedlockContext redlock, Serial serial) {
+    this.redlock = redlock;
     this.serial = serial;
   }
 
   /** Sets it, instead of what was set before. */
   void set(Duration delay, Runnable task) {
     cancel();
-    timer = parts.schedule(() -> serial.run(task), delay);
+    timer = redlock.schedule(() -> serial.run(task), delay);
   }
 
   void cancel() {

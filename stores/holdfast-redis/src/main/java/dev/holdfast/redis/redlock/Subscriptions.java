@@ -2,7 +2,7 @@ package dev.holdfast.redis.redlock;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.holdfast.redis.connection.Link;
+import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.flow.Window;
 import dev.holdfast.store.support.Futures;
 import java.util.Set;
@@ -21,32 +21,32 @@ final class Subscriptions {
   private static final int WINDOW = 32;
   private static final int UNSUBSCRIBES_PER_REPLY = 8;
 
-  private final RedlockParts parts;
-  private final Node node;
+  private final RedlockContext redlock;
+  private final RedlockNode node;
   private final Window<String> window = new Window<>(WINDOW);
   private final Set<String> subscribed = ConcurrentHashMap.newKeySet();
   // Confined to the window's tasks.
   private long unsubscribes;
 
-  Subscriptions(RedlockParts parts, Node node) {
-    this.parts = parts;
+  Subscriptions(RedlockContext redlock, RedlockNode node) {
+    this.redlock = redlock;
     this.node = node;
   }
 
   /** The channel has its first waiter. Never completes if a later call replaces this one. */
   CompletableFuture<Boolean> add(String channel) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    long deadlineNanos = parts.now() + parts.options().nodeTimeout().toNanos();
+    long deadlineNanos = redlock.now() + redlock.options().nodeTimeout().toNanos();
     window.submit(
         channel,
         () -> {
           Futures.pass(() -> update(channel), done);
           return done.thenAccept(
-              listening -> {
-                if (listening && parts.now() - deadlineNanos >= 0) {
+              active -> {
+                if (active && redlock.now() - deadlineNanos >= 0) {
                   // The waiter has retried without this subscription, and may have missed a
                   // release.
-                  parts.freed(channel, node.index());
+                  redlock.onReleased(channel, node.index());
                 }
               });
         });
@@ -57,14 +57,14 @@ final class Subscriptions {
   void remove(String channel) {
     window.cancel(channel);
     // A new waiter's task may just have been cancelled.
-    if (subscribed.contains(channel) || parts.hasWaiters(channel)) {
+    if (subscribed.contains(channel) || redlock.hasWaiters(channel)) {
       resubmit(channel);
     }
   }
 
   /** The node has a new connection, which has no subscriptions. */
   void restore() {
-    parts.channels().forEach(this::resubmit);
+    redlock.channels().forEach(this::resubmit);
   }
 
   private void resubmit(String channel) {
@@ -74,9 +74,9 @@ final class Subscriptions {
         () ->
             update(channel)
                 .thenAccept(
-                    listening -> {
-                      if (listening) {
-                        parts.freed(channel, node.index());
+                    active -> {
+                      if (active) {
+                        redlock.onReleased(channel, node.index());
                       }
                     }));
   }
@@ -85,18 +85,19 @@ final class Subscriptions {
   private CompletionStage<Boolean> update(String channel) {
     // Added before the check, so that a concurrent remove() sees it.
     subscribed.add(channel);
-    if (parts.hasWaiters(channel)) {
-      Runnable late = () -> parts.freed(channel, node.index());
-      return node.track(node.link().subscribeOrDefer(channel, late)).thenApply(done -> true);
+    if (redlock.hasWaiters(channel)) {
+      Runnable onLateSubscription = () -> redlock.onReleased(channel, node.index());
+      return node.track(node.connection().subscribeOrDefer(channel, onLateSubscription))
+          .thenApply(done -> true);
     }
     subscribed.remove(channel);
-    Link link = node.link();
+    ShardConnection connection = node.connection();
     // Unsubscribing reports no reply, so a redundant subscription now and then sets the pace.
     CompletionStage<?> pace =
         ++unsubscribes % UNSUBSCRIBES_PER_REPLY == 0
-            ? node.track(link.subscribe(channel))
+            ? node.track(connection.subscribe(channel))
             : completedFuture(true);
-    link.unsubscribe(channel);
+    connection.unsubscribe(channel);
     return pace.thenApply(done -> false);
   }
 }

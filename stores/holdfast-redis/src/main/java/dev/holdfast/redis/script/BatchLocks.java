@@ -11,11 +11,11 @@ public final class BatchLocks {
   public static final int OPERATIONS_MAX = 64;
 
   /** Session and epoch, which all operations of a batch share. */
-  private static final int COMMON = 2;
+  private static final int COMMON_ARGUMENTS = 2;
 
   private final List<String> keys = new ArrayList<>();
   private final List<String> arguments = new ArrayList<>();
-  private final StringBuilder sizes = new StringBuilder();
+  private final StringBuilder argumentCounts = new StringBuilder();
 
   /** Starts an empty batch. */
   public BatchLocks() {}
@@ -27,7 +27,7 @@ public final class BatchLocks {
 
   /** Whether the arguments of two supported calls name the same session and epoch. */
   public static boolean sameCaller(String[] first, String[] second) {
-    return Arrays.equals(first, 0, COMMON, second, 0, COMMON);
+    return Arrays.equals(first, 0, COMMON_ARGUMENTS, second, 0, COMMON_ARGUMENTS);
   }
 
   /** Appends a supported call of the same caller. */
@@ -39,15 +39,15 @@ public final class BatchLocks {
     for (int i = 1; i < callKeys.length; i++) {
       keys.add(callKeys[i]);
     }
-    for (int i = COMMON; i < callArguments.length; i++) {
+    for (int i = COMMON_ARGUMENTS; i < callArguments.length; i++) {
       arguments.add(callArguments[i]);
     }
-    sizes.append(callArguments.length - COMMON);
+    argumentCounts.append(callArguments.length - COMMON_ARGUMENTS);
   }
 
   /** Returns the replies in order. A call whose reply is empty or missing must be sent alone. */
   public CompletionStage<List<String>> call(ScriptRunner runner) {
-    arguments.set(COMMON, sizes.toString());
+    arguments.set(COMMON_ARGUMENTS, argumentCounts.toString());
     return runner.list(
         Script.BATCH_LOCKS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
   }

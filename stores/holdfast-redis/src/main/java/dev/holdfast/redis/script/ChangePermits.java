@@ -49,7 +49,7 @@ public final class ChangePermits {
   }
 
   /** The age of a change that is known to be made. */
-  public static final long MADE = -1;
+  public static final long ALREADY_APPLIED = -1;
 
   /**
    * Changes the permits of a semaphore.

@@ -28,12 +28,12 @@ public final class CloseSession {
   /**
    * Ends a session of which another one of the same client takes the place.
    *
-   * @param heir the other one
+   * @param successor the other one
    */
   public static CompletionStage<Answer> call(
-      ScriptRunner runner, ShardKeys keys, Caller caller, String heir) {
+      ScriptRunner runner, ShardKeys keys, Caller caller, String successor) {
     return runner
-        .run(SCRIPT, keys.forClosing(), caller.session(), caller.epoch(), heir)
+        .run(SCRIPT, keys.forClosing(), caller.session(), caller.epoch(), successor)
         .thenApply(CloseSession::parse);
   }
 

@@ -47,8 +47,8 @@ public final class HoldPlain {
       ScriptRunner runner, Target target, Hold hold) {
     return extend(runner, target, hold, 0, /* restore= */ false)
         .thenApply(
-            answer ->
-                switch (answer) {
+            reply ->
+                switch (reply) {
                   case EXTENDED, RESTORED -> FreePlain.Answer.FREED;
                   case NONE -> FreePlain.Answer.NONE;
                   case OTHER -> FreePlain.Answer.OTHER;

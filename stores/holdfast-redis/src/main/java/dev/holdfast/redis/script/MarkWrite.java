@@ -16,8 +16,8 @@ public final class MarkWrite {
   }
 
   /** Writes a sign under a key. */
-  public static CompletionStage<Answer> call(ScriptRunner runner, String sign) {
-    return runner.run(SCRIPT, new String[] {sign}).thenApply(MarkWrite::parse);
+  public static CompletionStage<Answer> call(ScriptRunner runner, String key) {
+    return runner.run(SCRIPT, new String[] {key}).thenApply(MarkWrite::parse);
   }
 
   static Answer parse(String line) {

@@ -16,8 +16,8 @@ public final class ReadLatch {
   }
 
   static long parse(String line) {
-    if (LatchReply.parse(SCRIPT, line) instanceof LatchReply.Applied told) {
-      return told.state().count();
+    if (LatchReply.parse(SCRIPT, line) instanceof LatchReply.Applied applied) {
+      return applied.state().count();
     }
     throw Words.unknown(SCRIPT, line);
   }

@@ -13,7 +13,7 @@ public final class RequestLock {
   private RequestLock() {}
 
   /** How long a request is willing to stay. */
-  public enum Patience {
+  public enum WaitMode {
     /** It is granted at once or refused. */
     ONCE("once"),
     /** It may be queued. */
@@ -23,7 +23,7 @@ public final class RequestLock {
 
     private final String word;
 
-    Patience(String word) {
+    WaitMode(String word) {
       this.word = word;
     }
   }
@@ -86,7 +86,7 @@ public final class RequestLock {
    *
    * @param units how many; all only of a lock
    * @param leaseMillis the bound of the lease if it is granted at once; 0 for none
-   * @param about for people
+   * @param description for people
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner,
@@ -95,19 +95,19 @@ public final class RequestLock {
       String request,
       Units units,
       long leaseMillis,
-      Patience patience,
-      String about) {
+      WaitMode waitMode,
+      String description) {
     String[] arguments = {
       caller.session(),
       caller.epoch(),
       request,
-      about,
+      description,
       units.word,
-      patience.word,
+      waitMode.word,
       Long.toString(leaseMillis)
     };
     // Trailing defaults are omitted.
-    int count = leaseMillis != 0 ? 7 : patience != Patience.WAIT ? 6 : units != Units.ALL ? 5 : 4;
+    int count = leaseMillis != 0 ? 7 : waitMode != WaitMode.WAIT ? 6 : units != Units.ALL ? 5 : 4;
     return runner
         .run(SCRIPT, keys.forRequests(), Arrays.copyOf(arguments, count))
         .thenApply(RequestLock::parse);

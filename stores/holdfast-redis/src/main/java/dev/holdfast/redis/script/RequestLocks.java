@@ -31,9 +31,9 @@ public final class RequestLocks {
    * @param record the key of its record
    * @param request the request's id
    * @param leaseMillis the bound of the lease; 0 for none
-   * @param about for people
+   * @param description for people
    */
-  public record Part(String record, String request, long leaseMillis, String about) {}
+  public record Part(String record, String request, long leaseMillis, String description) {}
 
   /** What the script answers. */
   public sealed interface Answer {
@@ -79,7 +79,7 @@ public final class RequestLocks {
       keys.add(part.record());
       arguments.add(part.request());
       arguments.add(Long.toString(part.leaseMillis()));
-      arguments.add(part.about());
+      arguments.add(part.description());
     }
     return runner
         .run(SCRIPT, keys.toArray(String[]::new), arguments.toArray(String[]::new))

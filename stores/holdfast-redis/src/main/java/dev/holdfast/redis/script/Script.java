@@ -53,7 +53,7 @@ public final class Script {
   static final Script TAKE_PLAIN = new Script("take-plain-2.lua");
 
   /** Those of our own layout, so that a new connection can load them all at once. */
-  public static final List<Script> OWN =
+  public static final List<Script> NATIVE =
       List.of(
           ACKNOWLEDGE_REVOCATION,
           AWAIT_LATCH,
@@ -94,26 +94,26 @@ public final class Script {
 
   /** Every script. */
   public static final List<Script> ALL =
-      Stream.of(OWN, PLAIN, REDISSON).flatMap(List::stream).toList();
+      Stream.of(NATIVE, PLAIN, REDISSON).flatMap(List::stream).toList();
 
   /** Redis names a script in an error by its digest, and the line in its whole text. */
-  private static final Pattern PLACE =
+  private static final Pattern ERROR_LOCATION =
       Pattern.compile("([0-9a-f]{40}).*?user_script:(\\d+)", Pattern.DOTALL);
 
   private final String file;
   private final ScriptText text;
-  private final Form plain;
-  private final Form sharded;
+  private final Variant standard;
+  private final Variant sharded;
 
   private Script(String file) {
     this.file = file;
     this.text = ScriptText.load(file);
-    this.plain = Form.of(text.text());
-    this.sharded = Form.of(sharded(text.text()));
+    this.standard = Variant.of(text.text());
+    this.sharded = Variant.of(toSharded(text.text()));
   }
 
   /** With the commands for messages that stay within a shard. */
-  private static String sharded(String text) {
+  private static String toSharded(String text) {
     return text.replace("call('PUBLISH', ", "call('SPUBLISH', ")
         .replace("call('PUBSUB', 'NUMSUB', ", "call('PUBSUB', 'SHARDNUMSUB', ");
   }
@@ -124,10 +124,10 @@ public final class Script {
    * @param text the whole text
    * @param digest the name that Redis gives to the text
    */
-  public record Form(String text, String digest) {
+  public record Variant(String text, String digest) {
 
-    private static Form of(String text) {
-      return new Form(text, sha1(text));
+    private static Variant of(String text) {
+      return new Variant(text, sha1(text));
     }
   }
 
@@ -138,12 +138,12 @@ public final class Script {
 
   /** The whole text, as a server outside of a Cluster takes it. */
   public String text() {
-    return plain.text();
+    return standard.text();
   }
 
   /** The name that Redis gives to {@link #text}. */
   public String digest() {
-    return plain.digest();
+    return standard.digest();
   }
 
   /**
@@ -152,24 +152,24 @@ public final class Script {
    * @param shardedMessages whether it keeps messages within the shard; then they are published by
    *     another command, and nothing else differs
    */
-  public Form form(boolean shardedMessages) {
-    return shardedMessages ? sharded : plain;
+  public Variant variant(boolean shardedMessages) {
+    return shardedMessages ? sharded : standard;
   }
 
-  private boolean isNamed(String digest) {
-    return plain.digest().equals(digest) || sharded.digest().equals(digest);
+  private boolean hasDigest(String digest) {
+    return standard.digest().equals(digest) || sharded.digest().equals(digest);
   }
 
   /** The command, file and line of a script that the error of a server is about. */
-  public static Optional<String> place(String error) {
-    Matcher place = PLACE.matcher(error);
-    if (!place.find()) {
+  public static Optional<String> errorLocation(String error) {
+    Matcher location = ERROR_LOCATION.matcher(error);
+    if (!location.find()) {
       return Optional.empty();
     }
     return ALL.stream()
-        .filter(script -> script.isNamed(place.group(1)))
+        .filter(script -> script.hasDigest(location.group(1)))
         .findAny()
-        .map(script -> script.text.origin(Integer.parseInt(place.group(2))).orElse(script.file));
+        .map(script -> script.text.origin(Integer.parseInt(location.group(2))).orElse(script.file));
   }
 
   private static String sha1(String text) {

@@ -23,7 +23,7 @@ class GlobTextTest {
           \\*        | \\*
           a\\        | a\\\\
           """)
-  void glob_letsThroughWhatMatches_withTwoStarsAtMost(String pattern, String glob) {
+  void glob_matchesASuperset_withAtMostTwoStars(String pattern, String glob) {
     assertThat(GlobText.of(NamePattern.of(pattern))).isEqualTo(glob);
   }
 }

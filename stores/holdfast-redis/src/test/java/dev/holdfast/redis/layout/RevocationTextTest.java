@@ -18,22 +18,22 @@ class RevocationTextTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"plain", "two words", "line\nbreak", "100%0020", "größe", "\uD83D\uDD12", "{x}:y"})
-  void anyName_isReadBack_asOneWordOnOneLine(String name) {
+  void anyName_roundTripsAsOneFieldOnOneLine(String name) {
     ResourceId resource = new ResourceId(ResourceKind.LOCK, name);
     String record = KEYS.lock(resource).record();
-    String by = PartyText.ofClient(42, "host 1", name);
-    String note = RevocationText.of("r.1", OptionalLong.of(Long.MAX_VALUE), false, record, by);
+    String revoker = PartyText.ofClient(42, "host 1", name);
+    String note = RevocationText.of("r.1", OptionalLong.of(Long.MAX_VALUE), false, record, revoker);
     assertThat(note).doesNotContain("\n");
     assertThat(note.split(" ", -1)).hasSize(4);
-    Party party = PartyText.parse(by, "");
+    Party party = PartyText.parse(revoker, "");
     assertThat(RevocationText.parse(KEYS, note))
         .contains(
             new Revocation(
                 new RequestId("r.1"), resource, OptionalLong.of(Long.MAX_VALUE), false, party));
-    String any = RevocationText.of("r.1", OptionalLong.empty(), false, record, by);
+    String any = RevocationText.of("r.1", OptionalLong.empty(), false, record, revoker);
     assertThat(RevocationText.parse(KEYS, any).orElseThrow().token()).isEmpty();
     assertThat(RevocationText.parse(KEYS, any).orElseThrow().force()).isFalse();
-    String force = RevocationText.of("r.1", OptionalLong.of(1), true, record, by);
+    String force = RevocationText.of("r.1", OptionalLong.of(1), true, record, revoker);
     assertThat(RevocationText.parse(KEYS, force))
         .contains(
             new Revocation(new RequestId("r.1"), resource, OptionalLong.empty(), true, party));
@@ -50,7 +50,7 @@ class RevocationTextTest {
         "r 1 {hf:0}:x:n by",
         "r 1 {hf:0}:l:n by more"
       })
-  void otherForms_areNoRevocation(String note) {
+  void malformedText_isNotParsed(String note) {
     assertThat(RevocationText.parse(KEYS, note)).isEmpty();
   }
 }

@@ -45,7 +45,7 @@ class ShardKeysTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"hf", "app", "a-rather-long-prefix-of-an-application", "~"})
-  void shards_lieAtEqualDistancesInTheRowOfSlots(String prefix) {
+  void shards_areEvenlySpacedOverTheSlots(String prefix) {
     for (int shard = 0; shard < SHARDS; shard++) {
       assertThat(ShardKeys.inCluster(prefix, shard).slot() / 1_024).isEqualTo(shard);
     }

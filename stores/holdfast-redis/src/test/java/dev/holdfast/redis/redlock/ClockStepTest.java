@@ -26,14 +26,14 @@ class ClockStepTest {
   private static final Duration TTL = Duration.ofSeconds(4);
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private static Nodes nodes;
+  private static RedlockServers nodes;
 
-  private final Duration[] ahead = new Duration[5];
+  private final Duration[] offsets = new Duration[5];
 
   @BeforeAll
   static void start() {
     SteppableClock.assumeAvailable();
-    nodes = Nodes.withClocks(5);
+    nodes = RedlockServers.withClocks(5);
   }
 
   @AfterAll
@@ -46,15 +46,15 @@ class ClockStepTest {
   private void step(int count, Duration by) {
     for (int node = 0; node < count; node++) {
       nodes.get(node).stepClock(by);
-      ahead[node] = (ahead[node] == null ? Duration.ZERO : ahead[node]).plus(by);
+      offsets[node] = (offsets[node] == null ? Duration.ZERO : offsets[node]).plus(by);
     }
   }
 
   @AfterEach
-  void setRight() {
+  void resetClocks() {
     IntStream.range(0, 5)
-        .filter(node -> ahead[node] != null)
-        .forEach(node -> nodes.get(node).stepClock(ahead[node].negated()));
+        .filter(node -> offsets[node] != null)
+        .forEach(node -> nodes.get(node).stepClock(offsets[node].negated()));
   }
 
   private static LockClient connect() {
@@ -63,7 +63,7 @@ class ClockStepTest {
 
   @ParameterizedTest
   @ValueSource(longs = {3_600_000, -3_600_000, 4_000, -4_000})
-  void minority_changesNothing(long millis) throws Exception {
+  void stepOnAMinority_hasNoEffect(long millis) throws Exception {
     String name = "minority" + millis;
     try (LockClient a = connect();
         LockClient b = connect()) {
@@ -87,12 +87,12 @@ class ClockStepTest {
 
   /** The overlap that the page about Redlock tells of; what is left then is the token. */
   @Test
-  void majorityForward_freesTheLockUnderItsHolder_butTokensRise() throws Exception {
+  void forwardStepOnAMajority_allowsASecondHolder_withAHigherToken() throws Exception {
     try (LockClient a = nodes.connect("&ttl=12s");
         LockClient b = nodes.connect("&ttl=12s")) {
       Lease lease = a.lock("majority").acquire(Duration.ZERO);
       // A key that is set behind the step would last for its whole time.
-      await().until(() -> nodes.holding("majority") == 5);
+      await().until(() -> nodes.countWithKey("majority") == 5);
       step(3, Duration.ofSeconds(12));
       Optional<Lease> next = b.lock("majority").tryAcquire(Duration.ZERO);
       assertThat(next).isPresent();
@@ -110,7 +110,8 @@ class ClockStepTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"60s", "0s"})
-  void restartedEmpty_grantsWhatItForgot_onlyWithoutTheRule(String longestTtl) throws Exception {
+  void restartWithoutData_allowsASecondHolder_onlyWithoutQuarantine(String longestTtl)
+      throws Exception {
     // So that all of them seem to have run for long.
     step(5, HOUR);
     String uri = nodes.uri("&ttl=30s").replace("longestTtl=0s", "longestTtl=" + longestTtl);
@@ -118,7 +119,7 @@ class ClockStepTest {
     try (LockClient a = LockClient.connect(uri);
         LockClient b = LockClient.connect(uri)) {
       for (int node : new int[] {3, 4}) {
-        nodes.command(node, "SET", name, "somebody", "PX", "60000");
+        nodes.command(node, "SET", name, "foreign", "PX", "60000");
       }
       Lease lease = a.lock(name).acquire(Duration.ZERO);
       nodes.get(0).restartWithoutData();
@@ -126,15 +127,15 @@ class ClockStepTest {
         nodes.command(node, "DEL", name);
       }
       // The first renewal would take the lock on the free nodes.
-      boolean withoutTheRule = longestTtl.equals("0s");
-      Duration wait = Duration.ofSeconds(withoutTheRule ? 8 : 1);
-      assertThat(b.lock(name).tryLock(wait) && lease.isHeld()).isEqualTo(withoutTheRule);
+      boolean noQuarantine = longestTtl.equals("0s");
+      Duration wait = Duration.ofSeconds(noQuarantine ? 8 : 1);
+      assertThat(b.lock(name).tryLock(wait) && lease.isHeld()).isEqualTo(noQuarantine);
     }
   }
 
   /** A key is set until a moment of the wall clock, which then lies an hour further ahead. */
   @Test
-  void allBack_aDeadHoldersLockIsFreeAfterItsTtl() throws Exception {
+  void backwardStepOnAllNodes_deadHoldersLockIsFreeAfterItsTtl() throws Exception {
     for (int node = 0; node < 5; node++) {
       nodes.command(node, "SET", "back", "hf:4000:dead", "PX", "4000");
     }
@@ -148,7 +149,7 @@ class ClockStepTest {
   }
 
   @Test
-  void tokensRise_whateverTheClocksDo() throws Exception {
+  void tokensIncrease_despiteClockSteps() throws Exception {
     long last = 0;
     List<Duration> steps = List.of(HOUR, HOUR.negated(), HOUR.negated(), TTL, TTL.negated(), HOUR);
     try (LockClient client = connect()) {

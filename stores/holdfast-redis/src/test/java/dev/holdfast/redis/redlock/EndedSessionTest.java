@@ -13,7 +13,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.fixture.SessionLog;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -35,8 +35,8 @@ class EndedSessionTest {
 
   /** Refused, it would count as answered, and whoever waits without a limit as served. */
   @Test
-  void pendingRequest_isToldThatTheSessionIsGone() throws Exception {
-    try (Nodes nodes = Nodes.start(3);
+  void sessionClosed_pendingRequestCompletesAsGone() throws Exception {
+    try (RedlockServers nodes = RedlockServers.start(3);
         TimerThread timer = new TimerThread("ended-session")) {
       LockStore store =
           new RedlockStoreProvider()
@@ -52,10 +52,10 @@ class EndedSessionTest {
       for (int node = 0; node < nodes.size(); node++) {
         nodes.get(node).pause();
       }
-      CompletableFuture<RequestAnswer> asked = session.request(WAITING).toCompletableFuture();
-      assertThat(asked).isNotDone();
+      CompletableFuture<RequestAnswer> pending = session.request(WAITING).toCompletableFuture();
+      assertThat(pending).isNotDone();
       var unused = session.close();
-      assertThat(asked.get(20, TimeUnit.SECONDS)).isEqualTo(new RequestAnswer.Gone());
+      assertThat(pending.get(20, TimeUnit.SECONDS)).isEqualTo(new RequestAnswer.Gone());
       assertThat(session.request(WAITING).toCompletableFuture().get(20, TimeUnit.SECONDS))
           .isEqualTo(new RequestAnswer.Gone());
       for (int node = 0; node < nodes.size(); node++) {

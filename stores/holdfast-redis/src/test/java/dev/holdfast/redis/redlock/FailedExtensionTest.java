@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockListener;
-import dev.holdfast.testing.proxy.After;
+import dev.holdfast.testing.proxy.AfterDrop;
+import dev.holdfast.testing.proxy.FaultTrap;
 import dev.holdfast.testing.proxy.HeldRequest;
-import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.proxy.Trap;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FailedExtensionTest {
 
   private static final String KEY = "contended";
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration WAIT = Duration.ofMinutes(1);
   private static final Duration LEASE_TIME = Duration.ofSeconds(5);
 
   private final AtomicInteger renewals = new AtomicInteger();
@@ -32,38 +32,39 @@ class FailedExtensionTest {
   @ParameterizedTest(name = "inherited by a caller without a lease time: {0}")
   @ValueSource(booleans = {false, true})
   void laterGrant_excludesOthers(boolean inherited) throws Exception {
-    try (Nodes nodes = Nodes.start(1);
+    try (RedlockServers nodes = RedlockServers.start(1);
         TcpProxy proxy = TcpProxy.to(nodes.get(0).host(), nodes.get(0).port());
         LockClient a = connect(proxy);
         LockClient b = nodes.connect("")) {
-      HeldRequest round = proxy.hold(Match.containing(KEY));
-      CompletableFuture<Lease> first = a.lock(KEY).leaseTime(LEASE_TIME).acquireAsync(PATIENCE);
-      round.awaitCaught(PATIENCE);
+      HeldRequest round = proxy.hold(MessageMatcher.containing(KEY));
+      CompletableFuture<Lease> first = a.lock(KEY).leaseTime(LEASE_TIME).acquireAsync(WAIT);
+      round.awaitIntercepted(WAIT);
       awaitRenewals(1);
-      Trap extension = proxy.dropReply(Match.containing(PlainScripts.EXTEND.digest()), After.CUT);
+      FaultTrap extension =
+          proxy.dropReply(MessageMatcher.containing(PlainScripts.EXTEND.digest()), AfterDrop.CUT);
       proxy.refuse();
       round.release();
-      extension.awaitSprung(PATIENCE);
+      extension.awaitTriggered(WAIT);
       nodes.command(0, "SET", KEY, "foreign");
       proxy.restore();
-      await().atMost(PATIENCE).until(() -> nodes.listening(0, KEY) == 1);
+      await().atMost(WAIT).until(() -> nodes.subscribers(0, KEY) == 1);
       CompletableFuture<Lease> granted = first;
       if (inherited) {
-        granted = a.lock(KEY).acquireAsync(PATIENCE);
+        granted = a.lock(KEY).acquireAsync(WAIT);
         first.cancel(false);
       }
       nodes.command(0, "DEL", KEY);
-      Lease lease = granted.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      Lease lease = granted.get(WAIT.toSeconds(), TimeUnit.SECONDS);
 
       CompletableFuture<Boolean> overlap =
-          b.lock(KEY).acquireAsync(PATIENCE).thenApply(other -> lease.isHeld());
+          b.lock(KEY).acquireAsync(WAIT).thenApply(other -> lease.isHeld());
       if (inherited) {
         // Renewals are over a second apart, so these outlast the first caller's lease time.
         awaitRenewals(5);
         assertThat(overlap).isNotDone();
         lease.close();
       }
-      assertThat(overlap.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isFalse();
+      assertThat(overlap.get(WAIT.toSeconds(), TimeUnit.SECONDS)).isFalse();
     }
   }
 
@@ -82,6 +83,6 @@ class FailedExtensionTest {
 
   private void awaitRenewals(int count) {
     int before = renewals.get();
-    await().atMost(PATIENCE).until(() -> renewals.get() >= before + count);
+    await().atMost(WAIT).until(() -> renewals.get() >= before + count);
   }
 }

@@ -21,11 +21,11 @@ import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.tck.arena.SessionLog;
-import dev.holdfast.testing.proxy.After;
+import dev.holdfast.tck.fixture.SessionLog;
+import dev.holdfast.testing.proxy.AfterDrop;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.HeldRequest;
-import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,12 +52,15 @@ class LeaseKeysTest {
   private static final String KEY = "k";
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, KEY);
   private static final RequestId ID = new RequestId("r");
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Match TAKE = Match.containing(PlainScripts.TAKE.digest());
-  private static final Match EXTEND = Match.containing(PlainScripts.EXTEND.digest());
-  private static final Match FREE = Match.containing(PlainScripts.FREE.digest());
+  private static final Duration WAIT = Duration.ofSeconds(30);
+  private static final MessageMatcher ACQUIRE =
+      MessageMatcher.containing(PlainScripts.ACQUIRE.digest());
+  private static final MessageMatcher EXTEND =
+      MessageMatcher.containing(PlainScripts.EXTEND.digest());
+  private static final MessageMatcher RELEASE =
+      MessageMatcher.containing(PlainScripts.RELEASE.digest());
 
-  private static Nodes nodes;
+  private static RedlockServers nodes;
 
   private final List<TcpProxy> proxies = new ArrayList<>();
   private final TimerThread timer = new TimerThread("lease-keys");
@@ -68,7 +71,7 @@ class LeaseKeysTest {
 
   @BeforeAll
   static void start() {
-    nodes = Nodes.start(3);
+    nodes = RedlockServers.start(3);
   }
 
   @AfterAll
@@ -98,10 +101,10 @@ class LeaseKeysTest {
   void anotherHolderCameAndWent_theLeaseIsLost(int count) throws Exception {
     try (LockClient a = LockClient.connect(uri(count) + "&ttl=3s");
         LockClient b = LockClient.connect(uri(count))) {
-      Lease lease = a.lock(KEY).acquire(PATIENCE);
-      await().until(() -> nodes.holding(KEY) == count);
+      Lease lease = a.lock(KEY).acquire(WAIT);
+      await().until(() -> nodes.countWithKey(KEY) == count);
       delete(0, 1, 2);
-      b.lock(KEY).acquire(PATIENCE).close();
+      b.lock(KEY).acquire(WAIT).close();
       await().until(() -> !lease.isHeld());
       assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
     }
@@ -112,7 +115,7 @@ class LeaseKeysTest {
   void renewalWithoutAReply_recreatesNoKey(int count) throws Exception {
     hold(count);
     delete(0, 1);
-    proxies.forEach(proxy -> proxy.dropReply(EXTEND, After.CUT));
+    proxies.forEach(proxy -> proxy.dropReply(EXTEND, AfterDrop.CUT));
     assertThatThrownBy(this::renewalReportsLoss)
         .hasCauseInstanceOf(StoreUnavailableException.class);
     await().ignoreExceptions().until(this::renewalReportsLoss);
@@ -126,7 +129,7 @@ class LeaseKeysTest {
     nodes.command(2, "SET", KEY, "rival");
     HeldRequest extension = proxies.get(2).hold(EXTEND);
     assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
-    extension.awaitCaught(PATIENCE);
+    extension.awaitIntercepted(WAIT);
     delete(2);
     extension.release();
     await().untilAsserted(() -> assertThat(nodes.value(2, KEY)).isEqualTo(nodes.value(0, KEY)));
@@ -141,7 +144,7 @@ class LeaseKeysTest {
       assertThat(renewalReportsLoss()).isFalse();
       // The renewal, the restoration, and the extension that verifies it.
       await().until(() -> scriptsSent() == sent + 3 + 1 + 3);
-      assertThat(nodes.holding(KEY)).isEqualTo(3);
+      assertThat(nodes.countWithKey(KEY)).isEqualTo(3);
       assertThat(renewalReportsLoss()).isFalse();
       await().until(() -> scriptsSent() == sent + 10);
     }
@@ -154,14 +157,14 @@ class LeaseKeysTest {
     delete(2);
     HeldRequest restoration = proxies.get(2).hold(EXTEND.nth(2));
     assertThat(renewalReportsLoss()).isFalse();
-    restoration.awaitCaught(PATIENCE);
+    restoration.awaitIntercepted(WAIT);
     delete(1);
     try (LockClient other = nodes.connect("")) {
-      other.lock(KEY).acquire(PATIENCE).close();
+      other.lock(KEY).acquire(WAIT).close();
     }
-    await().until(() -> nodes.holding(KEY) == 1);
+    await().until(() -> nodes.countWithKey(KEY) == 1);
     restoration.release();
-    await().until(() -> nodes.holding(KEY) == 2);
+    await().until(() -> nodes.countWithKey(KEY) == 2);
     assertThat(renewalReportsLoss()).isTrue();
     assertThat(release()).isEqualTo(Outcome.NOT_HOLDING);
   }
@@ -188,13 +191,13 @@ class LeaseKeysTest {
   void releaseThatOvertakesItsRequest_leavesNoKey() throws Exception {
     open(3);
     nodes.command(2, "SCRIPT", "FLUSH");
-    nodes.command(2, "SCRIPT", "LOAD", PlainScripts.FREE.text());
-    HeldRequest slow = proxies.get(2).hold(Match.command("EVALSHA"));
+    nodes.command(2, "SCRIPT", "LOAD", PlainScripts.RELEASE.text());
+    HeldRequest slow = proxies.get(2).hold(MessageMatcher.command("EVALSHA"));
     assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
     assertThat(release()).isEqualTo(Outcome.RELEASED);
     slow.release();
     await().until(() -> nodes.value(2, "holdfast:fence:" + KEY) != null);
-    await().until(() -> nodes.holding(KEY) == 0);
+    await().until(() -> nodes.countWithKey(KEY) == 0);
   }
 
   @Test
@@ -210,15 +213,15 @@ class LeaseKeysTest {
   void leaseTimeGrantedAfterAWait_isStored(int count) throws Exception {
     hold(count);
     try (LockClient client = LockClient.connect(uri(count) + "&ttl=10m")) {
-      var waiting = client.lock(KEY).leaseTime(Duration.ofMinutes(1)).acquireAsync(PATIENCE);
-      await().until(() -> nodes.listening(0, KEY) == 1);
+      var waiting = client.lock(KEY).leaseTime(Duration.ofMinutes(1)).acquireAsync(WAIT);
+      await().until(() -> nodes.subscribers(0, KEY) == 1);
       release();
       try (Lease lease = get(waiting)) {
         for (int node = 0; node < count; node++) {
-          int one = node;
-          await().until(() -> Long.parseLong("" + nodes.command(one, "PTTL", KEY)) <= 60_000);
+          int index = node;
+          await().until(() -> Long.parseLong("" + nodes.command(index, "PTTL", KEY)) <= 60_000);
         }
-        assertThat(nodes.holding(KEY)).isGreaterThan(count / 2);
+        assertThat(nodes.countWithKey(KEY)).isGreaterThan(count / 2);
         assertThat(lease.isHeld()).isTrue();
       }
     }
@@ -231,9 +234,9 @@ class LeaseKeysTest {
     hold(count);
     try (LockClient client = LockClient.connect(uri(count) + "&ttl=10m")) {
       long sent = scriptsSent();
-      var waiting = client.lock(KEY).acquireAsync(PATIENCE);
+      var waiting = client.lock(KEY).acquireAsync(WAIT);
       // It tries once before it subscribes and once after.
-      await().until(() -> nodes.listening(0, KEY) == 1 && scriptsSent() >= sent + 2L * count);
+      await().until(() -> nodes.subscribers(0, KEY) == 1 && scriptsSent() >= sent + 2L * count);
       assertThat(get(session.settle(LOCK, ID, Duration.ofMillis(300))))
           .isEqualTo(SettleAnswer.SETTLED);
       get(waiting).close();
@@ -244,8 +247,8 @@ class LeaseKeysTest {
   void leaseTimeOfALostLease_isNotStored() throws Exception {
     hold(1);
     delete(0);
-    assertThat(get(session.settle(LOCK, ID, PATIENCE))).isEqualTo(SettleAnswer.NOT_HOLDING);
-    assertThat(nodes.holding(KEY)).isZero();
+    assertThat(get(session.settle(LOCK, ID, WAIT))).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(nodes.countWithKey(KEY)).isZero();
     // The engine forgets such a request without releasing it.
     assertThat(renewalReportsLoss()).isFalse();
   }
@@ -283,20 +286,21 @@ class LeaseKeysTest {
   private void holdAfterAFailedExtension(int count) throws Exception {
     open(count);
     List<TcpProxy> used = proxies.subList(0, count);
-    List<HeldRequest> round = used.stream().map(proxy -> proxy.hold(TAKE)).toList();
+    List<HeldRequest> round = used.stream().map(proxy -> proxy.hold(ACQUIRE)).toList();
     Optional<Duration> leaseTime = Optional.of(Duration.ofMinutes(11));
-    var asked = session.request(new Request(ID, LOCK, true, false, leaseTime, "main", ""));
-    round.forEach(take -> take.awaitCaught(PATIENCE));
+    var pending = session.request(new Request(ID, LOCK, true, false, leaseTime, "main", ""));
+    round.forEach(held -> held.awaitIntercepted(WAIT));
     get(session.renew());
-    used.forEach(proxy -> proxy.dropReply(EXTEND, After.CUT));
+    used.forEach(proxy -> proxy.dropReply(EXTEND, AfterDrop.CUT));
     round.forEach(HeldRequest::release);
-    assertThat(get(asked)).isInstanceOf(RequestAnswer.Queued.class);
+    assertThat(get(pending)).isInstanceOf(RequestAnswer.Queued.class);
     await().ignoreExceptions().until(() -> get(request(true)) instanceof RequestAnswer.Granted);
   }
 
-  private static long nodesWithMoreThan(Duration left) {
+  private static long nodesWithMoreThan(Duration remaining) {
     return IntStream.range(0, nodes.size())
-        .filter(node -> Long.parseLong("" + nodes.command(node, "PTTL", KEY)) > left.toMillis())
+        .filter(
+            node -> Long.parseLong("" + nodes.command(node, "PTTL", KEY)) > remaining.toMillis())
         .count();
   }
 
@@ -306,12 +310,12 @@ class LeaseKeysTest {
     open(3);
     nodes.command(0, "SET", KEY, "foreign");
     nodes.command(1, "SET", KEY, "foreign");
-    HeldRequest cleanup = proxies.get(2).hold(FREE);
-    CompletionStage<RequestAnswer> asked = request(mayWait);
+    HeldRequest cleanup = proxies.get(2).hold(RELEASE);
+    CompletionStage<RequestAnswer> pending = request(mayWait);
     CompletionStage<?> ended =
-        mayWait ? asked.thenCompose(queued -> session.release(LOCK, ID)) : asked;
-    cleanup.awaitCaught(PATIENCE);
-    await().until(() -> nodes.holding(KEY) == 3);
+        mayWait ? pending.thenCompose(queued -> session.release(LOCK, ID)) : pending;
+    cleanup.awaitIntercepted(WAIT);
+    await().until(() -> nodes.countWithKey(KEY) == 3);
     assertThat(ended.toCompletableFuture()).isNotDone();
     cleanup.release();
     get(ended);
@@ -353,7 +357,7 @@ class LeaseKeysTest {
   private void hold(int count) throws Exception {
     open(count);
     assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
-    await().until(() -> nodes.holding(KEY) == count);
+    await().until(() -> nodes.countWithKey(KEY) == count);
   }
 
   private CompletionStage<RequestAnswer> request(boolean mayWait) {
@@ -380,6 +384,6 @@ class LeaseKeysTest {
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(WAIT.toSeconds(), TimeUnit.SECONDS);
   }
 }

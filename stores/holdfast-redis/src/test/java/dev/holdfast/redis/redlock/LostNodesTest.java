@@ -21,19 +21,19 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("LockNotBeforeTry")
 class LostNodesTest {
 
-  private final Nodes nodes = Nodes.start(5);
-  private final List<TcpProxy> ways = new ArrayList<>();
+  private final RedlockServers nodes = RedlockServers.start(5);
+  private final List<TcpProxy> proxies = new ArrayList<>();
 
   @BeforeEach
-  void lay() {
+  void startProxies() {
     for (int node = 0; node < nodes.size(); node++) {
-      ways.add(TcpProxy.to(nodes.get(node).host(), nodes.get(node).port()));
+      proxies.add(TcpProxy.to(nodes.get(node).host(), nodes.get(node).port()));
     }
   }
 
   @AfterEach
-  void end() {
-    ways.forEach(TcpProxy::close);
+  void stop() {
+    proxies.forEach(TcpProxy::close);
     nodes.close();
   }
 
@@ -42,13 +42,13 @@ class LostNodesTest {
   }
 
   private String proxiedUri(String options) {
-    return ways.stream()
-        .map(way -> way.host() + ":" + way.port())
+    return proxies.stream()
+        .map(proxy -> proxy.host() + ":" + proxy.port())
         .collect(Collectors.joining(",", "redlock://", "?longestTtl=0s" + options));
   }
 
   @Test
-  void blackHoles_delayNothing_andKeepNothing() throws Exception {
+  void blackHoledMinority_causesNoDelay_andKeepsNoKeys() throws Exception {
     try (PausableTime time = new PausableTime();
         LockClient client =
             LockClient.builder(proxiedUri("&ttl=30s&nodeTimeout=8s&timeout=4m"))
@@ -57,16 +57,16 @@ class LostNodesTest {
       client.lock("warm").lock();
       client.lock("warm").unlock();
       Lease held = client.lock("held").acquire(Duration.ZERO);
-      ways.get(0).blackHole();
-      ways.get(3).blackHole();
+      proxies.get(0).blackHole();
+      proxies.get(3).blackHole();
       try (var noTimeouts = time.pauseTimers()) {
         client.lock("b").lock();
         client.lock("b").unlock();
         held.close();
       }
-      ways.get(0).heal();
-      ways.get(3).heal();
-      await().until(() -> nodes.holding("b") == 0 && nodes.holding("held") == 0);
+      proxies.get(0).heal();
+      proxies.get(3).heal();
+      await().until(() -> nodes.countWithKey("b") == 0 && nodes.countWithKey("held") == 0);
     }
   }
 
@@ -77,14 +77,14 @@ class LostNodesTest {
   void clientThatClosesAfterARelease_leavesNothingOnSlowNodes() {
     try (LockClient client = throughProxies("&ttl=60s&nodeTimeout=5s")) {
       client.lock("s").lock();
-      await().until(() -> nodes.holding("s") == nodes.size());
+      await().until(() -> nodes.countWithKey("s") == nodes.size());
       for (int node : List.of(1, 4)) {
         nodes.command(node, "SCRIPT", "FLUSH");
-        ways.get(node).delay(Direction.TO_SERVER, Duration.ofMillis(50));
+        proxies.get(node).delay(Direction.TO_SERVER, Duration.ofMillis(50));
       }
       client.lock("s").unlock();
     }
-    await().until(() -> nodes.holding("s") == 0);
+    await().until(() -> nodes.countWithKey("s") == 0);
   }
 
   /** While two are dead, a release is confirmed only when the next one finds the lock free. */
@@ -95,28 +95,28 @@ class LostNodesTest {
       nodes.get(1).kill();
       nodes.get(2).kill();
       for (int round = 0; round < 200; round++) {
-        LockClient now = round % 2 == 0 ? a : b;
-        assertThat(now.lock("f").tryLock()).as("round %d", round).isTrue();
-        now.lock("f").unlock();
+        LockClient client = round % 2 == 0 ? a : b;
+        assertThat(client.lock("f").tryLock()).as("round %d", round).isTrue();
+        client.lock("f").unlock();
       }
     }
   }
 
   /** A release is told to nobody while the connection is down. */
   @Test
-  void releaseMissedInABreak_isFoundAfterIt() throws Exception {
+  void releaseMissedDuringADisconnect_isDetectedAfterReconnecting() throws Exception {
     for (int node = 0; node < nodes.size(); node++) {
       nodes.command(node, "SET", "m", "hf:60000:x", "PX", "60000");
     }
     try (LockClient client = throughProxies("&ttl=60s")) {
       var waiting = client.lock("m").acquireAsync(Duration.ofSeconds(50)).toCompletableFuture();
-      await().until(() -> nodes.listening(4, "m") == 1);
-      ways.forEach(TcpProxy::refuse);
-      ways.forEach(TcpProxy::cut);
+      await().until(() -> nodes.subscribers(4, "m") == 1);
+      proxies.forEach(TcpProxy::refuse);
+      proxies.forEach(TcpProxy::cut);
       for (int node = 0; node < nodes.size(); node++) {
         nodes.command(node, "DEL", "m");
       }
-      ways.forEach(TcpProxy::restore);
+      proxies.forEach(TcpProxy::restore);
       waiting.get(10, TimeUnit.SECONDS).close();
     }
   }

@@ -23,7 +23,7 @@ class MinimumHoldTest {
   private static final String KEY = "[a]job";
   private static final String OPTIONS = "&prefix=[a]&connectTimeout=1m";
 
-  private final Nodes nodes = Nodes.start(3);
+  private final RedlockServers nodes = RedlockServers.start(3);
   private final LockClient operator = nodes.connect(OPTIONS);
 
   @AfterEach
@@ -62,7 +62,7 @@ class MinimumHoldTest {
     assertThat(holder.fencingToken()).isEqualTo(token);
     assertThat(revoke(token - 1024, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.NOT_HELD);
     assertThat(revoke(token, RevokeMode.LEASE)).isEqualTo(RevokeOutcome.RELEASED);
-    assertThat(nodes.holding(KEY)).isZero();
+    assertThat(nodes.countWithKey(KEY)).isZero();
   }
 
   @Test

@@ -34,25 +34,25 @@ class NpmRedlockTest {
 
   @TempDir static Path folder;
 
-  private static Nodes nodes;
+  private static RedlockServers nodes;
 
   /** The other program. */
   private record Peer(Process process, Writer in, BufferedReader out) implements AutoCloseable {
 
     static Peer start(int count) throws IOException {
-      List<String> words = new ArrayList<>(List.of("node", "peer.js"));
+      List<String> command = new ArrayList<>(List.of("node", "peer.js"));
       for (int node = 0; node < count; node++) {
-        words.add(Integer.toString(nodes.get(node).port()));
+        command.add(Integer.toString(nodes.get(node).port()));
       }
       Process process =
-          new ProcessBuilder(words).directory(folder.toFile()).redirectErrorStream(true).start();
+          new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).start();
       return new Peer(
           process,
           process.outputWriter(StandardCharsets.UTF_8),
           process.inputReader(StandardCharsets.UTF_8));
     }
 
-    String tell(String line) throws IOException {
+    String send(String line) throws IOException {
       in.write(line + "\n");
       in.flush();
       return Objects.requireNonNull(out.readLine(), "the other program has ended");
@@ -84,7 +84,7 @@ class NpmRedlockTest {
     Assumptions.assumeTrue(
         ended && npm.exitValue() == 0,
         "skipped: npm could not install redlock and ioredis from its registry");
-    nodes = Nodes.start(5);
+    nodes = RedlockServers.start(5);
   }
 
   private static void assumeOnPath(String program) {
@@ -113,30 +113,30 @@ class NpmRedlockTest {
     try (LockClient client = connect(count);
         Peer peer = Peer.start(count)) {
       DistributedLock lock = client.lock(name);
-      assertThat(peer.tell("lock " + name + " 20000")).isEqualTo("yes");
+      assertThat(peer.send("lock " + name + " 20000")).isEqualTo("yes");
       assertThat(lock.tryLock()).isFalse();
       LockView.Holder holder = client.inspect(name).get(0).holders().get(0);
       assertThat(holder.party()).isEqualTo(LockView.Party.UNKNOWN);
-      assertThat(peer.tell("extend " + name + " 20000")).isEqualTo("yes");
+      assertThat(peer.send("extend " + name + " 20000")).isEqualTo("yes");
       assertThat(lock.tryLock()).isFalse();
-      assertThat(peer.tell("unlock " + name)).isEqualTo("yes");
+      assertThat(peer.send("unlock " + name)).isEqualTo("yes");
 
       assertThat(lock.tryLock()).isTrue();
-      assertThat(peer.tell("lock " + name + " 20000")).startsWith("no ");
+      assertThat(peer.send("lock " + name + " 20000")).startsWith("no ");
       assertThat(lock.isHeldByCurrentThread()).isTrue();
       lock.unlock();
-      assertThat(peer.tell("lock " + name + " 20000")).isEqualTo("yes");
-      assertThat(peer.tell("unlock " + name)).isEqualTo("yes");
+      assertThat(peer.send("lock " + name + " 20000")).isEqualTo("yes");
+      assertThat(peer.send("unlock " + name)).isEqualTo("yes");
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 5})
-  void lockThatTheOtherLetsExpire_isWaitedFor(int count) throws Exception {
+  void npmLockExpires_holdfastAcquiresIt(int count) throws Exception {
     String name = "expires-" + count;
     try (LockClient client = connect(count);
         Peer peer = Peer.start(count)) {
-      assertThat(peer.tell("lock " + name + " 600")).isEqualTo("yes");
+      assertThat(peer.send("lock " + name + " 600")).isEqualTo("yes");
       assertThat(client.lock(name).tryLock(5, TimeUnit.SECONDS)).isTrue();
       client.lock(name).unlock();
     }

@@ -5,9 +5,9 @@ import dev.holdfast.redis.script.Script;
 /** The scripts of the plain format, by which tests recognize commands. */
 final class PlainScripts {
 
-  static final Script TAKE = named("take-plain-2.lua");
+  static final Script ACQUIRE = named("take-plain-2.lua");
   static final Script EXTEND = named("extend-plain-2.lua");
-  static final Script FREE = named("free-plain-1.lua");
+  static final Script RELEASE = named("free-plain-1.lua");
 
   private PlainScripts() {}
 

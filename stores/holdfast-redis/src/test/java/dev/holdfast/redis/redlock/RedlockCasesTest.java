@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("LockNotBeforeTry")
 class RedlockCasesTest {
 
-  private static Nodes nodes;
+  private static RedlockServers nodes;
 
   @BeforeAll
   static void start() {
-    nodes = Nodes.start(3);
+    nodes = RedlockServers.start(3);
   }
 
   @AfterAll
@@ -45,56 +45,56 @@ class RedlockCasesTest {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
   }
 
-  private static void pausing(int... paused) {
+  private static void pause(int... paused) {
     for (int node : paused) {
       nodes.get(node).pause();
     }
   }
 
-  private static void resuming(int... paused) {
+  private static void resume(int... paused) {
     for (int node : paused) {
       nodes.get(node).resume();
     }
   }
 
   @Test
-  void c111_lateAnswer_leavesNothingBehind() {
+  void lateReply_leavesNoKey() {
     try (LockClient a = nodes.connect("&nodeTimeout=2s");
         LockClient b = nodes.connect("")) {
       a.lock("warm").lock();
       a.lock("warm").unlock();
-      pausing(1, 2);
+      pause(1, 2);
       try {
-        assertThatThrownBy(() -> a.lock("c111").tryLock()).hasMessageContaining("no quorum");
+        assertThatThrownBy(() -> a.lock("late-reply").tryLock()).hasMessageContaining("no quorum");
       } finally {
-        resuming(1, 2);
+        resume(1, 2);
       }
-      await().pollInSameThread().until(() -> b.lock("c111").tryLock());
-      b.lock("c111").unlock();
-      await().until(() -> nodes.holding("c111") == 0);
+      await().pollInSameThread().until(() -> b.lock("late-reply").tryLock());
+      b.lock("late-reply").unlock();
+      await().until(() -> nodes.countWithKey("late-reply") == 0);
     }
   }
 
   @Test
-  void c113_slowNode_doesNotDelayTheTruth() throws Exception {
+  void slowNode_doesNotDelayTheValidityCheck() throws Exception {
     try (PausableTime time = new PausableTime();
         LockClient a =
             LockClient.builder(nodes.uri("&ttl=10s&nodeTimeout=8s&timeout=4m"))
                 .time(time, time)
                 .connect()) {
-      Lease lease = a.lock("c113").leaseTime(Duration.ofSeconds(3)).acquire(Duration.ZERO);
-      pausing(2);
+      Lease lease = a.lock("slow-node").leaseTime(Duration.ofSeconds(3)).acquire(Duration.ZERO);
+      pause(2);
       try (var noTimeouts = time.pauseTimers()) {
         assertThat(lease.isHeld()).isTrue();
         await().until(() -> !lease.isHeld());
       } finally {
-        resuming(2);
+        resume(2);
       }
     }
   }
 
   @Test
-  void c115_deadNode_eatsNoWait() throws Exception {
+  void deadNode_delaysNeitherAcquireNorRelease() throws Exception {
     try (PausableTime time = new PausableTime();
         LockClient a =
             LockClient.builder(nodes.uri("&ttl=30s&nodeTimeout=8s&timeout=4m"))
@@ -102,40 +102,42 @@ class RedlockCasesTest {
                 .connect()) {
       a.lock("warm").lock();
       a.lock("warm").unlock();
-      pausing(0);
+      pause(0);
       try (var noTimeouts = time.pauseTimers()) {
-        assertThat(a.lock("c115").tryLock(6, TimeUnit.SECONDS)).isTrue();
-        a.lock("c115").unlock();
+        assertThat(a.lock("dead-node").tryLock(6, TimeUnit.SECONDS)).isTrue();
+        a.lock("dead-node").unlock();
       } finally {
-        resuming(0);
+        resume(0);
       }
-      await().until(() -> nodes.holding("c115") == 0);
+      await().until(() -> nodes.countWithKey("dead-node") == 0);
     }
   }
 
   @Test
-  void c116_memberOfAnother_isNeverTouched() {
-    nodes.command(1, "SET", "c116", "x", "PX", "60000");
+  void keyOfAnotherHolder_isLeftIntact() {
+    nodes.command(1, "SET", "foreign-key", "x", "PX", "60000");
     try (LockClient a = nodes.connect("&ttl=4s")) {
-      DistributedLock lock = a.lock("c116");
+      DistributedLock lock = a.lock("foreign-key");
       lock.lock();
       long startNanos = System.nanoTime();
       await().until(() -> millisSince(startNanos) > 5_000);
       assertThat(lock.isHeldByCurrentThread()).isTrue();
       lock.unlock();
     }
-    assertThat(nodes.value(1, "c116")).isEqualTo("x");
-    assertThat(nodes.holding("c116")).isEqualTo(1);
+    assertThat(nodes.value(1, "foreign-key")).isEqualTo("x");
+    assertThat(nodes.countWithKey("foreign-key")).isEqualTo(1);
   }
 
   @Test
-  void c045_negativeWait_neverTwoOwners() throws Exception {
+  void negativeWait_neverAllowsTwoHolders() throws Exception {
     AtomicInteger inside = new AtomicInteger();
     List<CompletableFuture<Integer>> rounds = new ArrayList<>();
     try (LockClient a = nodes.connect("&ttl=10s");
         LockClient b = nodes.connect("&ttl=10s")) {
       for (LockClient client : List.of(a, b)) {
-        rounds.add(CompletableFuture.supplyAsync(() -> visits(client, inside), this::inThread));
+        rounds.add(
+            CompletableFuture.supplyAsync(
+                () -> countOverlaps(client, inside), this::runInNewThread));
       }
       for (CompletableFuture<Integer> round : rounds) {
         assertThat(round.get(60, TimeUnit.SECONDS)).isZero();
@@ -143,32 +145,32 @@ class RedlockCasesTest {
     }
   }
 
-  private void inThread(Runnable task) {
+  private void runInNewThread(Runnable task) {
     new Thread(task).start();
   }
 
   /** Returns how often somebody else was inside. */
-  private static int visits(LockClient client, AtomicInteger inside) {
-    int met = 0;
-    DistributedLock lock = client.lock("c045").leaseTime(Duration.ofSeconds(10));
+  private static int countOverlaps(LockClient client, AtomicInteger inside) {
+    int overlaps = 0;
+    DistributedLock lock = client.lock("negative-wait").leaseTime(Duration.ofSeconds(10));
     try {
       for (int round = 0; round < 50; round++) {
         if (lock.tryLock(-1, TimeUnit.SECONDS)) {
-          met += inside.incrementAndGet() - 1;
+          overlaps += inside.incrementAndGet() - 1;
           inside.decrementAndGet();
           lock.unlock();
         }
       }
-    } catch (InterruptedException end) {
-      throw new IllegalStateException(end);
+    } catch (InterruptedException interrupted) {
+      throw new IllegalStateException(interrupted);
     }
-    return met;
+    return overlaps;
   }
 
   @Test
-  void c046_leaseShorterThanTheWait_oneOwner() throws Exception {
-    nodes.command(2, "SET", "c046", "x", "PX", "3000");
-    nodes.command(1, "SET", "c046", "x", "PX", "1500");
+  void leaseTimeShorterThanTheWait_neverAllowsTwoHolders() throws Exception {
+    nodes.command(2, "SET", "short-lease", "x", "PX", "3000");
+    nodes.command(1, "SET", "short-lease", "x", "PX", "1500");
     try (LockClient a = nodes.connect("&ttl=5s");
         LockClient b = nodes.connect("&ttl=5s")) {
       AtomicInteger owners = new AtomicInteger();
@@ -176,7 +178,7 @@ class RedlockCasesTest {
       for (LockClient client : List.of(a, b)) {
         both.add(
             client
-                .lock("c046")
+                .lock("short-lease")
                 .leaseTime(Duration.ofSeconds(4))
                 .acquireAsync(Duration.ofSeconds(15))
                 .thenAccept(
@@ -195,20 +197,20 @@ class RedlockCasesTest {
 
   /** What is kept in memory is gone with the process; the others must not find the lock free. */
   @Test
-  void c020_majorityForgets_itIsNotGivenTwice_andTheNextTokenIsHigher() throws Exception {
+  void majorityLosesItsData_lockIsNotGrantedTwice_andTheNextTokenIsHigher() throws Exception {
     for (int node = 0; node < nodes.size(); node++) {
-      int one = node;
-      await().until(() -> nodes.uptimeSeconds(one) > 2);
+      int index = node;
+      await().until(() -> nodes.uptimeSeconds(index) > 2);
     }
     String uri = nodes.uri("&ttl=1s").replace("longestTtl=0s", "longestTtl=1s");
     try (LockClient a = LockClient.connect(uri);
         LockClient b = LockClient.connect(uri)) {
-      Lease lease = a.lock("c020").acquire(Duration.ZERO);
+      Lease lease = a.lock("data-loss").acquire(Duration.ZERO);
       nodes.get(0).restartWithoutData();
       nodes.get(1).restartWithoutData();
       Optional<Lease> next = Optional.empty();
       while (next.isEmpty()) {
-        next = tryAcquire(b, "c020");
+        next = tryAcquire(b, "data-loss");
         assertThat(next.isPresent() && lease.isHeld()).isFalse();
       }
       assertThat(next.orElseThrow().fencingToken()).isGreaterThan(lease.fencingToken());
@@ -227,14 +229,16 @@ class RedlockCasesTest {
 
   @Test
   @Tag("slow")
-  void c021_pausedHolder_knowsAtOnce_andItsTokenIsLower() throws Exception {
+  void pausedHolder_seesTheLossOnResuming_andHasTheLowerToken() throws Exception {
     try (LineProcess paused =
-            ChildJvm.of(HolderMain.class, nodes.uri("&ttl=1s"), "c021").options("-Xmx64m").start();
+            ChildJvm.of(HolderMain.class, nodes.uri("&ttl=1s"), "paused")
+                .options("-Xmx64m")
+                .start();
         LockClient b = nodes.connect("&ttl=10s")) {
-      String told = paused.await("token ", Duration.ofSeconds(60));
-      long token = Long.parseLong(told.substring(told.indexOf("token ") + 6).strip());
+      String line = paused.await("token ", Duration.ofSeconds(60));
+      long token = Long.parseLong(line.substring(line.indexOf("token ") + 6).strip());
       paused.pause();
-      try (Lease next = b.lock("c021").acquire(Duration.ofSeconds(20))) {
+      try (Lease next = b.lock("paused").acquire(Duration.ofSeconds(20))) {
         assertThat(next.fencingToken()).isGreaterThan(token);
         paused.resume();
         paused.send("?");
@@ -244,31 +248,31 @@ class RedlockCasesTest {
   }
 
   @Test
-  void c146_failingCalls_leaveNothing() throws Exception {
+  void failingCalls_leaveNoKeysOrSubscriptions() throws Exception {
     try (LockClient holder = nodes.connect("&ttl=30s");
         LockClient failing = nodes.connect("&ttl=30s&nodeTimeout=200ms")) {
-      holder.lock("c146").lock();
-      Set<String> ends = new TreeSet<>();
+      holder.lock("failing").lock();
+      Set<String> outcomes = new TreeSet<>();
       for (int call = 0; call < 60; call++) {
         if (call == 40) {
-          pausing(0, 1);
+          pause(0, 1);
         }
         if (call % 5 == 0) {
           Thread.currentThread().interrupt();
         }
         try {
-          ends.add("" + failing.lock("c146").tryLock(5, TimeUnit.MILLISECONDS));
+          outcomes.add("" + failing.lock("failing").tryLock(5, TimeUnit.MILLISECONDS));
         } catch (InterruptedException | StoreUnavailableException expected) {
-          ends.add(expected.getClass().getSimpleName());
+          outcomes.add(expected.getClass().getSimpleName());
         }
       }
-      resuming(0, 1);
-      assertThat(ends)
+      resume(0, 1);
+      assertThat(outcomes)
           .containsExactly("InterruptedException", "StoreUnavailableException", "false");
       await().until(() -> failing.status().waiting().isEmpty());
-      await().until(() -> nodes.listening(2, "c146") == 0);
-      holder.lock("c146").unlock();
-      await().until(() -> nodes.holding("c146") == 0);
+      await().until(() -> nodes.subscribers(2, "failing") == 0);
+      holder.lock("failing").unlock();
+      await().until(() -> nodes.countWithKey("failing") == 0);
     }
   }
 }

@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("LockNotBeforeTry")
 class RedlockTest {
 
-  private static Nodes nodes;
+  private static RedlockServers nodes;
 
   @BeforeAll
   static void start() {
-    nodes = Nodes.start(5);
+    nodes = RedlockServers.start(5);
   }
 
   @AfterAll
@@ -54,17 +54,17 @@ class RedlockTest {
     try (LockClient client = nodes.connect("&ttl=60s")) {
       // A quorum is enough for the client; the others are waited for, or they would count later.
       client.lock("warm").lock();
-      await().until(() -> nodes.holding("warm") == 5);
+      await().until(() -> nodes.countWithKey("warm") == 5);
       client.lock("warm").unlock();
-      await().until(() -> nodes.holding("warm") == 0);
+      await().until(() -> nodes.countWithKey("warm") == 0);
       for (int node = 0; node < nodes.size(); node++) {
         nodes.command(node, "CONFIG", "RESETSTAT");
       }
       DistributedLock lock = client.lock("counted");
       lock.lock();
-      await().until(() -> nodes.holding("counted") == 5);
+      await().until(() -> nodes.countWithKey("counted") == 5);
       lock.unlock();
-      await().until(() -> nodes.holding("counted") == 0);
+      await().until(() -> nodes.countWithKey("counted") == 0);
       for (int node = 0; node < nodes.size(); node++) {
         try (RawRedis raw = nodes.get(node).raw()) {
           assertThat(scripts(raw)).isEqualTo(2);
@@ -92,7 +92,7 @@ class RedlockTest {
         assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
       }
     }
-    await().until(() -> nodes.holding("n") == 0);
+    await().until(() -> nodes.countWithKey("n") == 0);
   }
 
   @Test
@@ -114,7 +114,7 @@ class RedlockTest {
 
   /** By the published algorithm they may share the nodes out, so that nobody has it. */
   @Test
-  void askedForAtOnce_isHadByOne() throws Exception {
+  void concurrentTryLocks_exactlyOneSucceeds() throws Exception {
     List<LockClient> clients = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       clients.add(nodes.connect("&ttl=30s"));
@@ -122,24 +122,24 @@ class RedlockTest {
     for (int round = 0; round < 30; round++) {
       String name = "at-once-" + round;
       CyclicBarrier start = new CyclicBarrier(clients.size());
-      List<CompletableFuture<Boolean>> answers = new ArrayList<>();
+      List<CompletableFuture<Boolean>> results = new ArrayList<>();
       for (LockClient client : clients) {
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        answers.add(answer);
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        results.add(result);
         new Thread(
                 () -> {
                   try {
                     start.await();
-                    answer.complete(client.lock(name).tryLock());
+                    result.complete(client.lock(name).tryLock());
                   } catch (Exception failure) {
-                    answer.completeExceptionally(failure);
+                    result.completeExceptionally(failure);
                   }
                 })
             .start();
       }
       int won = 0;
-      for (CompletableFuture<Boolean> answer : answers) {
-        won += answer.get(20, TimeUnit.SECONDS) ? 1 : 0;
+      for (CompletableFuture<Boolean> result : results) {
+        won += result.get(20, TimeUnit.SECONDS) ? 1 : 0;
       }
       assertThat(won).as("round %d", round).isEqualTo(1);
     }
@@ -157,7 +157,7 @@ class RedlockTest {
       assertThat(lock.isHeldByCurrentThread()).isTrue();
       lock.unlock();
     }
-    await().until(() -> nodes.holding("f") == 1);
+    await().until(() -> nodes.countWithKey("f") == 1);
     assertThat(nodes.value(1, "f")).isEqualTo("foreign");
   }
 
@@ -168,7 +168,7 @@ class RedlockTest {
     }
     try (LockClient client = nodes.connect("")) {
       assertThat(client.lock("m").tryLock()).isFalse();
-      await().until(() -> nodes.holding("m") == 3);
+      await().until(() -> nodes.countWithKey("m") == 3);
       assertThat(client.inspect("m").get(0).holders().get(0).party())
           .isEqualTo(LockView.Party.UNKNOWN);
       for (int node = 0; node < 3; node++) {
@@ -180,21 +180,21 @@ class RedlockTest {
   }
 
   @Test
-  void renewal_takesTheLockAgainOnNodesThatLostIt() {
+  void renewal_restoresLostKeys() {
     try (LockClient client = nodes.connect("&ttl=6s")) {
       DistributedLock lock = client.lock("r");
       lock.lock();
-      await().until(() -> nodes.holding("r") == 5);
+      await().until(() -> nodes.countWithKey("r") == 5);
       nodes.command(0, "DEL", "r");
       nodes.command(3, "DEL", "r");
-      await().until(() -> nodes.holding("r") == 5);
+      await().until(() -> nodes.countWithKey("r") == 5);
       assertThat(nodes.value(0, "holdfast:fence:r")).isEqualTo(nodes.value(1, "holdfast:fence:r"));
       lock.unlock();
     }
   }
 
   @Test
-  void takenOnAQuorumByHand_isLost() throws Exception {
+  void keyOverwrittenOnAQuorum_leaseIsLost() throws Exception {
     try (LockClient client = nodes.connect("&ttl=1s")) {
       Optional<Lease> lease = client.lock("l").tryAcquire(Duration.ZERO);
       for (int node = 0; node < 3; node++) {
@@ -208,7 +208,7 @@ class RedlockTest {
 
   @Test
   @Tag("slow")
-  void twoKilled_goesOn_threeKilled_noQuorum_andNothingLeft() throws Exception {
+  void twoNodesKilled_locksWork_threeKilled_noQuorumAndNoKeysLeft() throws Exception {
     try (LockClient client = nodes.connect("&ttl=6s")) {
       DistributedLock held = client.lock("k");
       held.lock();
@@ -222,13 +222,13 @@ class RedlockTest {
       held.unlock();
 
       nodes.get(2).kill();
-      long noneNanos = System.nanoTime();
+      long noQuorumNanos = System.nanoTime();
       assertThatThrownBy(() -> client.lock("k3").tryLock(1, TimeUnit.SECONDS))
           .isInstanceOf(StoreUnavailableException.class)
           .hasMessageContaining("no quorum")
           .hasMessageContaining("2 of 5 nodes available, 3 required");
-      assertThat(millisSince(noneNanos)).isGreaterThan(800);
-      await().until(() -> nodes.holding("k3") == 0);
+      assertThat(millisSince(noQuorumNanos)).isGreaterThan(800);
+      await().until(() -> nodes.countWithKey("k3") == 0);
     } finally {
       for (int node = 0; node < 3; node++) {
         nodes.get(node).restartWithoutData();
@@ -237,7 +237,7 @@ class RedlockTest {
   }
 
   @Test
-  void pausedNode_delaysNothing_andKeepsNothing() throws Exception {
+  void pausedNode_causesNoDelay_andKeepsNoKey() throws Exception {
     try (PausableTime time = new PausableTime();
         LockClient client =
             LockClient.builder(nodes.uri("&ttl=30s&nodeTimeout=8s&timeout=4m"))
@@ -253,7 +253,7 @@ class RedlockTest {
     } finally {
       nodes.get(4).resume();
     }
-    await().until(() -> nodes.holding("p") == 0);
+    await().until(() -> nodes.countWithKey("p") == 0);
   }
 
   @Test
@@ -268,11 +268,11 @@ class RedlockTest {
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("0 of 5 nodes available")
         .hasMessageContaining("may have forgotten locks");
-    assertThat(nodes.holding("v")).isZero();
+    assertThat(nodes.countWithKey("v")).isZero();
   }
 
   @Test
-  void ttlBeyondTheFleets_isRefused() {
+  void ttlAboveLongestTtl_isRejected() {
     String uri = nodes.uri("&ttl=20s").replace("longestTtl=0s", "longestTtl=10s");
     assertThatThrownBy(() -> LockClient.connect(uri))
         .isInstanceOf(IllegalArgumentException.class)
@@ -280,7 +280,7 @@ class RedlockTest {
   }
 
   @Test
-  void whatTheFormatCantCarry_isRefused_namingTheStoreThatCan() {
+  void unsupportedFeatures_areRejected_namingTheRedisStore() {
     try (LockClient client = nodes.connect("")) {
       assertThatThrownBy(() -> client.lock("n").fair().tryLock())
           .isInstanceOf(StoreRefusedException.class)
@@ -298,7 +298,7 @@ class RedlockTest {
   }
 
   @Test
-  void plainLock_isTheKeyItself() {
+  void plainLock_usesThePrefixedNameAsItsKey() {
     String uri = "redis-plain://127.0.0.1:" + nodes.get(0).port() + "?prefix=app:";
     try (LockClient client = LockClient.connect(uri)) {
       DistributedLock lock = client.lock("x");

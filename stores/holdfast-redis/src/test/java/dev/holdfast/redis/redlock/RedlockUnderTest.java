@@ -39,13 +39,13 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
     }
   }
 
-  private final Nodes nodes;
+  private final RedlockServers nodes;
 
   private RedlockUnderTest(int count) {
-    this.nodes = Nodes.start(count);
+    this.nodes = RedlockServers.start(count);
   }
 
-  Nodes nodes() {
+  RedlockServers nodes() {
     return nodes;
   }
 
@@ -66,7 +66,7 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
   /** Whoever waits listens to the releases. */
   @Override
   public int waiting(ResourceId lock) {
-    return nodes.listening(0, lock.name());
+    return nodes.subscribers(0, lock.name());
   }
 
   /** There are none, and so none is left. */

@@ -38,12 +38,12 @@ class StartWarningsTest {
       };
 
   @BeforeEach
-  void listen() {
+  void addHandler() {
     LOGGER.addHandler(handler);
   }
 
   @AfterEach
-  void listenNoMore() {
+  void removeHandler() {
     LOGGER.removeHandler(handler);
   }
 
@@ -59,24 +59,24 @@ class StartWarningsTest {
   }
 
   @Test
-  void numbersAndAddresses_areJudged() {
-    assertThat(Layout.warnings(List.of("a:1", "b:1", "c:1"))).isEmpty();
-    assertThat(Layout.warnings(List.of("a:1", "b:1")))
+  void tooFewEvenOrColocatedNodes_causeWarnings() {
+    assertThat(TopologyCheck.warnings(List.of("a:1", "b:1", "c:1"))).isEmpty();
+    assertThat(TopologyCheck.warnings(List.of("a:1", "b:1")))
         .singleElement()
         .asString()
         .contains("over 2 nodes tolerates no node failure");
-    assertThat(Layout.warnings(List.of("a:1", "b:1", "c:1", "d:1")))
+    assertThat(TopologyCheck.warnings(List.of("a:1", "b:1", "c:1", "d:1")))
         .singleElement()
         .asString()
         .contains("Use an odd number");
-    assertThat(Layout.warnings(List.of("a:1", "b:1", "a:2")))
+    assertThat(TopologyCheck.warnings(List.of("a:1", "b:1", "a:2")))
         .singleElement()
         .asString()
         .contains("share the host of a:2");
   }
 
   @Test
-  void serverOfTwoNames_hasOneVote_andIsNamed() {
+  void serverUnderTwoNames_hasOneVote_andIsReported() {
     try (RedisServer one = RedisServer.start();
         RedisServer other = RedisServer.start();
         LockClient client =
@@ -96,7 +96,7 @@ class StartWarningsTest {
   }
 
   @Test
-  void replicaOfAnotherNode_takesNoPart_andIsNamed() {
+  void replicaOfAnotherNode_isExcluded_andReported() {
     try (RedisServer primary = RedisServer.start();
         RedisServer replica = RedisServer.builder().replicaOf(primary).start();
         RedisServer other = RedisServer.start();

@@ -1,12 +1,12 @@
 package dev.holdfast.redis.redlock;
 
-import dev.holdfast.redis.redlock.NodeSteps.Command;
-import dev.holdfast.redis.redlock.NodeSteps.Kind;
-import dev.holdfast.redis.redlock.NodeSteps.State;
-import dev.holdfast.redis.redlock.NodeSteps.Step;
-import dev.holdfast.redis.redlock.SearchedWorld.Client;
-import dev.holdfast.redis.redlock.SearchedWorld.Given;
-import dev.holdfast.redis.redlock.SearchedWorld.Phase;
+import dev.holdfast.redis.redlock.ScriptOracle.Command;
+import dev.holdfast.redis.redlock.ScriptOracle.Kind;
+import dev.holdfast.redis.redlock.ScriptOracle.State;
+import dev.holdfast.redis.redlock.ScriptOracle.Step;
+import dev.holdfast.redis.redlock.SearchState.Client;
+import dev.holdfast.redis.redlock.SearchState.PastLease;
+import dev.holdfast.redis.redlock.SearchState.Phase;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -25,17 +25,17 @@ final class TokenSearch {
 
   /** What is searched: the rules, or a wrong one. */
   enum Variant {
-    RIGHT,
+    CORRECT,
     HIGHEST_OF_THE_MAJORITY,
     RAISED_ANYWHERE,
-    EXTENDED_WITHOUT_NUMBER,
+    EXTENDED_WITHOUT_SEQUENCE,
     VOTE_AFTER_RESTART
   }
 
-  private static final int NODES = SearchedWorld.NODES;
+  private static final int NODES = SearchState.NODES;
   private static final int QUORUM = 2;
   private static final int STATES_MAX = 250_000;
-  private static final int STATES_MAX_OF_THE_RULES = 40_000;
+  private static final int STATES_MAX_IF_CORRECT = 40_000;
 
   private static final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -45,32 +45,32 @@ final class TokenSearch {
     }
   }
 
-  private final NodeSteps steps;
+  private final ScriptOracle oracle;
   private final Variant variant;
-  private final SearchedWorld first = new SearchedWorld();
+  private final SearchState initial = new SearchState();
   private final Set<String> seen = new HashSet<>();
-  private final Deque<SearchedWorld> open = new ArrayDeque<>();
+  private final Deque<SearchState> frontier = new ArrayDeque<>();
 
-  TokenSearch(NodeSteps steps, Variant variant, int... counters) {
-    this.steps = steps;
+  TokenSearch(ScriptOracle oracle, Variant variant, int... counters) {
+    this.oracle = oracle;
     this.variant = variant;
     for (int node = 0; node < NODES; node++) {
-      first.nodes[node] = new State("", counters[node]);
+      initial.nodes[node] = new State("", counters[node]);
     }
   }
 
   /** A node restarts instead of a message being lost. */
-  TokenSearch withOneEmptyRestart() {
-    first.restarts = 1;
-    first.losses = 0;
+  TokenSearch withRestartWithoutData() {
+    initial.restartsLeft = 1;
+    initial.lossesLeft = 0;
     return this;
   }
 
   /** The first client has a lease of nodes 0 and 1; its request to node 2 is on its way. */
-  TokenSearch fromALease() {
-    begin(first, 0);
-    deliver(first, 0, 0);
-    deliver(first, 0, 1);
+  TokenSearch withInitialLease() {
+    startAcquire(initial, 0);
+    deliver(initial, 0, 0);
+    deliver(initial, 0, 1);
     return this;
   }
 
@@ -81,252 +81,258 @@ final class TokenSearch {
   /** What is wrong, at the first place where something is. */
   Optional<String> run() {
     try {
-      add(first);
-      int most = variant == Variant.RIGHT ? STATES_MAX_OF_THE_RULES : STATES_MAX;
-      most = Integer.getInteger("holdfast.search.states", most);
-      while (!open.isEmpty() && seen.size() < most) {
-        goOn(open.remove());
+      add(initial);
+      int limit = variant == Variant.CORRECT ? STATES_MAX_IF_CORRECT : STATES_MAX;
+      limit = Integer.getInteger("holdfast.search.states", limit);
+      while (!frontier.isEmpty() && seen.size() < limit) {
+        expand(frontier.remove());
       }
       return Optional.empty();
-    } catch (Violation wrong) {
-      return Optional.ofNullable(wrong.getMessage());
+    } catch (Violation violation) {
+      return Optional.ofNullable(violation.getMessage());
     }
   }
 
-  private void add(SearchedWorld world) {
-    if (seen.add(world.toString())) {
-      open.add(world);
+  private void add(SearchState state) {
+    if (seen.add(state.toString())) {
+      frontier.add(state);
     }
   }
 
-  private void branch(SearchedWorld world, Consumer<SearchedWorld> change) {
-    SearchedWorld next = world.copy();
+  private void branch(SearchState state, Consumer<SearchState> change) {
+    SearchState next = state.copy();
     change.accept(next);
     add(next);
   }
 
-  private void goOn(SearchedWorld world) {
+  private void expand(SearchState state) {
     for (int c = 0; c < 2; c++) {
-      int who = c;
-      Client client = world.clients[who];
+      int clientIndex = c;
+      Client client = state.clients[clientIndex];
       for (int n = 0; n < NODES; n++) {
         int node = n;
-        if (!client.ways.get(node).isEmpty()) {
-          branch(world, next -> deliver(next, who, node));
-          if (world.losses > 0) {
-            branch(world, next -> lose(next, who, node));
+        if (!client.inFlight.get(node).isEmpty()) {
+          branch(state, next -> deliver(next, clientIndex, node));
+          if (state.lossesLeft > 0) {
+            branch(state, next -> dropMessage(next, clientIndex, node));
           }
         }
       }
       if (client.phase == Phase.NEW) {
-        branch(world, next -> begin(next, who));
-      } else if (client.phase == Phase.TRYING && client.quiet()) {
-        branch(world, next -> end(next, who));
+        branch(state, next -> startAcquire(next, clientIndex));
+      } else if (client.phase == Phase.ACQUIRING && client.isIdle()) {
+        branch(state, next -> release(next, clientIndex));
       } else if (client.phase == Phase.HELD
-          || (client.phase == Phase.EXTENDING && client.quiet())) {
-        branch(world, next -> end(next, who));
-        if (client.phase == Phase.HELD && !client.extended && first.restarts > 0) {
-          branch(world, next -> extend(next, who));
+          || (client.phase == Phase.EXTENDING && client.isIdle())) {
+        branch(state, next -> release(next, clientIndex));
+        if (client.phase == Phase.HELD && !client.extended && initial.restartsLeft > 0) {
+          branch(state, next -> extend(next, clientIndex));
         }
       }
     }
     for (int n = 0; n < NODES; n++) {
       int node = n;
-      if (world.restarts > 0) {
-        branch(world, next -> restart(next, node));
+      if (state.restartsLeft > 0) {
+        branch(state, next -> restart(next, node));
       }
-      if (!world.votes[node] && world.unproved == 0) {
-        branch(world, next -> next.votes[node] = true);
+      if (!state.hasVote[node] && state.unverifiedClients == 0) {
+        branch(state, next -> next.hasVote[node] = true);
       }
     }
   }
 
   // ---- steps -----------------------------------------------------------------------------------
 
-  private static void begin(SearchedWorld world, int who) {
-    Client client = world.clients[who];
-    client.phase = Phase.TRYING;
-    client.value = "v" + who;
+  private static void startAcquire(SearchState state, int clientIndex) {
+    Client client = state.clients[clientIndex];
+    client.phase = Phase.ACQUIRING;
+    client.value = "v" + clientIndex;
     for (int node = 0; node < NODES; node++) {
-      client.tally.asked(node, world.votes[node]);
-      client.ways.get(node).add(new Command(Kind.TAKE, client.value, 0));
+      client.votes.onSent(node, state.hasVote[node]);
+      client.inFlight.get(node).add(new Command(Kind.ACQUIRE, client.value, 0));
     }
   }
 
-  private static void lose(SearchedWorld world, int who, int node) {
-    world.losses--;
-    world.clients[who].ways.get(node).remove(0);
+  private static void dropMessage(SearchState state, int clientIndex, int node) {
+    state.lossesLeft--;
+    state.clients[clientIndex].inFlight.get(node).remove(0);
   }
 
-  private void deliver(SearchedWorld world, int who, int node) {
-    Client client = world.clients[who];
-    Command command = client.ways.get(node).remove(0);
-    Step step = steps.run(world.nodes[node], command);
-    world.nodes[node] = step.after();
+  private void deliver(SearchState state, int clientIndex, int node) {
+    Client client = state.clients[clientIndex];
+    Command command = client.inFlight.get(node).remove(0);
+    Step step = oracle.run(state.nodes[node], command);
+    state.nodes[node] = step.after();
     switch (command.kind()) {
-      case TAKE -> taken(world, who, node, step);
-      case RAISE, RAISE_ANYWHERE -> raised(world, who, node, command, step);
-      case EXTEND, RESTORE, EXTEND_WITHOUT_NUMBER -> extended(world, who, node, step);
-      case FREE -> {}
+      case ACQUIRE -> onAcquireReply(state, clientIndex, node, step);
+      case RAISE, RAISE_ANYWHERE -> onRaiseReply(state, clientIndex, node, command, step);
+      case EXTEND, RESTORE, EXTEND_WITHOUT_SEQUENCE ->
+          onExtendReply(state, clientIndex, node, step);
+      case RELEASE -> {}
     }
   }
 
-  private void taken(SearchedWorld world, int who, int node, Step step) {
-    Client client = world.clients[who];
-    if (client.phase != Phase.TRYING) {
+  private void onAcquireReply(SearchState state, int clientIndex, int node, Step step) {
+    Client client = state.clients[clientIndex];
+    if (client.phase != Phase.ACQUIRING) {
       return;
     }
-    if (step.answer().equals("granted")) {
-      client.tally.granted(node, step.number());
+    if (step.reply().equals("granted")) {
+      client.votes.onGranted(node, step.sequence());
     } else {
-      client.tally.held(node);
+      client.votes.onHeldByOther(node);
     }
-    decide(world, who);
+    decide(state, clientIndex);
   }
 
-  private void raised(SearchedWorld world, int who, int node, Command command, Step step) {
-    Client client = world.clients[who];
-    if (client.phase != Phase.TRYING) {
+  private void onRaiseReply(
+      SearchState state, int clientIndex, int node, Command command, Step step) {
+    Client client = state.clients[clientIndex];
+    if (client.phase != Phase.ACQUIRING) {
       return;
     }
-    if (!step.answer().equals("raised")) {
-      client.tally.failed(node);
+    if (!step.reply().equals("raised")) {
+      client.votes.onFailed(node);
     } else if (variant == Variant.RAISED_ANYWHERE) {
       client.raised |= 1 << node;
     } else {
-      client.tally.raised(node, command.number());
+      client.votes.onRaised(node, command.sequence());
     }
-    decide(world, who);
+    decide(state, clientIndex);
   }
 
-  private void decide(SearchedWorld world, int who) {
-    Client client = world.clients[who];
+  private void decide(SearchState state, int clientIndex) {
+    Client client = state.clients[clientIndex];
     switch (variant) {
       case HIGHEST_OF_THE_MAJORITY -> {
-        if (client.tally.grants() >= QUORUM) {
-          give(world, who, client.tally.number());
+        if (client.votes.grants() >= QUORUM) {
+          grant(state, clientIndex, client.votes.sequence());
         }
       }
-      case RAISED_ANYWHERE -> decideAnywhere(world, who);
+      case RAISED_ANYWHERE -> decideAnywhere(state, clientIndex);
       default -> {
-        switch (client.tally.verdict()) {
-          case WON -> give(world, who, client.tally.number());
-          case LOST -> end(world, who);
+        switch (client.votes.verdict()) {
+          case WON -> grant(state, clientIndex, client.votes.sequence());
+          case LOST -> release(state, clientIndex);
           case RAISE -> {
-            for (int node : client.tally.raise()) {
+            for (int node : client.votes.startRaise()) {
               client
-                  .ways
+                  .inFlight
                   .get(node)
-                  .add(new Command(Kind.RAISE, client.value, (int) client.tally.number()));
+                  .add(new Command(Kind.RAISE, client.value, (int) client.votes.sequence()));
             }
           }
-          case OPEN -> {}
+          case UNDECIDED -> {}
         }
       }
     }
   }
 
-  private void decideAnywhere(SearchedWorld world, int who) {
-    Client client = world.clients[who];
-    if (!client.raising && client.tally.grants() >= QUORUM) {
+  private void decideAnywhere(SearchState state, int clientIndex) {
+    Client client = state.clients[clientIndex];
+    if (!client.raising && client.votes.grants() >= QUORUM) {
       client.raising = true;
-      client.number = (int) client.tally.number();
+      client.sequence = (int) client.votes.sequence();
       for (int node = 0; node < NODES; node++) {
-        client.ways.get(node).add(new Command(Kind.RAISE_ANYWHERE, client.value, client.number));
+        client
+            .inFlight
+            .get(node)
+            .add(new Command(Kind.RAISE_ANYWHERE, client.value, client.sequence));
       }
     }
     if (client.raising && Integer.bitCount(client.raised) >= QUORUM) {
-      give(world, who, client.number);
+      grant(state, clientIndex, client.sequence);
     }
   }
 
-  private void give(SearchedWorld world, int who, long number) {
-    Client client = world.clients[who];
+  private void grant(SearchState state, int clientIndex, long sequence) {
+    Client client = state.clients[clientIndex];
     client.phase = Phase.HELD;
-    client.number = (int) number;
-    client.confirmed = holding(world, client.value);
-    for (Client other : world.clients) {
+    client.sequence = (int) sequence;
+    client.confirmed = nodesWithValue(state, client.value);
+    for (Client other : state.clients) {
       if (other != client && (other.phase == Phase.HELD || other.phase == Phase.EXTENDING)) {
-        throw new Violation("two hold: " + world);
+        throw new Violation("two hold: " + state);
       }
     }
-    for (Given before : world.past) {
+    for (PastLease before : state.pastLeases) {
       boolean shared = (before.nodes() & client.confirmed) != 0;
-      if (shared && client.number <= before.number()) {
-        throw new Violation("token " + client.number + " after " + before.number() + ": " + world);
+      if (shared && client.sequence <= before.sequence()) {
+        throw new Violation(
+            "token " + client.sequence + " after " + before.sequence() + ": " + state);
       }
     }
   }
 
-  private static int holding(SearchedWorld world, String value) {
+  private static int nodesWithValue(SearchState state, String value) {
     int nodes = 0;
     for (int node = 0; node < NODES; node++) {
-      nodes |= world.nodes[node].holder().equals(value) ? 1 << node : 0;
+      nodes |= state.nodes[node].holder().equals(value) ? 1 << node : 0;
     }
     return nodes;
   }
 
-  private void extend(SearchedWorld world, int who) {
-    Client client = world.clients[who];
+  private void extend(SearchState state, int clientIndex) {
+    Client client = state.clients[clientIndex];
     client.phase = Phase.EXTENDING;
     client.extended = true;
-    client.proves = true;
+    client.extendingSinceRestart = true;
     Kind kind =
-        variant == Variant.EXTENDED_WITHOUT_NUMBER ? Kind.EXTEND_WITHOUT_NUMBER : Kind.EXTEND;
+        variant == Variant.EXTENDED_WITHOUT_SEQUENCE ? Kind.EXTEND_WITHOUT_SEQUENCE : Kind.EXTEND;
     client.raised = 0;
     for (int node = 0; node < NODES; node++) {
-      client.ways.get(node).add(new Command(kind, client.value, client.number));
+      client.inFlight.get(node).add(new Command(kind, client.value, client.sequence));
     }
   }
 
-  private static void extended(SearchedWorld world, int who, int node, Step step) {
-    Client client = world.clients[who];
+  private static void onExtendReply(SearchState state, int clientIndex, int node, Step step) {
+    Client client = state.clients[clientIndex];
     if (client.phase != Phase.HELD && client.phase != Phase.EXTENDING) {
       return;
     }
-    if (step.answer().equals("none")) {
+    if (step.reply().equals("none")) {
       // Without waiting for the quorum: this covers more orders than the client can produce.
-      client.ways.get(node).add(new Command(Kind.RESTORE, client.value, client.number));
-    } else if (!step.answer().equals("other")) {
+      client.inFlight.get(node).add(new Command(Kind.RESTORE, client.value, client.sequence));
+    } else if (!step.reply().equals("other")) {
       client.confirmed |= 1 << node;
-      client.raised |= world.votes[node] && step.answer().equals("extended") ? 1 << node : 0;
+      client.raised |= state.hasVote[node] && step.reply().equals("extended") ? 1 << node : 0;
     }
     if (client.phase == Phase.EXTENDING && Integer.bitCount(client.raised) >= QUORUM) {
       client.phase = Phase.HELD;
-      world.unproved &= client.proves ? ~(1 << who) : ~0;
+      state.unverifiedClients &= client.extendingSinceRestart ? ~(1 << clientIndex) : ~0;
     }
   }
 
   /** Gives up, or gives back: frees whatever may be set. */
-  private static void end(SearchedWorld world, int who) {
-    Client client = world.clients[who];
-    if (client.phase != Phase.TRYING) {
-      List<Given> past = new ArrayList<>(world.past);
-      past.add(new Given(client.number, client.confirmed));
-      world.past = List.copyOf(past);
+  private static void release(SearchState state, int clientIndex) {
+    Client client = state.clients[clientIndex];
+    if (client.phase != Phase.ACQUIRING) {
+      List<PastLease> past = new ArrayList<>(state.pastLeases);
+      past.add(new PastLease(client.sequence, client.confirmed));
+      state.pastLeases = List.copyOf(past);
     }
-    client.phase = Phase.OVER;
-    world.unproved &= ~(1 << who);
-    for (List<Command> way : client.ways) {
-      way.add(new Command(Kind.FREE, client.value, 0));
+    client.phase = Phase.ENDED;
+    state.unverifiedClients &= ~(1 << clientIndex);
+    for (List<Command> queue : client.inFlight) {
+      queue.add(new Command(Kind.RELEASE, client.value, 0));
     }
   }
 
-  private void restart(SearchedWorld world, int node) {
-    world.restarts--;
-    world.nodes[node] = new State("", 0);
-    world.votes[node] = variant == Variant.VOTE_AFTER_RESTART;
-    for (int who = 0; who < 2; who++) {
-      Client client = world.clients[who];
-      client.ways.get(node).clear();
+  private void restart(SearchState state, int node) {
+    state.restartsLeft--;
+    state.nodes[node] = new State("", 0);
+    state.hasVote[node] = variant == Variant.VOTE_AFTER_RESTART;
+    for (int clientIndex = 0; clientIndex < 2; clientIndex++) {
+      Client client = state.clients[clientIndex];
+      client.inFlight.get(node).clear();
       client.confirmed &= ~(1 << node);
-      client.proves = false;
-      boolean alive = client.phase != Phase.NEW && client.phase != Phase.OVER;
-      world.unproved |= alive ? 1 << who : 0;
+      client.extendingSinceRestart = false;
+      boolean alive = client.phase != Phase.NEW && client.phase != Phase.ENDED;
+      state.unverifiedClients |= alive ? 1 << clientIndex : 0;
     }
-    world.past =
-        world.past.stream()
-            .map(given -> new Given(given.number(), given.nodes() & ~(1 << node)))
+    state.pastLeases =
+        state.pastLeases.stream()
+            .map(lease -> new PastLease(lease.sequence(), lease.nodes() & ~(1 << node)))
             .toList();
   }
 }

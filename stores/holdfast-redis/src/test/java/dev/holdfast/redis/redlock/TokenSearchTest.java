@@ -10,45 +10,46 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Every order of a few messages between two clients and three nodes, over the real scripts and the
- * real {@link Tally}: tokens rise over leases that share a node which kept its data. The variants
- * that look as good are caught.
+ * real {@link QuorumVotes}: tokens rise over leases that share a node which kept its data. The
+ * variants that look as good are caught.
  */
 @Tag("slow")
 class TokenSearchTest {
 
-  private static NodeSteps steps;
+  private static ScriptOracle oracle;
 
   @BeforeAll
   static void start() {
-    steps = new NodeSteps();
+    oracle = new ScriptOracle();
   }
 
   @AfterAll
   static void stop() {
-    steps.close();
+    oracle.close();
   }
 
   private static TokenSearch search(Variant variant, int... counters) {
-    return new TokenSearch(steps, variant, counters);
+    return new TokenSearch(oracle, variant, counters);
   }
 
   @Test
-  void theRules_areClean_whereCountersDiffer() {
-    TokenSearch search = search(Variant.RIGHT, 4, 2, 2);
+  void correctAlgorithm_isSafeWithDifferentCounters() {
+    TokenSearch search = search(Variant.CORRECT, 4, 2, 2);
     assertThat(search.run()).isEmpty();
     assertThat(search.states()).isGreaterThan(10_000);
   }
 
   @Test
-  void theRules_areClean_overALostNode() {
-    TokenSearch search = search(Variant.RIGHT, 4, 4, 0).withOneEmptyRestart();
+  void correctAlgorithm_isSafeAcrossARestart() {
+    TokenSearch search = search(Variant.CORRECT, 4, 4, 0).withRestartWithoutData();
     assertThat(search.run()).isEmpty();
     assertThat(search.states()).isGreaterThan(10_000);
   }
 
   @Test
-  void theRules_areClean_fromALease_overALostNode() {
-    TokenSearch search = search(Variant.RIGHT, 4, 4, 0).withOneEmptyRestart().fromALease();
+  void correctAlgorithm_isSafeAcrossARestartDuringALease() {
+    TokenSearch search =
+        search(Variant.CORRECT, 4, 4, 0).withRestartWithoutData().withInitialLease();
     assertThat(search.run()).isEmpty();
     assertThat(search.states()).isGreaterThan(1_000);
   }
@@ -59,22 +60,23 @@ class TokenSearchTest {
   }
 
   @Test
-  void raisingWhateverIsSet_isCaught() {
+  void raisingRegardlessOfTheValue_isCaught() {
     assertThat(search(Variant.RAISED_ANYWHERE, 4, 2, 2).run()).isPresent();
   }
 
   @Test
-  void extensionWithoutTheNumber_isCaught() {
+  void extensionWithoutTheSequence_isCaught() {
     assertThat(
-            search(Variant.EXTENDED_WITHOUT_NUMBER, 4, 4, 0)
-                .withOneEmptyRestart()
-                .fromALease()
+            search(Variant.EXTENDED_WITHOUT_SEQUENCE, 4, 4, 0)
+                .withRestartWithoutData()
+                .withInitialLease()
                 .run())
         .isPresent();
   }
 
   @Test
   void voteRightAfterARestart_isCaught() {
-    assertThat(search(Variant.VOTE_AFTER_RESTART, 4, 4, 4).withOneEmptyRestart().run()).isPresent();
+    assertThat(search(Variant.VOTE_AFTER_RESTART, 4, 4, 4).withRestartWithoutData().run())
+        .isPresent();
   }
 }

@@ -19,55 +19,55 @@ class AcknowledgeRevocationScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String acknowledge(String session, String epoch, String request) {
-    String[] keys = ScriptStage.KEYS.forSession();
-    return (String) stage.run(Script.ACKNOWLEDGE_REVOCATION, keys, session, epoch, request);
+    String[] keys = ScriptFixture.KEYS.forSession();
+    return (String) fixture.run(Script.ACKNOWLEDGE_REVOCATION, keys, session, epoch, request);
   }
 
   @ParameterizedTest
   @CsvSource({"a, b c", "b, a c", "c, a b"})
-  void note_isForgotten_othersStay_andTheSecondTimeNothingIsChanged(String one, String others) {
-    stage.session("s").noted("s", "a 1 record by", "b 1 record by", "c 1 record by");
-    assertThat(acknowledge("s", "3", one)).isEqualTo("acknowledged");
-    assertThat(stage.notes("s").substring(13))
+  void acknowledge_removesOnlyThatRevocation_andIsIdempotent(String acknowledged, String others) {
+    fixture.session("s").revoked("s", "a 1 record by", "b 1 record by", "c 1 record by");
+    assertThat(acknowledge("s", "3", acknowledged)).isEqualTo("acknowledged");
+    assertThat(fixture.revocations("s").substring(13))
         .isEqualTo("\n" + others.replace(" ", " 1 record by\n") + " 1 record by");
-    Map<String, String> before = stage.everything();
-    assertThat(acknowledge("s", "3", one)).isEqualTo("acknowledged");
-    assertThat(stage.everything()).isEqualTo(before);
+    Map<String, String> before = fixture.snapshot();
+    assertThat(acknowledge("s", "3", acknowledged)).isEqualTo("acknowledged");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void lastNote_leavesNothing() {
-    stage.session("s").noted("s", "a 1 record by");
+  void lastRevocation_removesTheField() {
+    fixture.session("s").revoked("s", "a 1 record by");
     assertThat(acknowledge("s", "3", "a")).isEqualTo("acknowledged");
-    assertThat(stage.notes("s")).isEqualTo("null");
+    assertThat(fixture.revocations("s")).isEqualTo("null");
   }
 
   @ParameterizedTest
   @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    stage.session("s").expired("over").noted("s", "a 1 record by");
-    Map<String, String> before = stage.everything();
-    assertThat(acknowledge(session, epoch, "a")).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(before);
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.session("s").expiredSession("over").revoked("s", "a 1 record by");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(acknowledge(session, epoch, "a")).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_isForgottenAllTheSame() {
-    stage.session("s").noted("s", "a 1 record by", "b 1 record by").outOfMemory();
+  void outOfMemory_stillAcknowledges() {
+    fixture.session("s").revoked("s", "a 1 record by", "b 1 record by").outOfMemory();
     assertThat(acknowledge("s", "3", "a")).isEqualTo("acknowledged");
-    assertThat(stage.notes("s")).endsWith("\nb 1 record by");
+    assertThat(fixture.revocations("s")).endsWith("\nb 1 record by");
   }
 }

@@ -20,80 +20,80 @@ class AwaitLatchScriptTest {
 
   @Parameter RedisVersion version;
 
-  private LatchStage stage;
+  private LatchFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = new LatchStage(version);
+    fixture = new LatchFixture(version);
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String await(String session, String request) {
-    return stage.run(Script.AWAIT_LATCH, session, "3", request);
+    return fixture.run(Script.AWAIT_LATCH, session, "3", request);
   }
 
   @Test
-  void openRound_isTold_andWhoAsksIsRemembered() {
-    stage.open(3, "c1");
+  void openRound_returnsItsState_andRegistersTheWaiter() {
+    fixture.openRound(3, "c1");
     assertThat(await("s", "w")).isEqualTo("applied 7 5 2");
-    assertThat(stage.awaiting("w")).isEqualTo("s");
-    assertThat(stage.awaitingMillisLeft()).isEqualTo(-1);
-    Map<String, String> after = stage.everything();
+    assertThat(fixture.waiterSession("w")).isEqualTo("s");
+    assertThat(fixture.waitersMillisLeft()).isEqualTo(-1);
+    Map<String, String> after = fixture.snapshot();
     assertThat(await("s", "w")).isEqualTo("applied 7 5 2");
-    assertThat(stage.everything()).isEqualTo(after);
+    assertThat(fixture.snapshot()).isEqualTo(after);
   }
 
   @Test
-  void askingAgain_removesTheTtlOfAnOlderClient() {
-    stage.open(3).awaits("w", "s");
-    stage.stage().redis().command("PEXPIRE", LatchStage.KEYS[3], "1000000");
+  void poll_removesTheTtlOfAnOlderClient() {
+    fixture.openRound(3).waiter("w", "s");
+    fixture.base().redis().command("PEXPIRE", LatchFixture.KEYS[3], "1000000");
     await("s", "w");
-    assertThat(stage.awaitingMillisLeft()).isEqualTo(-1);
+    assertThat(fixture.waitersMillisLeft()).isEqualTo(-1);
   }
 
   @Test
-  void nextSession_takesTheRequestOver_andDeadOnesAreForgotten() {
-    stage.open(3).awaits("w", "over").awaits("w1", "other").awaits("w2", "absent");
+  void newSession_takesOverTheRequest_andDeadWaitersAreRemoved() {
+    fixture.openRound(3).waiter("w", "over").waiter("w1", "other").waiter("w2", "absent");
     assertThat(await("s", "w")).isEqualTo("applied 7 5 3");
-    assertThat(stage.awaiting("w")).isEqualTo("s");
-    assertThat(stage.awaiting("w1")).isEqualTo("other");
-    assertThat(stage.awaiting("w2")).isEqualTo("null");
+    assertThat(fixture.waiterSession("w")).isEqualTo("s");
+    assertThat(fixture.waiterSession("w1")).isEqualTo("other");
+    assertThat(fixture.waiterSession("w2")).isEqualTo("null");
   }
 
   @Test
-  void noRound_orAnEndedOne_remembersNobody() {
+  void missingOrEndedRound_registersNoWaiter() {
     assertThat(await("s", "w")).isEqualTo("applied 0 0 0");
-    assertThat(stage.awaiting("w")).isEqualTo("null");
-    stage.ended();
+    assertThat(fixture.waiterSession("w")).isEqualTo("null");
+    fixture.endedRound();
     assertThat(await("s", "w")).isEqualTo("applied 7 5 0");
-    assertThat(stage.awaiting("w")).isEqualTo("null");
+    assertThat(fixture.waiterSession("w")).isEqualTo("null");
   }
 
   @ParameterizedTest
   @CsvSource({"absent, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    stage.open(3).awaits("w1", "over");
-    Map<String, String> before = stage.everything();
-    assertThat(stage.run(Script.AWAIT_LATCH, session, epoch, "w")).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(before);
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.openRound(3).waiter("w1", "over");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(fixture.run(Script.AWAIT_LATCH, session, epoch, "w")).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_whoIsRememberedIsAnswered_andMayChangeItsSession() {
-    stage.open(3).awaits("w", "s").stage().outOfMemory();
+  void outOfMemory_registeredWaiterCanPoll_andChangeItsSession() {
+    fixture.openRound(3).waiter("w", "s").base().outOfMemory();
     assertThat(await("s", "w")).isEqualTo("applied 7 5 3");
     assertThat(await("other", "w")).isEqualTo("applied 7 5 3");
-    assertThat(stage.awaiting("w")).isEqualTo("other");
+    assertThat(fixture.waiterSession("w")).isEqualTo("other");
   }
 
   @Test
-  void noMemory_newcomersAreRefused() {
-    stage.open(3).stage().outOfMemory();
+  void outOfMemory_newWaitersAreRefused() {
+    fixture.openRound(3).base().outOfMemory();
     assertThatThrownBy(() -> await("s", "w")).hasMessageContaining("OOM");
-    assertThat(stage.awaiting("w")).isEqualTo("null");
+    assertThat(fixture.waiterSession("w")).isEqualTo("null");
   }
 }

@@ -25,23 +25,23 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(RedisVersion.class)
 class BatchLocksScriptTest {
   @Parameter RedisVersion version;
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable()).session("s");
+    fixture = ScriptFixture.on(version.assumeAvailable()).session("s");
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   /** An operation is a name and the arguments from the request on. The name m is a semaphore. */
   private static String[] keys(String operation) {
     String name = operation.split(" ", 2)[0];
     ResourceKind kind = name.equals("m") ? ResourceKind.SEMAPHORE : ResourceKind.LOCK;
-    return ScriptStage.KEYS.lock(new ResourceId(kind, name)).forRequests();
+    return ScriptFixture.KEYS.lock(new ResourceId(kind, name)).forRequests();
   }
 
   private static String[] arguments(String caller, String operation) {
@@ -64,7 +64,7 @@ class BatchLocksScriptTest {
               public CompletionStage<List<String>> list(
                   Script script, String[] keys, String... arguments) {
                 return CompletableFuture.completedFuture(
-                    ((List<?>) stage.run(script, keys, arguments))
+                    ((List<?>) fixture.run(script, keys, arguments))
                         .stream().map(String::valueOf).toList());
               }
             })
@@ -72,10 +72,10 @@ class BatchLocksScriptTest {
         .join();
   }
 
-  private String alone(String operation) {
+  private String runUnbatched(String operation) {
     String[] arguments = arguments("s 3", operation);
     return (String)
-        stage.run(
+        fixture.run(
             arguments.length == 3 ? Script.RELEASE_LOCK : Script.REQUEST_LOCK,
             keys(operation),
             arguments);
@@ -83,13 +83,15 @@ class BatchLocksScriptTest {
 
   /** Replies, keys and index, without times. The counter is ahead of the clock, so it repeats. */
   private String outcome(Supplier<List<String>> run) {
-    stage.redis().command("FLUSHALL");
-    stage.session("s").counter(8_000_000_000_000_000L);
-    stage.redis().command("SET", keys("m")[1], "3");
+    fixture.redis().command("FLUSHALL");
+    fixture.session("s").counter(8_000_000_000_000_000L);
+    fixture.redis().command("SET", keys("m")[1], "3");
     return (run.get()
             + " "
-            + stage.everything()
-            + List.of("a", "b", "m").stream().map(name -> stage.isIndexed(keys(name)[1])).toList())
+            + fixture.snapshot()
+            + List.of("a", "b", "m").stream()
+                .map(name -> fixture.isIndexed(keys(name)[1]))
+                .toList())
         .replaceAll("\\b[1-9]\\d{12}\\b", "TIME")
         .replaceAll("(queued \\d+) \\d+", "$1");
   }
@@ -108,19 +110,19 @@ class BatchLocksScriptTest {
       }
       assertThat(outcome(() -> batch("s 3", operations)))
           .as("%s", operations)
-          .isEqualTo(outcome(() -> operations.stream().map(this::alone).toList()));
+          .isEqualTo(outcome(() -> operations.stream().map(this::runUnbatched).toList()));
     }
   }
 
   @Test
   void uncontendedCycles_takeThreeCommandsEach() {
-    stage.redis().resetStats();
+    fixture.redis().resetStats();
     assertThat(batch("s 3", IntStream.range(0, 64).mapToObj(i -> "n" + i + " r t").toList()))
         .isSorted()
         .doesNotHaveDuplicates();
     assertThat(batch("s 3", IntStream.range(0, 64).mapToObj(i -> "n" + i + " r").toList()))
         .containsOnly("released free");
-    Map<String, Long> calls = new HashMap<>(stage.redis().commandStats());
+    Map<String, Long> calls = new HashMap<>(fixture.redis().commandStats());
     calls.keySet().removeIf(name -> name.matches("config.*|info|eval"));
     assertThat(calls)
         .isEqualTo(
@@ -131,34 +133,34 @@ class BatchLocksScriptTest {
 
   @Test
   void staleOrExpiredCaller_changesNothing() {
-    Map<String, String> before = stage.expired("x").held("r", "s").everything();
+    Map<String, String> before = fixture.expiredSession("x").holder("r", "s").snapshot();
     assertThat(batch("s 2", List.of("n r", "a q t"))).isEmpty();
     assertThat(batch("x 3", List.of("n r", "a q t"))).isEmpty();
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
   void outOfMemory_releaseHandsOff_andDoesNotAdmitAnAcquire() {
-    stage.held("r", "s").waitsFair("w", "s").outOfMemory();
+    fixture.holder("r", "s").fairWaiter("w", "s").outOfMemory();
     assertThat(batch("s 3", List.of("n r", "a q t"))).containsExactly("released held", "");
-    assertThat(stage.holder()).isEqualTo("w s");
-    assertThat(stage.everything()).doesNotContainKey(keys("a")[1]);
+    assertThat(fixture.currentHolder()).isEqualTo("w s");
+    assertThat(fixture.snapshot()).doesNotContainKey(keys("a")[1]);
   }
 
   @Test
   void error_affectsOnlyItsOperation() {
-    stage.redis().command("LPUSH", stage.record(), "x");
+    fixture.redis().command("LPUSH", fixture.record(), "x");
     assertThat(batch("s 3", List.of("a r t", "n q t", "b p t")))
         .map(reply -> reply.split(" ", 2)[0])
         .containsExactly("granted", "", "granted");
-    assertThat(stage.isIndexed(keys("a")[1])).isTrue();
+    assertThat(fixture.isIndexed(keys("a")[1])).isTrue();
   }
 
   @Test
   void workLimit_postponesAcquires_butNoRelease() {
-    stage.held("r", "s");
+    fixture.holder("r", "s");
     for (int i = 0; i < 50; i++) {
-      stage.waits("not-listening-" + i, "s");
+      fixture.waiter("not-listening-" + i, "s");
     }
     List<String> replies =
         batch("s 3", IntStream.range(0, 30).mapToObj(i -> i < 25 ? "n r" : "a q t").toList());

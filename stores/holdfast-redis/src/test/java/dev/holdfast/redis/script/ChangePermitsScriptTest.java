@@ -22,20 +22,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(RedisVersion.class)
 class ChangePermitsScriptTest {
 
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable()).semaphore().session("s");
+    fixture = ScriptFixture.on(version.assumeAvailable()).semaphore().session("s");
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String change(String id, String action, int permits) {
@@ -48,36 +48,36 @@ class ChangePermitsScriptTest {
 
   private String change(
       String session, String epoch, String id, String action, int permits, long age) {
-    String[] keys = stage.lock().forRequests();
+    String[] keys = fixture.lock().forRequests();
     String number = Integer.toString(permits);
     return (String)
-        stage.run(
+        fixture.run(
             Script.CHANGE_PERMITS, keys, session, epoch, id, action, number, Long.toString(age));
   }
 
   /** The record without the times of the changes. */
   private String record() {
-    return stage.text(stage.record()).replaceAll("[0-9]{13}:", "");
+    return fixture.text(fixture.record()).replaceAll("[0-9]{13}:", "");
   }
 
-  private void assertUnchanged(String answer, String id, String action, int permits) {
-    Map<String, String> before = stage.everything();
-    assertThat(change(id, action, permits)).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(before);
+  private void assertUnchanged(String reply, String id, String action, int permits) {
+    Map<String, String> before = fixture.snapshot();
+    assertThat(change(id, action, permits)).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void set_isForGood_andOnce() {
+  void set_isPermanent_andAppliedOnce() {
     assertThat(change("c1", "set", 3)).isEqualTo("changed 3");
     assertThat(record()).isEqualTo("3 c1");
-    assertThat(stage.millisLeft(stage.record())).isEqualTo(-1);
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:m:n");
+    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:m:n");
     assertUnchanged("changed 3", "c1", "set", 3);
     assertUnchanged("already-set 3", "c2", "set", 7);
   }
 
   @Test
-  void add_isDoneOnce_howeverOftenItCame() {
+  void add_isIdempotent() {
     change("c1", "set", 3);
     assertThat(change("c2", "add", 2)).isEqualTo("changed 5");
     assertUnchanged("changed 5", "c2", "add", 2);
@@ -87,7 +87,7 @@ class ChangePermitsScriptTest {
   }
 
   @Test
-  void hundredChanges_areKnownAgain() {
+  void lastHundredChanges_areDeduplicated() {
     change("first", "set", 0);
     for (int i = 1; i < 100; i++) {
       change("c" + i, "add", 1);
@@ -99,22 +99,22 @@ class ChangePermitsScriptTest {
   }
 
   @Test
-  void addition_sentAgain_afterManyOthers_isMadeOnlyIfItCantHaveBeenMade() {
+  void addRetriedAfterManyChanges_isAppliedOnlyIfItCannotBeADuplicate() {
     change("first", "set", 0);
     change("lost", "add", 1);
     for (int i = 0; i < 100; i++) {
       change("c" + i, "add", 1);
     }
-    Map<String, String> before = stage.everything();
+    Map<String, String> before = fixture.snapshot();
     assertThat(change("s", "3", "lost", "add", 1, 60_000)).isEqualTo("unknown");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
     assertThat(change("s", "3", "c50", "add", 1, 60_000)).isEqualTo("changed 101");
-    await().until(() -> System.currentTimeMillis() - oldest() > 20);
+    await().until(() -> System.currentTimeMillis() - oldestChangeMillis() > 20);
     assertThat(change("s", "3", "never-arrived", "add", 1, 10)).isEqualTo("changed 102");
   }
 
-  private long oldest() {
-    String record = stage.text(stage.record());
+  private long oldestChangeMillis() {
+    String record = fixture.text(fixture.record());
     return Long.parseLong(record.substring(record.lastIndexOf(' ') + 1, record.lastIndexOf(':')));
   }
 
@@ -127,87 +127,87 @@ class ChangePermitsScriptTest {
 
   @ParameterizedTest
   @CsvSource({"add, 1", "delete, 0"})
-  void notSet_isTold(String action, int permits) {
+  void permitsNotSet_isReported(String action, int permits) {
     assertUnchanged("not-set", "c", action, permits);
   }
 
   @Test
-  void more_serveThoseWhoWait() {
-    stage.permits(1).session("w").shares("r", "s", 1).waits("r1", "w", 1).waits("r2", "w", 2);
-    try (RawRedis waiter = stage.listener("w")) {
+  void increase_grantsWaiters() {
+    fixture.permits(1).session("w").sharer("r", "s", 1).waiter("r1", "w", 1).waiter("r2", "w", 2);
+    try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "add", 2)).isEqualTo("changed 3");
-      assertThat(waiter.awaitPush(SOON).orElseThrow().get(2).toString())
+      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
           .matches("grants 1 others r1 [0-9]{16} \\{hf:0}:m:n");
     }
-    assertThat(stage.sharers()).containsOnlyKeys("r", "r1");
-    assertThat(stage.queued()).containsExactly("r2");
+    assertThat(fixture.sharers()).containsOnlyKeys("r", "r1");
+    assertThat(fixture.queued()).containsExactly("r2");
   }
 
   @Test
-  void fewer_refuseThoseWhoAskForMore_oneMessageForEachClient() {
-    stage.permits(3).session("w").session("v").shares("r", "s", 2);
-    stage.waits("r1", "w", 3).waits("r2", "v", 2).waits("r3", "w", 3).waits("r4", "dead", 3);
-    try (RawRedis waiter = stage.listener("w")) {
+  void decrease_refusesOversizedWaiters_withOneMessagePerClient() {
+    fixture.permits(3).session("w").session("v").sharer("r", "s", 2);
+    fixture.waiter("r1", "w", 3).waiter("r2", "v", 2).waiter("r3", "w", 3).waiter("r4", "dead", 3);
+    try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "add", -1)).isEqualTo("changed 2");
-      assertThat(waiter.awaitPush(SOON).orElseThrow().get(2)).isEqualTo("refused r1 r3");
+      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("refused r1 r3");
       assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
     }
-    assertThat(stage.queued()).containsExactly("r2");
-    assertThat(stage.sharers()).isEqualTo(Map.of("r", 2));
+    assertThat(fixture.queued()).containsExactly("r2");
+    assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2));
   }
 
   @Test
-  void delete_refusesWhoWaits_andLeavesHolders() {
-    stage.permits(3).session("w").shares("r", "s", 2).waits("r1", "w", 2);
-    try (RawRedis waiter = stage.listener("w")) {
+  void delete_refusesWaiters_andKeepsHolders() {
+    fixture.permits(3).session("w").sharer("r", "s", 2).waiter("r1", "w", 2);
+    try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "delete", 0)).isEqualTo("changed 0");
-      assertThat(waiter.awaitPush(SOON).orElseThrow().get(2)).isEqualTo("refused r1");
+      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("refused r1");
     }
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:mw:n", "{hf:0}:mh:n");
-    assertThat(stage.sharers()).isEqualTo(Map.of("r", 2));
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:mw:n", "{hf:0}:mh:n");
+    assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2));
     assertUnchanged("not-set", "c", "delete", 0);
   }
 
   @Test
-  void delete_refusesManyWhoWait_inSteps_andLeavesNobody() {
-    stage.permits(0).session("w");
+  void delete_refusesManyWaitersInSteps() {
+    fixture.permits(0).session("w");
     for (int i = 0; i < 2300; i++) {
-      stage.waits("r" + i, "w", 1);
+      fixture.waiter("r" + i, "w", 1);
     }
     assertThat(change("c", "delete", 0)).isEqualTo("more");
     assertThat(change("c", "delete", 0)).isEqualTo("more");
-    assertThat(stage.queued()).hasSize(100);
+    assertThat(fixture.queued()).hasSize(100);
     assertThat(change("c", "delete", 0)).isEqualTo("not-set");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
     assertUnchanged("not-set", "c", "delete", 0);
   }
 
   @Test
-  void manyWhoWait_areServedInSteps_byTheSameChange() {
-    stage.permits(0).session("w");
+  void manyWaiters_areGrantedInSteps_byRepeatingTheChange() {
+    fixture.permits(0).session("w");
     for (int i = 0; i < 150; i++) {
-      stage.waitsFair("r" + i, "w", 1);
+      fixture.fairWaiter("r" + i, "w", 1);
     }
     assertThat(change("c", "add", 200)).isEqualTo("more");
-    assertThat(stage.sharers()).hasSize(100);
+    assertThat(fixture.sharers()).hasSize(100);
     assertThat(change("c", "add", 200)).isEqualTo("changed 200");
-    assertThat(stage.sharers()).hasSize(150);
+    assertThat(fixture.sharers()).hasSize(150);
   }
 
   @ParameterizedTest
   @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    stage.expired("over").permits(3);
-    Map<String, String> before = stage.everything();
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.expiredSession("over").permits(3);
+    Map<String, String> before = fixture.snapshot();
     for (String action : new String[] {"set", "add", "delete"}) {
-      assertThat(change(session, epoch, "c", action, 1)).isEqualTo(answer);
+      assertThat(change(session, epoch, "c", action, 1)).isEqualTo(reply);
     }
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_changesAreRefused_deletionIsNot() {
-    stage.permits(3).outOfMemory();
+  void outOfMemory_refusesChanges_butAllowsDeletion() {
+    fixture.permits(3).outOfMemory();
     assertThatThrownBy(() -> change("c", "add", 1))
         .isInstanceOf(RedisErrorException.class)
         .hasMessageContaining("OOM");

@@ -19,76 +19,76 @@ class CloseSessionScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String close(String session, String epoch) {
     return close(session, epoch, "");
   }
 
-  private String close(String session, String epoch, String heir) {
-    String[] keys = ScriptStage.KEYS.forClosing();
-    return (String) stage.run(Script.CLOSE_SESSION, keys, session, epoch, heir);
+  private String close(String session, String epoch, String successor) {
+    String[] keys = ScriptFixture.KEYS.forClosing();
+    return (String) fixture.run(Script.CLOSE_SESSION, keys, session, epoch, successor);
   }
 
   @Test
-  void openSession_isRemoved_andTheSecondTimeGone() {
-    stage.session("s").session("other").held("r", "s");
-    stage.redis().command("HSET", "{hf:0}:i", "s", "42 host client", "other", "1 host b");
+  void openSession_isRemoved_andASecondCloseRepliesGone() {
+    fixture.session("s").session("other").holder("r", "s");
+    fixture.redis().command("HSET", "{hf:0}:i", "s", "42 host client", "other", "1 host b");
     assertThat(close("s", "3")).isEqualTo("closed");
-    assertThat(stage.field("{hf:0}:s", "s")).isEqualTo("null");
-    assertThat(stage.everything().get("{hf:0}:i")).isEqualTo("[other=1 host b]");
-    assertThat(stage.holder()).isEqualTo("r s");
-    Map<String, String> before = stage.everything();
+    assertThat(fixture.field("{hf:0}:s", "s")).isEqualTo("null");
+    assertThat(fixture.snapshot().get("{hf:0}:i")).isEqualTo("[other=1 host b]");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
+    Map<String, String> before = fixture.snapshot();
     assertThat(close("s", "3")).isEqualTo("gone");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
   void newerConnection_closesASessionThatItHasNotAttached() {
-    stage.session("s");
+    fixture.session("s");
     assertThat(close("s", "4")).isEqualTo("closed");
   }
 
   @ParameterizedTest
   @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void otherwise_nothingIsChanged(String session, String epoch, String answer) {
-    stage.session("s").expired("over");
-    Map<String, String> before = stage.everything();
-    assertThat(close(session, epoch)).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(before);
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.session("s").expiredSession("over");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(close(session, epoch)).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void whatOperatorsHaveTakenAway_goesWithTheSession() {
-    stage.session("s").noted("s", "a 1 record by");
+  void pendingRevocations_areRemovedWithTheSession() {
+    fixture.session("s").revoked("s", "a 1 record by");
     assertThat(close("s", "3")).isEqualTo("closed");
-    assertThat(stage.everything().get("{hf:0}:s")).isNull();
+    assertThat(fixture.snapshot().get("{hf:0}:s")).isNull();
   }
 
   @Test
-  void whatOperatorsHaveTakenAway_isLeftToTheHeir() {
-    stage.session("s").session("t").session("fresh").noted("s", "a 1 record by");
-    stage.noted("t", "b 1 record by");
+  void pendingRevocations_moveToTheSuccessor() {
+    fixture.session("s").session("t").session("fresh").revoked("s", "a 1 record by");
+    fixture.revoked("t", "b 1 record by");
     assertThat(close("s", "3", "fresh")).isEqualTo("closed");
     assertThat(close("t", "3", "fresh")).isEqualTo("closed");
     assertThat(close("t", "3", "fresh")).isEqualTo("gone");
-    assertThat(stage.notes("fresh")).matches("[0-9]{13}\na 1 record by\nb 1 record by");
-    assertThat(stage.notes("s") + stage.notes("t")).isEqualTo("nullnull");
+    assertThat(fixture.revocations("fresh")).matches("[0-9]{13}\na 1 record by\nb 1 record by");
+    assertThat(fixture.revocations("s") + fixture.revocations("t")).isEqualTo("nullnull");
   }
 
   @Test
-  void noMemory_isClosedAllTheSame() {
-    stage.session("s").outOfMemory();
+  void outOfMemory_stillCloses() {
+    fixture.session("s").outOfMemory();
     assertThat(close("s", "3")).isEqualTo("closed");
   }
 }

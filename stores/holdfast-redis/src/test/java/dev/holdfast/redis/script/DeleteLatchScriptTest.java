@@ -20,72 +20,73 @@ class DeleteLatchScriptTest {
 
   @Parameter RedisVersion version;
 
-  private LatchStage stage;
+  private LatchFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = new LatchStage(version);
+    fixture = new LatchFixture(version);
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String delete(String round) {
-    return stage.run(Script.DELETE_LATCH, "s", "3", round);
+    return fixture.run(Script.DELETE_LATCH, "s", "3", round);
   }
 
   @Test
-  void openRound_isForgotten_andThoseWhoAwaitAreTold() {
-    Map<String, String> before = stage.everything();
-    stage.open(3, "c1").awaits("w", "other");
-    try (RawRedis listener = stage.stage().listener("other")) {
+  void openRound_isDeleted_andWaitersAreNotified() {
+    Map<String, String> before = fixture.snapshot();
+    fixture.openRound(3, "c1").waiter("w", "other");
+    try (RawRedis subscriber = fixture.base().subscribe("other")) {
       assertThat(delete("7")).isEqualTo("applied 0 0 0");
-      assertThat(LatchStage.message(listener)).isEqualTo("latch w 0000000000000007 deleted");
+      assertThat(LatchFixture.nextMessage(subscriber))
+          .isEqualTo("latch w 0000000000000007 deleted");
     }
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
     assertThat(delete("7")).isEqualTo("other 0 0 0");
   }
 
   @Test
-  void endedRound_isForgotten() {
-    Map<String, String> before = stage.everything();
-    stage.ended();
+  void endedRound_isDeleted() {
+    Map<String, String> before = fixture.snapshot();
+    fixture.endedRound();
     assertThat(delete("7")).isEqualTo("applied 0 0 0");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void anotherRound_stays() {
-    stage.open(3, "c1").awaits("w", "other");
-    Map<String, String> before = stage.everything();
+  void otherRound_isKept() {
+    fixture.openRound(3, "c1").waiter("w", "other");
+    Map<String, String> before = fixture.snapshot();
     assertThat(delete("6")).isEqualTo("other 7 5 2");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void manyWhoAwait_areForgottenInOneStep() {
-    stage.open(3);
+  void manyWaiters_areRemovedInOneCall() {
+    fixture.openRound(3);
     for (int i = 0; i < 1_001; i++) {
-      stage.awaits("w" + i, "other");
+      fixture.waiter("w" + i, "other");
     }
     assertThat(delete("7")).isEqualTo("applied 0 0 0");
-    assertThat(stage.everything()).doesNotContainKey(LatchStage.KEYS[3]);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.KEYS[3]);
   }
 
   @ParameterizedTest
   @CsvSource({"absent, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    stage.open(3).awaits("w", "other");
-    Map<String, String> before = stage.everything();
-    assertThat(stage.run(Script.DELETE_LATCH, session, epoch, "7")).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(before);
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.openRound(3).waiter("w", "other");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(fixture.run(Script.DELETE_LATCH, session, epoch, "7")).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_isForgottenAllTheSame() {
-    stage.open(3, "c1").awaits("w", "other").stage().outOfMemory();
+  void outOfMemory_stillDeletes() {
+    fixture.openRound(3, "c1").waiter("w", "other").base().outOfMemory();
     assertThat(delete("7")).isEqualTo("applied 0 0 0");
   }
 }

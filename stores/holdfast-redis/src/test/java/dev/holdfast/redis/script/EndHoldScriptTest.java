@@ -11,38 +11,38 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class EndHoldScriptTest {
 
-  private static Object end(ScriptStage stage) {
-    return stage.run(Script.END_HOLD, stage.lock().forInspection(), HOLD);
+  private static Object endHold(ScriptFixture fixture) {
+    return fixture.run(Script.END_HOLD, fixture.lock().forInspection(), HOLD);
   }
 
   @ParameterizedTest
   @EnumSource
   void liveHolder_keepsTheLock(RedisVersion version) {
-    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
-      hold(stage.session("s").held("r", "s").waitsFair("r1", "s"), "s", "3", "r");
-      assertThat(end(stage)).isEqualTo("ended");
-      assertThat(end(stage)).isEqualTo("none");
-      assertThat(stage.text(stage.record())).contains(" r s ");
+    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
+      hold(fixture.session("s").holder("r", "s").fairWaiter("r1", "s"), "s", "3", "r");
+      assertThat(endHold(fixture)).isEqualTo("ended");
+      assertThat(endHold(fixture)).isEqualTo("none");
+      assertThat(fixture.text(fixture.record())).contains(" r s ");
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void afterADeadHolder_theWaiterIsServed_evenWithoutMemory(RedisVersion version) {
-    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
-      hold(stage.session("s").session("t").held("r", "s").waitsFair("r1", "t"), "s", "3", "r");
-      assertThat(end(stage.expired("s").outOfMemory())).isEqualTo("ended");
-      assertThat(stage.text(stage.record())).contains(" r1 t ");
+  void afterADeadHolder_theWaiterIsGranted_evenWhenOutOfMemory(RedisVersion version) {
+    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
+      hold(fixture.session("s").session("t").holder("r", "s").fairWaiter("r1", "t"), "s", "3", "r");
+      assertThat(endHold(fixture.expiredSession("s").outOfMemory())).isEqualTo("ended");
+      assertThat(fixture.text(fixture.record())).contains(" r1 t ");
     }
   }
 
   @ParameterizedTest
   @EnumSource
   void holdOfAnotherLock_stays(RedisVersion version) {
-    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
-      Map<String, String> before = stage.session(HOLD).everything();
-      assertThat(end(stage)).isEqualTo("none");
-      assertThat(stage.everything()).isEqualTo(before);
+    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
+      Map<String, String> before = fixture.session(HOLD).snapshot();
+      assertThat(endHold(fixture)).isEqualTo("none");
+      assertThat(fixture.snapshot()).isEqualTo(before);
     }
   }
 }

@@ -18,57 +18,57 @@ class ExtendPlainScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private Object extend(String value, String number, String restore) {
-    return stage.run(
+    return fixture.run(
         Script.EXTEND_PLAIN, new String[] {"n", COUNTER}, value, "50000", number, restore);
   }
 
   @Test
-  void ownValue_lastsLonger_andCarriesItsNumber() {
-    stage.redis().command("SET", "n", "v1", "PX", "100000");
+  void ownValue_getsTheNewTtl_andSetsTheCounter() {
+    fixture.redis().command("SET", "n", "v1", "PX", "100000");
     assertThat(extend("v1", "7", "0")).isEqualTo("extended");
-    assertThat(stage.millisLeft("n")).isBetween(40_000L, 50_000L);
-    assertThat(stage.text(COUNTER)).isEqualTo("7");
+    assertThat(fixture.millisLeft("n")).isBetween(40_000L, 50_000L);
+    assertThat(fixture.text(COUNTER)).isEqualTo("7");
   }
 
   @Test
   void missingKey_staysMissing() {
     assertThat(extend("v1", "7", "0")).isEqualTo("none");
-    assertThat(stage.everything()).isEmpty();
+    assertThat(fixture.snapshot()).isEmpty();
   }
 
   @Test
-  void missingKey_isRestoredOnRequest_withTheNumber() {
+  void missingKey_isRestoredOnRequest_withTheCounter() {
     assertThat(extend("v1", "7", "1")).isEqualTo("restored");
-    assertThat(stage.text("n")).isEqualTo("v1");
-    assertThat(stage.millisLeft("n")).isBetween(40_000L, 50_000L);
-    assertThat(stage.text(COUNTER)).isEqualTo("7");
+    assertThat(fixture.text("n")).isEqualTo("v1");
+    assertThat(fixture.millisLeft("n")).isBetween(40_000L, 50_000L);
+    assertThat(fixture.text(COUNTER)).isEqualTo("7");
   }
 
   @Test
-  void higherNumber_isNotLowered() {
-    stage.redis().command("SET", COUNTER, "9");
+  void higherCounter_isNotLowered() {
+    fixture.redis().command("SET", COUNTER, "9");
     assertThat(extend("v1", "7", "1")).isEqualTo("restored");
-    assertThat(stage.text(COUNTER)).isEqualTo("9");
+    assertThat(fixture.text(COUNTER)).isEqualTo("9");
   }
 
   @Test
   void otherValue_changesNothing() {
-    stage.redis().command("SET", "n", "v2", "PX", "100000");
+    fixture.redis().command("SET", "n", "v2", "PX", "100000");
     assertThat(extend("v1", "7", "1")).isEqualTo("other");
-    assertThat(stage.everything()).containsOnlyKeys("n");
-    assertThat(stage.millisLeft("n")).isGreaterThan(90_000L);
+    assertThat(fixture.snapshot()).containsOnlyKeys("n");
+    assertThat(fixture.millisLeft("n")).isGreaterThan(90_000L);
   }
 }

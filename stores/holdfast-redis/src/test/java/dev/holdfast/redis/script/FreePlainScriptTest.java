@@ -21,49 +21,49 @@ class FreePlainScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private Object free(String value) {
-    return stage.run(Script.FREE_PLAIN, new String[] {"n"}, value);
+  private Object release(String value) {
+    return fixture.run(Script.FREE_PLAIN, new String[] {"n"}, value);
   }
 
   @Test
-  void ownValue_isFreed_andTold() {
-    stage.redis().command("SET", "n", "v1");
-    stage.redis().command("SET", COUNTER, "7");
-    try (RawRedis listener = stage.server().raw()) {
-      listener.command("HELLO", "3");
-      listener.send("SUBSCRIBE", "holdfast:free:n");
-      assertThat(listener.awaitPush(Duration.ofSeconds(5))).isPresent();
-      assertThat(free("v1")).isEqualTo("freed");
-      List<?> push = listener.awaitPush(Duration.ofSeconds(5)).orElseThrow();
+  void ownValue_isReleased_andPublished() {
+    fixture.redis().command("SET", "n", "v1");
+    fixture.redis().command("SET", COUNTER, "7");
+    try (RawRedis subscriber = fixture.server().raw()) {
+      subscriber.command("HELLO", "3");
+      subscriber.send("SUBSCRIBE", "holdfast:free:n");
+      assertThat(subscriber.awaitPush(Duration.ofSeconds(5))).isPresent();
+      assertThat(release("v1")).isEqualTo("freed");
+      List<?> push = subscriber.awaitPush(Duration.ofSeconds(5)).orElseThrow();
       assertThat(String.valueOf(push.get(1))).isEqualTo("holdfast:free:n");
     }
-    assertThat(stage.everything()).containsOnlyKeys(COUNTER);
-    assertThat(free("v1")).isEqualTo("none");
+    assertThat(fixture.snapshot()).containsOnlyKeys(COUNTER);
+    assertThat(release("v1")).isEqualTo("none");
   }
 
   @Test
   void otherValue_isNotTouched() {
-    stage.redis().command("SET", "n", "v2");
-    assertThat(free("v1")).isEqualTo("other");
-    assertThat(stage.text("n")).isEqualTo("v2");
+    fixture.redis().command("SET", "n", "v2");
+    assertThat(release("v1")).isEqualTo("other");
+    assertThat(fixture.text("n")).isEqualTo("v2");
   }
 
   @Test
-  void noMemory_isFreedAllTheSame() {
-    stage.redis().command("SET", "n", "v1");
-    stage.outOfMemory();
-    assertThat(free("v1")).isEqualTo("freed");
+  void outOfMemory_stillReleases() {
+    fixture.redis().command("SET", "n", "v1");
+    fixture.outOfMemory();
+    assertThat(release("v1")).isEqualTo("freed");
   }
 }

@@ -11,56 +11,56 @@ class HoldLockScriptTest {
 
   static final String HOLD = "hold:0000000000000007";
 
-  static Object hold(ScriptStage stage, String session, String epoch, String request) {
-    return stage.run(
-        Script.HOLD_LOCK, stage.lock().forInspection(), session, epoch, request, "600000");
+  static Object hold(ScriptFixture fixture, String session, String epoch, String request) {
+    return fixture.run(
+        Script.HOLD_LOCK, fixture.lock().forInspection(), session, epoch, request, "600000");
   }
 
   @ParameterizedTest
   @EnumSource
-  void queuesOnceAheadOfWaiters_evenWithoutMemory(RedisVersion version) {
-    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
-      stage.session("s").held("r", "s").waitsFair("r1", "s").outOfMemory();
-      assertThat(hold(stage, "s", "3", "r")).isEqualTo("stored");
-      assertThat(hold(stage, "s", "3", "r")).isEqualTo("stored");
-      assertThat(stage.queued()).containsExactly(HOLD, "r1");
+  void queuesOnceAheadOfWaiters_evenWhenOutOfMemory(RedisVersion version) {
+    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
+      fixture.session("s").holder("r", "s").fairWaiter("r1", "s").outOfMemory();
+      assertThat(hold(fixture, "s", "3", "r")).isEqualTo("stored");
+      assertThat(hold(fixture, "s", "3", "r")).isEqualTo("stored");
+      assertThat(fixture.queued()).containsExactly(HOLD, "r1");
     }
   }
 
   @ParameterizedTest
   @EnumSource
   void callerThatDoesNotHold_changesNothing(RedisVersion version) {
-    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
-      stage.session("s").expired("over").held("r", "s").waits("r1", "s");
-      Map<String, String> before = stage.everything();
-      assertThat(hold(stage, "s", "3", "r1")).isEqualTo("not-holding");
-      assertThat(hold(stage, "s", "2", "r")).isEqualTo("stale");
-      assertThat(hold(stage, "over", "3", "r")).isEqualTo("gone");
-      assertThat(stage.everything()).isEqualTo(before);
+    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
+      fixture.session("s").expiredSession("over").holder("r", "s").waiter("r1", "s");
+      Map<String, String> before = fixture.snapshot();
+      assertThat(hold(fixture, "s", "3", "r1")).isEqualTo("not-holding");
+      assertThat(hold(fixture, "s", "2", "r")).isEqualTo("stale");
+      assertThat(hold(fixture, "over", "3", "r")).isEqualTo("gone");
+      assertThat(fixture.snapshot()).isEqualTo(before);
     }
   }
 
   @ParameterizedTest
   @EnumSource
   void sweep_keepsTheHoldOfADeadHolder_untilItExpires(RedisVersion version) {
-    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
-      hold(stage.session("s").held("r", "s"), "s", "3", "r");
-      String[] keys = stage.lock().forRequests();
-      assertThat(stage.isIndexed(stage.record())).isTrue();
-      assertThat(stage.expired("s").run(Script.SWEEP_LOCK, keys)).isEqualTo("kept");
-      assertThat(stage.queued()).containsExactly(HOLD);
-      assertThat(stage.expired(HOLD).run(Script.SWEEP_LOCK, keys)).isEqualTo("removed");
+    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
+      hold(fixture.session("s").holder("r", "s"), "s", "3", "r");
+      String[] keys = fixture.lock().forRequests();
+      assertThat(fixture.isIndexed(fixture.record())).isTrue();
+      assertThat(fixture.expiredSession("s").run(Script.SWEEP_LOCK, keys)).isEqualTo("kept");
+      assertThat(fixture.queued()).containsExactly(HOLD);
+      assertThat(fixture.expiredSession(HOLD).run(Script.SWEEP_LOCK, keys)).isEqualTo("removed");
     }
   }
 
   @ParameterizedTest
   @EnumSource
   void readerWhoseRecordWasDeleted_leavesNoMalformedRecord(RedisVersion version) {
-    try (ScriptStage stage = ScriptStage.on(version.assumeAvailable())) {
-      stage.session("s").shares("r", "s", 1).redis().command("DEL", stage.record());
-      Object answer = hold(stage, "s", "3", "r");
-      assertThat(stage.redis().command("GET", stage.record())).isNull();
-      assertThat(answer).isEqualTo("not-holding");
+    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
+      fixture.session("s").sharer("r", "s", 1).redis().command("DEL", fixture.record());
+      Object reply = hold(fixture, "s", "3", "r");
+      assertThat(fixture.redis().command("GET", fixture.record())).isNull();
+      assertThat(reply).isEqualTo("not-holding");
     }
   }
 }

@@ -18,52 +18,52 @@ class InspectHeadScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private InspectHead.Reply inspectTwo() {
-    Map<String, String> before = stage.everything();
-    Object reply = stage.run(Script.INSPECT_HEAD, stage.lock().forInspection(), "2");
-    assertThat(stage.everything()).isEqualTo(before);
+  private InspectHead.Reply inspectFirstTwo() {
+    Map<String, String> before = fixture.snapshot();
+    Object reply = fixture.run(Script.INSPECT_HEAD, fixture.lock().forInspection(), "2");
+    assertThat(fixture.snapshot()).isEqualTo(before);
     return InspectHead.parse(((List<?>) reply).stream().map(String::valueOf).toList());
   }
 
   @Test
   void aFreeLockHasNoRows() {
-    assertThat(inspectTwo())
+    assertThat(inspectFirstTwo())
         .isEqualTo(new InspectHead.Reply(0, 0, 0, Integer.MAX_VALUE, List.of()));
   }
 
   @Test
   void waitersBeyondTheLimitAreCounted_andDeadOnesAreNotListed() {
-    stage.session("s").held("r0", "s").waits("r1", "gone").waits("r2", "s");
-    assertThat(inspectTwo().omittedWaiters()).isZero();
+    fixture.session("s").holder("r0", "s").waiter("r1", "gone").waiter("r2", "s");
+    assertThat(inspectFirstTwo().omittedWaiters()).isZero();
 
-    stage.waits("r3", "s");
+    fixture.waiter("r3", "s");
 
-    InspectHead.Reply reply = inspectTwo();
+    InspectHead.Reply reply = inspectFirstTwo();
     assertThat(reply.omittedWaiters()).isEqualTo(1);
     assertThat(reply.rows()).extracting(InspectLock.Row::request).containsExactly("", "r2");
   }
 
   @Test
   void sharersBeyondTheLimitAreCountedWithTheirUnits() {
-    stage.semaphore();
-    stage.permits(20).session("s");
+    fixture.semaphore();
+    fixture.permits(20).session("s");
     for (int i = 0; i < 5; i++) {
-      stage.shares("r" + i, "s", 3);
+      fixture.sharer("r" + i, "s", 3);
     }
 
-    InspectHead.Reply reply = inspectTwo();
+    InspectHead.Reply reply = inspectFirstTwo();
 
     assertThat(reply).isEqualTo(new InspectHead.Reply(3, 9, 0, 20, reply.rows()));
     assertThat(reply.rows()).hasSize(2);

@@ -19,45 +19,45 @@ class InspectLatchScriptTest {
 
   @Parameter RedisVersion version;
 
-  private LatchStage stage;
+  private LatchFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = new LatchStage(version);
+    fixture = new LatchFixture(version);
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String inspect(String session, String epoch) {
-    return stage.run(Script.INSPECT_LATCH, session, epoch);
+    return fixture.run(Script.INSPECT_LATCH, session, epoch);
   }
 
   @Test
-  void neverSet_isNothing() {
+  void neverSet_returnsZeros() {
     assertThat(inspect("s", "3")).isEqualTo("applied 0 0 0");
   }
 
   @Test
-  void openRound_tellsWhatIsLeft_andChangesNothing() {
-    stage.open(3, "c1").awaits("w", "other");
-    Map<String, String> before = stage.everything();
+  void openRound_returnsTheRemainingCount_andChangesNothing() {
+    fixture.openRound(3, "c1").waiter("w", "other");
+    Map<String, String> before = fixture.snapshot();
     assertThat(inspect("s", "3")).isEqualTo("applied 7 5 2");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void endedRound_tellsZero() {
-    stage.ended();
+  void endedRound_returnsCountZero() {
+    fixture.endedRound();
     assertThat(inspect("s", "4")).isEqualTo("applied 7 5 0");
   }
 
   @ParameterizedTest
   @CsvSource({"absent, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_isToldSo(String session, String epoch, String answer) {
-    stage.open(3);
-    assertThat(inspect(session, epoch)).isEqualTo(answer);
+  void expiredOrStaleCaller_isRejected(String session, String epoch, String reply) {
+    fixture.openRound(3);
+    assertThat(inspect(session, epoch)).isEqualTo(reply);
   }
 }

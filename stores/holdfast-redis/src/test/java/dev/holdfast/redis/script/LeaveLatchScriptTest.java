@@ -19,50 +19,50 @@ class LeaveLatchScriptTest {
 
   @Parameter RedisVersion version;
 
-  private LatchStage stage;
+  private LatchFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = new LatchStage(version);
+    fixture = new LatchFixture(version);
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String leave(String session, String epoch, String request) {
-    return stage.run(Script.LEAVE_LATCH, session, epoch, request);
+    return fixture.run(Script.LEAVE_LATCH, session, epoch, request);
   }
 
   @Test
-  void whoIsRemembered_isForgotten_andNobodyElse() {
-    stage.open(3).awaits("w", "s").awaits("w1", "s");
+  void leave_removesOnlyThatWaiter() {
+    fixture.openRound(3).waiter("w", "s").waiter("w1", "s");
     assertThat(leave("s", "3", "w")).isEqualTo("left");
-    assertThat(stage.awaiting("w")).isEqualTo("null");
-    assertThat(stage.awaiting("w1")).isEqualTo("s");
+    assertThat(fixture.waiterSession("w")).isEqualTo("null");
+    assertThat(fixture.waiterSession("w1")).isEqualTo("s");
     assertThat(leave("s", "3", "w")).isEqualTo("absent");
   }
 
   @Test
-  void theLastOne_leavesNoKey() {
-    stage.open(3).awaits("w", "s");
+  void lastWaiter_leavesNoKey() {
+    fixture.openRound(3).waiter("w", "s");
     leave("s", "3", "w");
-    assertThat(stage.everything()).doesNotContainKey(LatchStage.KEYS[3]);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.KEYS[3]);
   }
 
   @ParameterizedTest
   @CsvSource({"absent, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    stage.open(3).awaits("w", "s");
-    Map<String, String> before = stage.everything();
-    assertThat(leave(session, epoch, "w")).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(before);
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.openRound(3).waiter("w", "s");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(leave(session, epoch, "w")).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_isForgottenAllTheSame() {
-    stage.open(3).awaits("w", "s").stage().outOfMemory();
+  void outOfMemory_stillRemovesTheWaiter() {
+    fixture.openRound(3).waiter("w", "s").base().outOfMemory();
     assertThat(leave("s", "3", "w")).isEqualTo("left");
   }
 }

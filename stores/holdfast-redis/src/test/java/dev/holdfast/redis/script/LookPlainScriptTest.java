@@ -18,34 +18,34 @@ class LookPlainScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private String look() {
-    return String.valueOf(stage.run(Script.LOOK_PLAIN, new String[] {"n", COUNTER}));
-  }
-
-  @Test
-  void free() {
-    stage.redis().command("SET", COUNTER, "7");
-    assertThat(look()).isEqualTo("free");
+  private String inspect() {
+    return String.valueOf(fixture.run(Script.LOOK_PLAIN, new String[] {"n", COUNTER}));
   }
 
   @Test
-  void held_tellsWhatIsLeft_theNumber_andTheValue() {
-    stage.redis().command("SET", "n", "a b", "PX", "90000");
-    assertThat(look()).matches("held (8\\d{4}|90000) 0 a b");
-    stage.redis().command("SET", COUNTER, "7");
-    stage.redis().command("SET", "n", "v1");
-    assertThat(look()).isEqualTo("held -1 7 v1");
+  void missingKey_isFree() {
+    fixture.redis().command("SET", COUNTER, "7");
+    assertThat(inspect()).isEqualTo("free");
+  }
+
+  @Test
+  void held_returnsTtlCounterAndValue() {
+    fixture.redis().command("SET", "n", "a b", "PX", "90000");
+    assertThat(inspect()).matches("held (8\\d{4}|90000) 0 a b");
+    fixture.redis().command("SET", COUNTER, "7");
+    fixture.redis().command("SET", "n", "v1");
+    assertThat(inspect()).isEqualTo("held -1 7 v1");
   }
 }

@@ -16,48 +16,49 @@ class MarkWriteScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private void mark() {
-    assertThat(stage.run(Script.MARK_WRITE, new String[] {ScriptStage.KEYS.sign()}))
+    assertThat(
+            fixture.run(Script.MARK_WRITE, new String[] {ScriptFixture.KEYS.replicationMarker()}))
         .isEqualTo("marked");
   }
 
   /** Without a write there is nothing that replicas could have. */
   @Test
-  void eachCall_writesSomething() {
+  void eachCall_isAWrite() {
     long before = changes();
     mark();
-    long once = changes();
+    long afterFirst = changes();
     mark();
-    assertThat(once).isGreaterThan(before);
-    assertThat(changes()).isGreaterThan(once);
+    assertThat(afterFirst).isGreaterThan(before);
+    assertThat(changes()).isGreaterThan(afterFirst);
   }
 
   @Test
-  void sign_leavesNoTrace() {
+  void marker_leavesNoTrace() {
     mark();
-    assertThat(stage.everything()).isEmpty();
+    assertThat(fixture.snapshot()).isEmpty();
 
-    stage.redis().command("HSET", ScriptStage.KEYS.sign(), "#", "7");
-    var before = stage.everything();
+    fixture.redis().command("HSET", ScriptFixture.KEYS.replicationMarker(), "#", "7");
+    var before = fixture.snapshot();
     mark();
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_isWrittenAllTheSame() {
-    stage.outOfMemory();
+  void outOfMemory_stillWrites() {
+    fixture.outOfMemory();
     long before = changes();
     mark();
     assertThat(changes()).isGreaterThan(before);
@@ -65,6 +66,6 @@ class MarkWriteScriptTest {
 
   private long changes() {
     return Long.parseLong(
-        stage.redis().info("persistence").getOrDefault("rdb_changes_since_last_save", "0"));
+        fixture.redis().info("persistence").getOrDefault("rdb_changes_since_last_save", "0"));
   }
 }

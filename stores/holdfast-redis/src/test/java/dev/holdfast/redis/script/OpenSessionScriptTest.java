@@ -19,26 +19,26 @@ class OpenSessionScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private String open(String session, String seen) {
+  private String open(String session, String highestSeen) {
     return (String)
-        stage.run(
+        fixture.run(
             Script.OPEN_SESSION,
-            ScriptStage.KEYS.forOpening(),
+            ScriptFixture.KEYS.forOpening(),
             session,
             "5",
-            seen,
+            highestSeen,
             "30000",
             "42 host client",
             "1");
@@ -46,41 +46,41 @@ class OpenSessionScriptTest {
 
   @Test
   void freshId_isOpened() {
-    long before = stage.nowMillis();
-    String answer = open("s", "0");
-    assertThat(answer).matches("opened [0-9]{13}");
-    assertThat(Long.parseLong(answer.substring(7))).isBetween(before, stage.nowMillis() + 1);
-    assertThat(stage.field("{hf:0}:s", "s")).matches("[0-9]{13} 0000030000 5");
-    long deadline = Long.parseLong(stage.field("{hf:0}:s", "s").substring(0, 13));
-    assertThat(deadline).isBetween(before + 30_000, stage.nowMillis() + 30_001);
-    assertThat(stage.field("{hf:0}:i", "s")).isEqualTo("42 host client");
-    assertThat(stage.text("{hf:0}:v")).isEqualTo("1");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
+    long before = fixture.nowMillis();
+    String reply = open("s", "0");
+    assertThat(reply).matches("opened [0-9]{13}");
+    assertThat(Long.parseLong(reply.substring(7))).isBetween(before, fixture.nowMillis() + 1);
+    assertThat(fixture.field("{hf:0}:s", "s")).matches("[0-9]{13} 0000030000 5");
+    long deadline = Long.parseLong(fixture.field("{hf:0}:s", "s").substring(0, 13));
+    assertThat(deadline).isBetween(before + 30_000, fixture.nowMillis() + 30_001);
+    assertThat(fixture.field("{hf:0}:i", "s")).isEqualTo("42 host client");
+    assertThat(fixture.text("{hf:0}:v")).isEqualTo("1");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
   }
 
   @Test
   void idThatExists_isNotOverwritten_evenIfItHasExpired() {
-    stage.expired("over").session("s");
-    Map<String, String> before = stage.everything();
+    fixture.expiredSession("over").session("s");
+    Map<String, String> before = fixture.snapshot();
     assertThat(open("over", "0")).isEqualTo("exists");
     assertThat(open("s", "9")).isEqualTo("exists");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void secondOpening_isRefused() {
+  void secondOpen_isRefused() {
     open("s", "0");
-    Map<String, String> before = stage.everything();
+    Map<String, String> before = fixture.snapshot();
     assertThat(open("s", "0")).isEqualTo("exists");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
   void anotherLayout_isRefused() {
-    stage.redis().command("SET", "{hf:0}:v", "2");
-    Map<String, String> before = stage.everything();
+    fixture.redis().command("SET", "{hf:0}:v", "2");
+    Map<String, String> before = fixture.snapshot();
     assertThat(open("s", "0")).isEqualTo("layout 2");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @ParameterizedTest
@@ -89,41 +89,41 @@ class OpenSessionScriptTest {
     "1700000000000001, 1700000000000000, 1700000000000001",
     "9007199254740991, 1700000000000000, 9007199254740991",
   })
-  void counter_isRaisedToWhatTheClientHasSeen(String seen, long counter, String expected) {
-    stage.counter(counter);
-    open("s", seen);
-    assertThat(stage.field("{hf:0}:s", "#")).isEqualTo(expected);
+  void counter_isRaisedToTheHighestSeenSequence(String highestSeen, long counter, String expected) {
+    fixture.counter(counter);
+    open("s", highestSeen);
+    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(expected);
   }
 
   @Test
-  void missingCounter_isSetToWhatTheClientHasSeen() {
+  void missingCounter_isSetToTheHighestSeenSequence() {
     open("s", "1700000000000000");
-    assertThat(stage.field("{hf:0}:s", "#")).isEqualTo("1700000000000000");
+    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo("1700000000000000");
   }
 
   @Test
-  void sessionsThatHaveEnded_areRemovedInTheCourseOfOpenings_andNothingElse() {
-    stage.counter(1).session("live");
-    stage.redis().command("HSET", "{hf:0}:i", "live", "1 host a");
+  void repeatedOpens_removeOnlyExpiredSessions() {
+    fixture.counter(1).session("live");
+    fixture.redis().command("HSET", "{hf:0}:i", "live", "1 host a");
     for (int i = 0; i < 100; i++) {
-      stage.expired("over-" + i).noted("over-" + i, "r 1 record by");
-      stage.redis().command("HSET", "{hf:0}:i", "over-" + i, "1 host b");
+      fixture.expiredSession("over-" + i).revoked("over-" + i, "r 1 record by");
+      fixture.redis().command("HSET", "{hf:0}:i", "over-" + i, "1 host b");
     }
     for (int i = 0; i < 200; i++) {
       open("s" + i, "0");
-      stage.redis().command("HDEL", "{hf:0}:s", "s" + i);
-      stage.redis().command("HDEL", "{hf:0}:i", "s" + i);
+      fixture.redis().command("HDEL", "{hf:0}:s", "s" + i);
+      fixture.redis().command("HDEL", "{hf:0}:i", "s" + i);
     }
-    assertThat(stage.everything().get("{hf:0}:i")).isEqualTo("[live=1 host a]");
-    assertThat(stage.everything().get("{hf:0}:s")).matches("\\[#=0{15}1, live=[0-9 ]+]");
+    assertThat(fixture.snapshot().get("{hf:0}:i")).isEqualTo("[live=1 host a]");
+    assertThat(fixture.snapshot().get("{hf:0}:s")).matches("\\[#=0{15}1, live=[0-9 ]+]");
   }
 
   @Test
-  void oneOpening_removesABoundedNumber() {
+  void oneOpen_removesABoundedNumberOfSessions() {
     for (int i = 0; i < 100; i++) {
-      stage.expired("over-" + i);
+      fixture.expiredSession("over-" + i);
     }
     open("s", "0");
-    assertThat((Long) stage.redis().command("HLEN", "{hf:0}:s")).isEqualTo(81);
+    assertThat((Long) fixture.redis().command("HLEN", "{hf:0}:s")).isEqualTo(81);
   }
 }

@@ -18,43 +18,43 @@ class RaisePlainScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private Object raise(String value, String least) {
-    return stage.run(Script.RAISE_PLAIN, new String[] {"n", COUNTER}, value, least);
+  private Object raise(String value, String minimum) {
+    return fixture.run(Script.RAISE_PLAIN, new String[] {"n", COUNTER}, value, minimum);
   }
 
   @Test
-  void ownValue_numberIsRaised_neverLowered() {
-    stage.redis().command("SET", "n", "v1");
+  void ownValue_counterIsRaised_neverLowered() {
+    fixture.redis().command("SET", "n", "v1");
     assertThat(raise("v1", "7")).isEqualTo("raised");
-    assertThat(stage.text(COUNTER)).isEqualTo("7");
+    assertThat(fixture.text(COUNTER)).isEqualTo("7");
     assertThat(raise("v1", "5")).isEqualTo("raised");
-    assertThat(stage.text(COUNTER)).isEqualTo("7");
+    assertThat(fixture.text(COUNTER)).isEqualTo("7");
   }
 
   @Test
   void otherValueOrNone_changesNothing() {
     assertThat(raise("v1", "7")).isEqualTo("none");
-    stage.redis().command("SET", "n", "v2");
+    fixture.redis().command("SET", "n", "v2");
     assertThat(raise("v1", "7")).isEqualTo("other");
-    assertThat(stage.everything()).containsOnlyKeys("n");
+    assertThat(fixture.snapshot()).containsOnlyKeys("n");
   }
 
   @Test
   void largeNumber_isKeptExactly() {
-    stage.redis().command("SET", "n", "v1");
+    fixture.redis().command("SET", "n", "v1");
     assertThat(raise("v1", "9007199254740991")).isEqualTo("raised");
-    assertThat(stage.text(COUNTER)).isEqualTo("9007199254740991");
+    assertThat(fixture.text(COUNTER)).isEqualTo("9007199254740991");
   }
 }

@@ -17,39 +17,39 @@ class ReadLatchScriptTest {
 
   @Parameter RedisVersion version;
 
-  private LatchStage stage;
+  private LatchFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = new LatchStage(version);
+    fixture = new LatchFixture(version);
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String read() {
-    Map<String, String> before = stage.everything();
-    String answer = stage.read();
-    assertThat(stage.everything()).isEqualTo(before);
-    return answer;
+    Map<String, String> before = fixture.snapshot();
+    String reply = fixture.read();
+    assertThat(fixture.snapshot()).isEqualTo(before);
+    return reply;
   }
 
   @Test
-  void neverSet_isNothing() {
+  void neverSet_returnsZeros() {
     assertThat(read()).isEqualTo("applied 0 0 0");
   }
 
   @Test
-  void openRound_tellsWhatIsLeft() {
-    stage.open(3, "c1");
+  void openRound_returnsTheRemainingCount() {
+    fixture.openRound(3, "c1");
     assertThat(read()).isEqualTo("applied 7 5 2");
   }
 
   @Test
-  void endedRound_tellsZero() {
-    stage.ended();
+  void endedRound_returnsCountZero() {
+    fixture.endedRound();
     assertThat(read()).isEqualTo("applied 7 5 0");
   }
 }

@@ -17,52 +17,52 @@ class ReadPermitsScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable()).semaphore();
+    fixture = ScriptFixture.on(version.assumeAvailable()).semaphore();
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String read() {
-    Map<String, String> before = stage.everything();
-    String answer = (String) stage.run(Script.READ_PERMITS, stage.lock().forHolders());
-    assertThat(stage.everything()).isEqualTo(before);
-    return answer;
+    Map<String, String> before = fixture.snapshot();
+    String reply = (String) fixture.run(Script.READ_PERMITS, fixture.lock().forHolders());
+    assertThat(fixture.snapshot()).isEqualTo(before);
+    return reply;
   }
 
   @Test
-  void notSet_isTold_alsoWhileSomebodyHolds() {
+  void notSet_isReported_evenWithHolders() {
     assertThat(read()).isEqualTo("not-set");
-    stage.session("s").shares("r", "s", 1);
+    fixture.session("s").sharer("r", "s", 1);
     assertThat(read()).isEqualTo("not-set");
   }
 
   @Test
-  void whatTheLiveHold_isNotFree_whatTheDeadHoldIs() {
-    stage.permits(9).session("s").expired("over");
+  void permitsOfDeadHolders_countAsAvailable() {
+    fixture.permits(9).session("s").expiredSession("over");
     assertThat(read()).isEqualTo("permits 9 9");
-    stage.shares("r1", "s", 3).shares("r2", "over", 2).shares("r3", "gone", 1);
-    stage.shares("r4", "s", 1, stage.nowMillis() - 1, stage.nowMillis() - 1);
+    fixture.sharer("r1", "s", 3).sharer("r2", "over", 2).sharer("r3", "gone", 1);
+    fixture.sharer("r4", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(read()).isEqualTo("permits 9 6");
   }
 
   @Test
-  void moreThanThereAre_areFewerThanNoneFree() {
-    stage.permits(2).session("s").shares("r1", "s", 5);
+  void moreHeldThanTheTotal_availableIsNegative() {
+    fixture.permits(2).session("s").sharer("r1", "s", 5);
     assertThat(read()).isEqualTo("permits 2 -3");
   }
 
   @Test
-  void many_areAllCounted() {
-    stage.permits(5_000).session("s");
+  void manyHolders_areAllCounted() {
+    fixture.permits(5_000).session("s");
     for (int i = 0; i < 600; i++) {
-      stage.shares("r" + i, "s", 1);
+      fixture.sharer("r" + i, "s", 1);
     }
     assertThat(read()).isEqualTo("permits 5000 4400");
   }

@@ -21,20 +21,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnumSource(RedisVersion.class)
 class ReleaseLockScriptTest {
 
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String release(String session, String request) {
@@ -42,15 +42,15 @@ class ReleaseLockScriptTest {
   }
 
   private String release(String session, String epoch, String request) {
-    String[] keys = stage.lock().forRequests();
-    return (String) stage.run(Script.RELEASE_LOCK, keys, session, epoch, request);
+    String[] keys = fixture.lock().forRequests();
+    return (String) fixture.run(Script.RELEASE_LOCK, keys, session, epoch, request);
   }
 
   /** Sees that the second time the request is not found and nothing is changed. */
-  private void assertAgainNotHolding(String session, String request, String after) {
-    Map<String, String> before = stage.everything();
+  private void assertReleaseIsANoOp(String session, String request, String after) {
+    Map<String, String> before = fixture.snapshot();
     assertThat(release(session, request)).isEqualTo("not-holding " + after);
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @ParameterizedTest
@@ -61,183 +61,183 @@ class ReleaseLockScriptTest {
     "over, 3, released free, nobody"
   })
   void uncontendedRelease_checksSessionAndEpoch_butNotTheClock(
-      String session, String epoch, String answer, String holder) {
-    stage.session("s").expired("over").held("r", session).indexed(stage.record(), 0);
-    assertThat(release(session, epoch, "r")).isEqualTo(answer);
-    assertThat(stage.holder()).isEqualTo(holder);
-    assertThat(stage.isIndexed(stage.record())).isEqualTo(!holder.equals("nobody"));
+      String session, String epoch, String reply, String holder) {
+    fixture.session("s").expiredSession("over").holder("r", session).indexed(fixture.record(), 0);
+    assertThat(release(session, epoch, "r")).isEqualTo(reply);
+    assertThat(fixture.currentHolder()).isEqualTo(holder);
+    assertThat(fixture.isIndexed(fixture.record())).isEqualTo(!holder.equals("nobody"));
   }
 
   @Test
   void holderWithoutWaiters_leavesNothing() {
-    stage.session("s").held("r", "s");
+    fixture.session("s").holder("r", "s");
     assertThat(release("s", "r")).isEqualTo("released free");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s");
-    assertAgainNotHolding("s", "r", "free");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
+    assertReleaseIsANoOp("s", "r", "free");
   }
 
   @Test
-  void holderWithWaiters_handsOnToTheFirst_byOneMessage() {
-    stage.session("s").session("w").held("r", "s").waits("r1", "w").waits("r2", "w");
-    try (RawRedis waiter = stage.listener("w")) {
+  void holderWithWaiters_handsOffToTheFirst_withOneMessage() {
+    fixture.session("s").session("w").holder("r", "s").waiter("r1", "w").waiter("r2", "w");
+    try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(release("s", "r")).isEqualTo("released held");
-      assertThat(waiter.awaitPush(SOON).orElseThrow().get(2).toString())
+      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
           .matches("grant r1 [0-9]{16} others \\{hf:0}:l:n");
       assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
     }
-    assertThat(stage.holder()).isEqualTo("r1 w");
-    assertThat(stage.text(stage.record())).startsWith("w 0000000000000 ");
-    assertThat(stage.field("{hf:0}:s", "#"))
-        .isEqualTo(stage.text(stage.record()).substring(16, 32));
-    assertThat(stage.queued()).containsExactly("r2");
-    assertThat(stage.field(stage.waiters(), "r1")).isEqualTo("null");
-    assertThat(stage.millisLeft(stage.record())).isEqualTo(-1);
-    assertAgainNotHolding("s", "r", "held");
+    assertThat(fixture.currentHolder()).isEqualTo("r1 w");
+    assertThat(fixture.text(fixture.record())).startsWith("w 0000000000000 ");
+    assertThat(fixture.field("{hf:0}:s", "#"))
+        .isEqualTo(fixture.text(fixture.record()).substring(16, 32));
+    assertThat(fixture.queued()).containsExactly("r2");
+    assertThat(fixture.field(fixture.waiters(), "r1")).isEqualTo("null");
+    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
+    assertReleaseIsANoOp("s", "r", "held");
   }
 
   @Test
-  void handingOn_raisesTheCounterEvenIfTheClockIsBehind() {
-    stage.session("s").session("w").counter(4_000_000_000_000_000L);
-    stage.held("r", "s").waitsFair("r1", "w");
+  void handoff_raisesTheCounterEvenIfTheClockIsBehind() {
+    fixture.session("s").session("w").counter(4_000_000_000_000_000L);
+    fixture.holder("r", "s").fairWaiter("r1", "w");
     release("s", "r");
-    assertThat(stage.text(stage.record())).startsWith("- 0000000000000 4000000000000001 r1 w ");
+    assertThat(fixture.text(fixture.record())).startsWith("- 0000000000000 4000000000000001 r1 w ");
   }
 
   @Test
-  void lastWaiter_isGrantedAndAlone() {
-    stage.session("s").session("w").held("r", "s").waits("r1", "w");
-    try (RawRedis waiter = stage.listener("w")) {
+  void lastWaiter_isGranted_withoutTheWaitersFlag() {
+    fixture.session("s").session("w").holder("r", "s").waiter("r1", "w");
+    try (RawRedis waiter = fixture.subscribe("w")) {
       release("s", "r");
-      assertThat(waiter.awaitPush(SOON).orElseThrow().get(2).toString()).contains(" alone ");
+      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString()).contains(" alone ");
     }
-    assertThat(stage.text(stage.record())).startsWith("- ");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
+    assertThat(fixture.text(fixture.record())).startsWith("- ");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
 
   @Test
   void waiter_isRemoved_andTheHolderStays() {
-    stage.session("s").session("h").held("r0", "h").waits("r1", "h").waits("r", "s");
+    fixture.session("s").session("h").holder("r0", "h").waiter("r1", "h").waiter("r", "s");
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(stage.queued()).containsExactly("r1");
-    assertThat(stage.text(stage.record())).startsWith("w ");
-    assertAgainNotHolding("s", "r", "held");
+    assertThat(fixture.queued()).containsExactly("r1");
+    assertThat(fixture.text(fixture.record())).startsWith("w ");
+    assertReleaseIsANoOp("s", "r", "held");
   }
 
   @Test
-  void lastWaiter_isRemoved_andNobodyWaitsAnyMore() {
-    stage.session("s").session("h").held("r0", "h").waits("r", "s");
+  void lastWaiter_isRemoved_andTheWaitersFlagIsCleared() {
+    fixture.session("s").session("h").holder("r0", "h").waiter("r", "s");
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(stage.text(stage.record())).startsWith("- ");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
+    assertThat(fixture.text(fixture.record())).startsWith("- ");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
 
   @Test
-  void requestThatIsUnknown_touchesNobodyElse() {
-    stage.session("s").session("h").held("r0", "h").waits("r1", "s");
-    assertAgainNotHolding("s", "r", "held");
-    assertAgainNotHolding("s", "r0x", "held");
-    assertAgainNotHolding("s", "", "held");
+  void unknownRequest_affectsNoOtherRequest() {
+    fixture.session("s").session("h").holder("r0", "h").waiter("r1", "s");
+    assertReleaseIsANoOp("s", "r", "held");
+    assertReleaseIsANoOp("s", "r0x", "held");
+    assertReleaseIsANoOp("s", "", "held");
   }
 
   @Test
   void lockThatIsFree_isNotHolding() {
-    stage.session("s");
-    assertAgainNotHolding("s", "r", "free");
+    fixture.session("s");
+    assertReleaseIsANoOp("s", "r", "free");
   }
 
   @Test
   void waiterBehindADeadHolder_isRemoved_andTheNextIsGranted() {
-    stage.session("s").session("w").held("r0", "h").waits("r", "s").waitsFair("r1", "w");
+    fixture.session("s").session("w").holder("r0", "h").waiter("r", "s").fairWaiter("r1", "w");
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(stage.holder()).isEqualTo("r1 w");
+    assertThat(fixture.currentHolder()).isEqualTo("r1 w");
   }
 
   @Test
-  void deadHolderWithoutWaiters_isClearedAway() {
-    stage.session("s").held("r0", "h");
+  void deadHolderWithoutWaiters_isRemoved() {
+    fixture.session("s").holder("r0", "h");
     assertThat(release("s", "r")).isEqualTo("not-holding free");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
   }
 
   @Test
-  void whatHangsOnAnotherSessionOfOurs_isReleasedToo() {
-    stage.session("s").session("older").held("r", "older");
+  void requestOfAnotherSession_isReleasedToo() {
+    fixture.session("s").session("older").holder("r", "older");
     assertThat(release("s", "r")).isEqualTo("released free");
   }
 
   @Test
-  void silentWaiters_arePassedOver_andIfNobodyListensTheLockWaitsForWhoAsks() {
-    stage.session("s").session("silent").session("w").held("r", "s");
-    stage.waits("r1", "silent").waits("r2", "silent").waits("r3", "w");
-    try (RawRedis waiter = stage.listener("w")) {
+  void unsubscribedWaiters_areSkipped_andTheLockStaysFreeIfAllAre() {
+    fixture.session("s").session("silent").session("w").holder("r", "s");
+    fixture.waiter("r1", "silent").waiter("r2", "silent").waiter("r3", "w");
+    try (RawRedis waiter = fixture.subscribe("w")) {
       release("s", "r");
-      assertThat(waiter.awaitPush(SOON)).isPresent();
+      assertThat(waiter.awaitPush(TIMEOUT)).isPresent();
     }
-    assertThat(stage.holder()).isEqualTo("r3 w");
-    assertThat(stage.queued()).containsExactly("r1", "r2");
+    assertThat(fixture.currentHolder()).isEqualTo("r3 w");
+    assertThat(fixture.queued()).containsExactly("r1", "r2");
     assertThat(release("w", "r3")).isEqualTo("released free");
-    assertThat(stage.text(stage.record())).isEqualTo("w 0000000000000 0000000000000000   ");
-    assertThat(stage.queued()).containsExactly("r1", "r2");
-    assertAgainNotHolding("w", "r3", "free");
+    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.queued()).containsExactly("r1", "r2");
+    assertReleaseIsANoOp("w", "r3", "free");
     assertThat(release("silent", "r1")).isEqualTo("released free");
     assertThat(release("silent", "r2")).isEqualTo("released free");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
   }
 
   @Test
-  void fairWaiter_isNotPassedOver_butPassesOverOthers() {
-    stage.session("s").session("silent").session("fair").session("w").held("r", "s");
-    stage.waits("r1", "silent").waitsFair("r2", "fair").waits("r3", "w");
-    try (RawRedis waiter = stage.listener("w")) {
+  void fairWaiter_isNotSkipped_butOvertakesUnsubscribedWaiters() {
+    fixture.session("s").session("silent").session("fair").session("w").holder("r", "s");
+    fixture.waiter("r1", "silent").fairWaiter("r2", "fair").waiter("r3", "w");
+    try (RawRedis waiter = fixture.subscribe("w")) {
       release("s", "r");
       assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
     }
-    assertThat(stage.holder()).isEqualTo("r2 fair");
-    assertThat(stage.queued()).containsExactly("r1", "r3");
+    assertThat(fixture.currentHolder()).isEqualTo("r2 fair");
+    assertThat(fixture.queued()).containsExactly("r1", "r3");
   }
 
   @Test
-  void manyDeadWaiters_areDroppedInSteps_byTheSameCall() {
-    stage.session("s").session("w").held("r", "s");
+  void manyDeadWaiters_areDroppedInSteps_byRepeatingTheCall() {
+    fixture.session("s").session("w").holder("r", "s");
     for (int i = 0; i < 150; i++) {
-      stage.waits("dead-" + i, "h");
+      fixture.waiter("dead-" + i, "h");
     }
-    stage.waitsFair("r1", "w");
+    fixture.fairWaiter("r1", "w");
     assertThat(release("s", "r")).isEqualTo("released more");
-    assertThat(stage.queued()).hasSize(51);
-    assertThat(stage.text(stage.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.queued()).hasSize(51);
+    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
     assertThat(release("s", "r")).isEqualTo("not-holding held");
-    assertThat(stage.holder()).isEqualTo("r1 w");
+    assertThat(fixture.currentHolder()).isEqualTo("r1 w");
   }
 
   @ParameterizedTest
   @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    stage.session("s").expired("over").held("r", "s").waits("r1", "s");
-    Map<String, String> before = stage.everything();
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.session("s").expiredSession("over").holder("r", "s").waiter("r1", "s");
+    Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1", "r2")) {
-      assertThat(release(session, epoch, request)).isEqualTo(answer);
+      assertThat(release(session, epoch, request)).isEqualTo(reply);
     }
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void noMemory_holderIsReleasedAndHandedOn(boolean waiters) {
-    stage.session("s").session("w").held("r", "s");
+  void outOfMemory_stillReleasesAndHandsOff(boolean waiters) {
+    fixture.session("s").session("w").holder("r", "s");
     if (waiters) {
-      stage.waitsFair("r1", "w");
+      fixture.fairWaiter("r1", "w");
     }
-    stage.outOfMemory();
+    fixture.outOfMemory();
     assertThat(release("s", "r")).isEqualTo(waiters ? "released held" : "released free");
-    assertThat(stage.holder()).isEqualTo(waiters ? "r1 w" : "nobody");
+    assertThat(fixture.currentHolder()).isEqualTo(waiters ? "r1 w" : "nobody");
   }
 
   @Test
-  void noMemory_waiterIsCancelled() {
-    stage.session("s").session("h").held("r0", "h").waits("r", "s").outOfMemory();
+  void outOfMemory_stillCancelsAWaiter() {
+    fixture.session("s").session("h").holder("r0", "h").waiter("r", "s").outOfMemory();
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(stage.text(stage.record())).startsWith("- ");
-    assertThat(stage.queued()).isEmpty();
+    assertThat(fixture.text(fixture.record())).startsWith("- ");
+    assertThat(fixture.queued()).isEmpty();
   }
 }

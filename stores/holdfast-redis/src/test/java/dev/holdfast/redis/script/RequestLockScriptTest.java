@@ -23,31 +23,32 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnumSource(RedisVersion.class)
 class RequestLockScriptTest {
 
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long SEQUENCE_MAX = (1L << 53) - 1;
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private String ask(String session, String request, String patience) {
-    return ask(session, "3", request, "0", patience);
+  private String request(String session, String request, String waitMode) {
+    return request(session, "3", request, "0", waitMode);
   }
 
-  private String ask(String session, String epoch, String request, String lease, String patience) {
-    String[] keys = stage.lock().forRequests();
+  private String request(
+      String session, String epoch, String request, String lease, String waitMode) {
+    String[] keys = fixture.lock().forRequests();
     return (String)
-        stage.run(
+        fixture.run(
             Script.REQUEST_LOCK,
             keys,
             session,
@@ -55,17 +56,17 @@ class RequestLockScriptTest {
             request,
             "thread\tnote",
             "all",
-            patience,
+            waitMode,
             lease);
   }
 
   /** Asks twice, and sees that the second time nothing has changed and the answer is the same. */
-  private String askTwice(String session, String request, String patience) {
-    String answer = ask(session, request, patience);
-    Map<String, String> after = stage.everything();
-    assertThat(word(0, ask(session, request, patience))).isEqualTo(word(0, answer));
-    assertThat(stage.everything()).isEqualTo(after);
-    return answer;
+  private String requestTwice(String session, String request, String waitMode) {
+    String reply = request(session, request, waitMode);
+    Map<String, String> after = fixture.snapshot();
+    assertThat(word(0, request(session, request, waitMode))).isEqualTo(word(0, reply));
+    assertThat(fixture.snapshot()).isEqualTo(after);
+    return reply;
   }
 
   private static String word(int index, String line) {
@@ -78,229 +79,239 @@ class RequestLockScriptTest {
   }
 
   @Test
-  void free_isGranted_andTheRecordLivesForADay() {
-    stage.session("s");
-    long before = stage.nowMillis();
-    String answer = askTwice("s", "r", "wait");
-    assertThat(sequence(answer)).isBetween(before * 1000, (stage.nowMillis() + 1) * 1000);
-    assertThat(stage.text(stage.record()))
-        .isEqualTo("- 0000000000000 " + word(1, answer) + " r s thread\tnote");
-    assertThat(stage.millisLeft(stage.record())).isEqualTo(-1);
-    assertThat(stage.field("{hf:0}:s", "#")).isEqualTo(word(1, answer));
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
+  void free_isGranted_andTheRecordHasNoTtl() {
+    fixture.session("s");
+    long before = fixture.nowMillis();
+    String reply = requestTwice("s", "r", "wait");
+    assertThat(sequence(reply)).isBetween(before * 1000, (fixture.nowMillis() + 1) * 1000);
+    assertThat(fixture.text(fixture.record()))
+        .isEqualTo("- 0000000000000 " + word(1, reply) + " r s thread\tnote");
+    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
+    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(word(1, reply));
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
 
   @Test
-  void free_withALease_isBounded() {
-    stage.session("s");
-    long before = stage.nowMillis();
-    ask("s", "3", "r", "15000", "once");
-    long bound = Long.parseLong(stage.text(stage.record()).substring(2, 15));
-    assertThat(bound).isBetween(before + 15_000, stage.nowMillis() + 15_001);
-    String record = stage.text(stage.record());
-    ask("s", "3", "r", "9000", "once");
-    assertThat(stage.text(stage.record())).isEqualTo(record);
+  void free_withALeaseTime_storesItsDeadlineOnce() {
+    fixture.session("s");
+    long before = fixture.nowMillis();
+    request("s", "3", "r", "15000", "once");
+    long deadline = Long.parseLong(fixture.text(fixture.record()).substring(2, 15));
+    assertThat(deadline).isBetween(before + 15_000, fixture.nowMillis() + 15_001);
+    String record = fixture.text(fixture.record());
+    request("s", "3", "r", "9000", "once");
+    assertThat(fixture.text(fixture.record())).isEqualTo(record);
   }
 
   @Test
-  void counterAheadOfTheClock_isCountedOn() {
-    stage.session("s").counter(4_000_000_000_000_000L);
-    assertThat(sequence(ask("s", "r", "wait"))).isEqualTo(4_000_000_000_000_001L);
-    assertThat(stage.field("{hf:0}:s", "#")).isEqualTo("4000000000000001");
+  void counterAheadOfTheClock_isIncremented() {
+    fixture.session("s").counter(4_000_000_000_000_000L);
+    assertThat(sequence(request("s", "r", "wait"))).isEqualTo(4_000_000_000_000_001L);
+    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo("4000000000000001");
   }
 
   @Test
-  void lastSequenceThatLuaCanCount_isGrantedAndNoneAfterIt() {
-    stage.session("s").counter(SEQUENCE_MAX - 1);
-    assertThat(sequence(ask("s", "r", "wait"))).isEqualTo(SEQUENCE_MAX);
-    stage.redis().command("DEL", stage.record());
-    Map<String, String> before = stage.everything();
-    assertThat(ask("s", "r2", "wait")).isEqualTo("exhausted");
-    assertThat(stage.everything()).isEqualTo(before);
+  void highestSequence_isGranted_thenExhausted() {
+    fixture.session("s").counter(SEQUENCE_MAX - 1);
+    assertThat(sequence(request("s", "r", "wait"))).isEqualTo(SEQUENCE_MAX);
+    fixture.redis().command("DEL", fixture.record());
+    Map<String, String> before = fixture.snapshot();
+    assertThat(request("s", "r2", "wait")).isEqualTo("exhausted");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void heldByAnother_isQueuedOnce_andTheHolderIsTold() {
-    stage.session("s").session("h").held("r0", "h");
-    try (RawRedis holder = stage.listener("h")) {
-      String answer = ask("s", "r", "wait");
-      assertThat(answer).matches("queued 1 (1[0-9]|20)[0-9]{3}");
-      assertThat(holder.awaitPush(SOON).orElseThrow())
+  void heldByAnother_isQueuedOnce_andTheHolderIsNotified() {
+    fixture.session("s").session("h").holder("r0", "h");
+    try (RawRedis holder = fixture.subscribe("h")) {
+      String reply = request("s", "r", "wait");
+      assertThat(reply).matches("queued 1 (1[0-9]|20)[0-9]{3}");
+      assertThat(holder.awaitPush(TIMEOUT).orElseThrow())
           .isEqualTo(List.of("message", "{hf:0}:c:h", "wait r0"));
-      Map<String, String> after = stage.everything();
-      assertThat(ask("s", "r", "wait")).startsWith("queued 1 ");
-      assertThat(stage.everything()).isEqualTo(after);
-      assertThat(holder.awaitPush(SOON)).isPresent();
+      Map<String, String> after = fixture.snapshot();
+      assertThat(request("s", "r", "wait")).startsWith("queued 1 ");
+      assertThat(fixture.snapshot()).isEqualTo(after);
+      assertThat(holder.awaitPush(TIMEOUT)).isPresent();
     }
-    assertThat(stage.text(stage.record()))
+    assertThat(fixture.text(fixture.record()))
         .isEqualTo("w 0000000000000 0000000000000007 r0 h thread\tnote");
-    assertThat(stage.field(stage.waiters(), "r")).matches("- s [0-9]{13} all thread\tnote");
-    assertThat(stage.millisLeft(stage.queue())).isEqualTo(-1);
-    assertThat(stage.millisLeft(stage.waiters())).isEqualTo(-1);
+    assertThat(fixture.field(fixture.waiters(), "r")).matches("- s [0-9]{13} all thread\tnote");
+    assertThat(fixture.millisLeft(fixture.queue())).isEqualTo(-1);
+    assertThat(fixture.millisLeft(fixture.waiters())).isEqualTo(-1);
   }
 
   @Test
-  void behindAnotherWaiter_isQueuedBehindIt_andNobodyIsTold() {
-    stage.session("s").session("h").held("r0", "h").waits("r1", "h");
-    try (RawRedis holder = stage.listener("h")) {
-      assertThat(askTwice("s", "r", "fair")).startsWith("queued 2 ");
+  void secondWaiter_isQueued_withoutANotification() {
+    fixture.session("s").session("h").holder("r0", "h").waiter("r1", "h");
+    try (RawRedis holder = fixture.subscribe("h")) {
+      assertThat(requestTwice("s", "r", "fair")).startsWith("queued 2 ");
       assertThat(holder.awaitPush(Duration.ofMillis(100))).isEmpty();
     }
-    assertThat(stage.queued()).containsExactly("r1", "r");
-    assertThat(stage.field(stage.waiters(), "r")).startsWith("f s ");
+    assertThat(fixture.queued()).containsExactly("r1", "r");
+    assertThat(fixture.field(fixture.waiters(), "r")).startsWith("f s ");
   }
 
   @ParameterizedTest
   @CsvSource({"true", "false"})
   void mayNotWait_isRefusedWithoutATrace(boolean queue) {
-    stage.session("s").session("h").held("r0", "h");
+    fixture.session("s").session("h").holder("r0", "h");
     if (queue) {
-      stage.waits("r1", "h");
+      fixture.waiter("r1", "h");
     }
-    Map<String, String> before = stage.everything();
-    assertThat(ask("s", "r", "once")).isEqualTo("refused");
-    assertThat(stage.everything()).isEqualTo(before);
+    Map<String, String> before = fixture.snapshot();
+    assertThat(request("s", "r", "once")).isEqualTo("refused");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void holderWithABoundLease_tellsTheShorterTime() {
-    stage.session("s").session("h").held("r0", "h", stage.nowMillis() + 9_000);
-    assertThat(ask("s", "r", "wait")).matches("queued 1 [4-9][0-9]{3}");
+  void holderWithALeaseTime_replyHasTheEarlierExpiry() {
+    fixture.session("s").session("h").holder("r0", "h", fixture.nowMillis() + 9_000);
+    assertThat(request("s", "r", "wait")).matches("queued 1 [4-9][0-9]{3}");
   }
 
   @Test
   void holderOfAnExpiredSession_isReplaced() {
-    stage.session("s").expired("h").held("r0", "h");
-    assertThat(askTwice("s", "r", "once")).endsWith(" alone");
-    assertThat(stage.holder()).isEqualTo("r s");
+    fixture.session("s").expiredSession("h").holder("r0", "h");
+    assertThat(requestTwice("s", "r", "once")).endsWith(" alone");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
   }
 
   @Test
   void holderOfAMissingSession_isReplaced() {
-    stage.session("s").held("r0", "h");
-    askTwice("s", "r", "wait");
-    assertThat(stage.holder()).isEqualTo("r s");
+    fixture.session("s").holder("r0", "h");
+    requestTwice("s", "r", "wait");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
   }
 
   @Test
-  void holderWhoseBoundHasPassed_isReplaced_andMayAskAnew() {
-    stage.session("s").session("h").held("r0", "h", stage.nowMillis() - 1);
-    assertThat(ask("h", "r0", "wait")).startsWith("granted ");
-    stage.held("r0", "h", stage.nowMillis() - 1);
-    assertThat(ask("s", "r", "wait")).startsWith("granted ");
-    assertThat(stage.holder()).isEqualTo("r s");
+  void holderWithAnExpiredLease_isReplaced_orGrantedAgain() {
+    fixture.session("s").session("h").holder("r0", "h", fixture.nowMillis() - 1);
+    assertThat(request("h", "r0", "wait")).startsWith("granted ");
+    fixture.holder("r0", "h", fixture.nowMillis() - 1);
+    assertThat(request("s", "r", "wait")).startsWith("granted ");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
   }
 
   @Test
   void deadHolder_withAWaiter_isReplacedByTheWaiterAndNotByTheNewcomer() {
-    stage.session("s").session("w").held("r0", "h").waits("r1", "w");
-    try (RawRedis waiter = stage.listener("w")) {
-      assertThat(ask("s", "r", "wait")).startsWith("queued 1 ");
-      assertThat(stage.holder()).isEqualTo("r1 w");
-      String granted = waiter.awaitPush(SOON).orElseThrow().get(2).toString();
+    fixture.session("s").session("w").holder("r0", "h").waiter("r1", "w");
+    try (RawRedis waiter = fixture.subscribe("w")) {
+      assertThat(request("s", "r", "wait")).startsWith("queued 1 ");
+      assertThat(fixture.currentHolder()).isEqualTo("r1 w");
+      String granted = waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString();
       assertThat(granted).matches("grant r1 [0-9]{16} alone \\{hf:0}:l:n");
-      assertThat(waiter.awaitPush(SOON).orElseThrow().get(2)).isEqualTo("wait r1");
+      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("wait r1");
     }
-    assertThat(stage.queued()).containsExactly("r");
-    assertThat(stage.text(stage.record())).startsWith("w ");
+    assertThat(fixture.queued()).containsExactly("r");
+    assertThat(fixture.text(fixture.record())).startsWith("w ");
   }
 
   @Test
-  void deadHolder_andTheAskerIsNext_isGrantedByTheAnswerAlone() {
-    stage.session("s").session("w").held("r0", "h").waits("r", "s").waits("r1", "w");
-    try (RawRedis asker = stage.listener("s")) {
-      assertThat(ask("s", "r", "wait")).startsWith("granted ").endsWith(" others");
-      assertThat(asker.awaitPush(Duration.ofMillis(100))).isEmpty();
+  void deadHolder_andTheCallerIsNext_isGrantedWithoutAMessage() {
+    fixture.session("s").session("w").holder("r0", "h").waiter("r", "s").waiter("r1", "w");
+    try (RawRedis requester = fixture.subscribe("s")) {
+      assertThat(request("s", "r", "wait")).startsWith("granted ").endsWith(" others");
+      assertThat(requester.awaitPush(Duration.ofMillis(100))).isEmpty();
     }
-    assertThat(stage.holder()).isEqualTo("r s");
-    assertThat(stage.queued()).containsExactly("r1");
-    assertThat(stage.field(stage.waiters(), "r")).isEqualTo("null");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
+    assertThat(fixture.queued()).containsExactly("r1");
+    assertThat(fixture.field(fixture.waiters(), "r")).isEqualTo("null");
   }
 
   @Test
-  void waiterThatIsSilent_isPassedOverAndKeepsItsPlace() {
-    stage.session("s").session("silent").held("r0", "h").waits("r1", "silent").waits("r", "s");
-    assertThat(ask("s", "r", "wait")).startsWith("granted ").endsWith(" others");
-    assertThat(stage.queued()).containsExactly("r1");
+  void unsubscribedWaiter_isSkippedAndKeepsItsPosition() {
+    fixture
+        .session("s")
+        .session("silent")
+        .holder("r0", "h")
+        .waiter("r1", "silent")
+        .waiter("r", "s");
+    assertThat(request("s", "r", "wait")).startsWith("granted ").endsWith(" others");
+    assertThat(fixture.queued()).containsExactly("r1");
   }
 
   @Test
-  void fairWaiterThatIsSilent_isNotPassedOver() {
-    stage.session("s").session("silent").held("r0", "h").waitsFair("r1", "silent").waits("r", "s");
-    assertThat(ask("s", "r", "wait")).startsWith("queued 1 ");
-    assertThat(stage.holder()).isEqualTo("r1 silent");
+  void unsubscribedFairWaiter_isNotSkipped() {
+    fixture
+        .session("s")
+        .session("silent")
+        .holder("r0", "h")
+        .fairWaiter("r1", "silent")
+        .waiter("r", "s");
+    assertThat(request("s", "r", "wait")).startsWith("queued 1 ");
+    assertThat(fixture.currentHolder()).isEqualTo("r1 silent");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"once", "wait", "fair"})
-  void onlySilentWaiters_theAskerIsGranted_andTheyKeepTheirPlaces(String patience) {
-    stage.session("s").session("a").session("b");
-    stage.held("r0", "h").waits("r1", "dead").waits("r2", "a").waits("r3", "b");
-    assertThat(askTwice("s", "r", patience)).endsWith(" others");
-    assertThat(stage.holder()).isEqualTo("r s");
-    assertThat(stage.text(stage.record())).startsWith("w 0000000000000 ");
-    assertThat(stage.queued()).containsExactly("r2", "r3");
-    assertThat(stage.everything().get(stage.waiters())).doesNotContain("r1");
+  void onlyUnsubscribedWaiters_theCallerIsGranted_andTheyKeepTheirPositions(String waitMode) {
+    fixture.session("s").session("a").session("b");
+    fixture.holder("r0", "h").waiter("r1", "dead").waiter("r2", "a").waiter("r3", "b");
+    assertThat(requestTwice("s", "r", waitMode)).endsWith(" others");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
+    assertThat(fixture.text(fixture.record())).startsWith("w 0000000000000 ");
+    assertThat(fixture.queued()).containsExactly("r2", "r3");
+    assertThat(fixture.snapshot().get(fixture.waiters())).doesNotContain("r1");
   }
 
   @Test
-  void silentWaiterThatAsks_isGranted_behindAnotherOneOfItsOwnSession() {
-    stage.session("s").heldByNobody().waits("r1", "s").waits("r", "s");
-    assertThat(askTwice("s", "r", "wait")).endsWith(" others");
-    assertThat(stage.holder()).isEqualTo("r s");
-    assertThat(stage.queued()).containsExactly("r1");
+  void unsubscribedWaiterThatPolls_overtakesAnotherOfItsSession() {
+    fixture.session("s").placeholder().waiter("r1", "s").waiter("r", "s");
+    assertThat(requestTwice("s", "r", "wait")).endsWith(" others");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
+    assertThat(fixture.queued()).containsExactly("r1");
   }
 
   @Test
-  void fairWaiter_isNotPassedOver_behindAnotherOneOfItsOwnSession() {
-    stage.session("s").session("silent").heldByNobody();
-    stage.waits("r1", "silent").waitsFair("r2", "silent").waits("r", "s");
-    assertThat(ask("s", "r", "wait")).startsWith("queued 2 ");
-    assertThat(stage.holder()).isEqualTo("r2 silent");
-    assertThat(stage.queued()).containsExactly("r1", "r");
+  void fairWaiter_isNotSkipped_behindASkippedWaiterOfItsSession() {
+    fixture.session("s").session("silent").placeholder();
+    fixture.waiter("r1", "silent").fairWaiter("r2", "silent").waiter("r", "s");
+    assertThat(request("s", "r", "wait")).startsWith("queued 2 ");
+    assertThat(fixture.currentHolder()).isEqualTo("r2 silent");
+    assertThat(fixture.queued()).containsExactly("r1", "r");
   }
 
   @Test
-  void moreThanAHundredSilentWaiters_theFirstIsGranted() {
-    stage.session("s").session("silent").heldByNobody();
+  void moreThanAHundredUnsubscribedWaiters_theFirstIsGranted() {
+    fixture.session("s").session("silent").placeholder();
     for (int i = 0; i < 101; i++) {
-      stage.waits("r" + i, "silent");
+      fixture.waiter("r" + i, "silent");
     }
-    assertThat(ask("s", "r", "once")).isEqualTo("refused");
-    assertThat(stage.holder()).isEqualTo("r0 silent");
-    assertThat(stage.queued()).hasSize(100);
+    assertThat(request("s", "r", "once")).isEqualTo("refused");
+    assertThat(fixture.currentHolder()).isEqualTo("r0 silent");
+    assertThat(fixture.queued()).hasSize(100);
   }
 
   @Test
   void manyDeadWaiters_areDroppedInSteps() {
-    stage.session("s").held("r0", "h");
+    fixture.session("s").holder("r0", "h");
     for (int i = 0; i < 250; i++) {
-      stage.waits("dead-" + i, "h");
+      fixture.waiter("dead-" + i, "h");
     }
-    assertThat(ask("s", "r", "wait")).isEqualTo("more");
-    assertThat(stage.queued()).hasSize(150);
-    assertThat(stage.text(stage.record())).isEqualTo("w 0000000000000 0000000000000000   ");
-    assertThat(ask("s", "r", "wait")).isEqualTo("more");
-    assertThat(ask("s", "r", "wait")).startsWith("granted ").endsWith(" alone");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
+    assertThat(request("s", "r", "wait")).isEqualTo("more");
+    assertThat(fixture.queued()).hasSize(150);
+    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(request("s", "r", "wait")).isEqualTo("more");
+    assertThat(request("s", "r", "wait")).startsWith("granted ").endsWith(" alone");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
 
   @Test
-  void queueWhoseLockNobodyHolds_isGoneOnWith() {
-    stage.session("s").session("w").heldByNobody().waits("r1", "w");
-    try (RawRedis waiter = stage.listener("w")) {
-      assertThat(ask("s", "r", "once")).isEqualTo("refused");
-      assertThat(waiter.awaitPush(SOON)).isPresent();
+  void queueWithoutAHolder_isServedFirst() {
+    fixture.session("s").session("w").placeholder().waiter("r1", "w");
+    try (RawRedis waiter = fixture.subscribe("w")) {
+      assertThat(request("s", "r", "once")).isEqualTo("refused");
+      assertThat(waiter.awaitPush(TIMEOUT)).isPresent();
     }
-    assertThat(stage.holder()).isEqualTo("r1 w");
+    assertThat(fixture.currentHolder()).isEqualTo("r1 w");
   }
 
   @Test
-  void sessionThatLivesLongerThanItsTtl_isCutToIt() {
-    stage.session("s").session("h", 3_600_000).held("r0", "h");
-    assertThat(ask("s", "r", "wait")).isEqualTo("queued 1 30000");
-    long deadline = Long.parseLong(stage.field("{hf:0}:s", "h").substring(0, 13));
-    assertThat(deadline).isBetween(stage.nowMillis() + 20_000, stage.nowMillis() + 30_001);
+  void sessionDeadlineBeyondItsTtl_isCapped() {
+    fixture.session("s").session("h", 3_600_000).holder("r0", "h");
+    assertThat(request("s", "r", "wait")).isEqualTo("queued 1 30000");
+    long deadline = Long.parseLong(fixture.field("{hf:0}:s", "h").substring(0, 13));
+    assertThat(deadline).isBetween(fixture.nowMillis() + 20_000, fixture.nowMillis() + 30_001);
   }
 
   @ParameterizedTest
@@ -309,42 +320,42 @@ class RequestLockScriptTest {
     "over, 3, gone",
     "s, 2, stale",
   })
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    stage.session("s").expired("over").session("h").waits("r1", "h");
-    Map<String, String> before = stage.everything();
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    fixture.session("s").expiredSession("over").session("h").waiter("r1", "h");
+    Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1")) {
-      assertThat(ask(session, epoch, request, "0", "wait")).isEqualTo(answer);
+      assertThat(request(session, epoch, request, "0", "wait")).isEqualTo(reply);
     }
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_newRequestsAreRefused_holdersAndWaitersAnswered() {
-    stage.session("s").session("h").held("r0", "h").waits("r1", "s").outOfMemory();
-    Map<String, String> before = stage.everything();
-    assertThatThrownBy(() -> ask("s", "r", "wait"))
+  void outOfMemory_refusesNewRequests_butAllowsPolls() {
+    fixture.session("s").session("h").holder("r0", "h").waiter("r1", "s").outOfMemory();
+    Map<String, String> before = fixture.snapshot();
+    assertThatThrownBy(() -> request("s", "r", "wait"))
         .isInstanceOf(RedisErrorException.class)
         .hasMessageContaining("OOM");
-    assertThat(ask("h", "r0", "wait")).isEqualTo("granted 0000000000000007 others");
-    assertThat(ask("s", "r1", "wait")).startsWith("queued 1 ");
-    assertThat(ask("s", "r2", "once")).isEqualTo("refused");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(request("h", "r0", "wait")).isEqualTo("granted 0000000000000007 others");
+    assertThat(request("s", "r1", "wait")).startsWith("queued 1 ");
+    assertThat(request("s", "r2", "once")).isEqualTo("refused");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_freeLock_isRefusedWithoutATrace() {
-    stage.session("s").outOfMemory();
-    Map<String, String> before = stage.everything();
-    assertThatThrownBy(() -> ask("s", "r", "wait"))
+  void outOfMemory_freeLock_isRefusedWithoutATrace() {
+    fixture.session("s").outOfMemory();
+    Map<String, String> before = fixture.snapshot();
+    assertThatThrownBy(() -> request("s", "r", "wait"))
         .isInstanceOf(RedisErrorException.class)
         .hasMessageContaining("OOM");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_deadHolder_isReplacedByWhoWaits() {
-    stage.session("s").held("r0", "h").waits("r", "s").outOfMemory();
-    assertThat(ask("s", "r", "wait")).startsWith("granted ").endsWith(" alone");
-    assertThat(stage.holder()).isEqualTo("r s");
+  void outOfMemory_deadHolder_isReplacedByAWaiter() {
+    fixture.session("s").holder("r0", "h").waiter("r", "s").outOfMemory();
+    assertThat(request("s", "r", "wait")).startsWith("granted ").endsWith(" alone");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
   }
 }

@@ -25,160 +25,160 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RequestLocksScriptTest {
 
   private static final long SEQUENCE_MAX = (1L << 53) - 1;
-  private static final List<String> LOCKS = List.of("a", ScriptStage.LOCK, "z");
+  private static final List<String> LOCKS = List.of("a", ScriptFixture.LOCK, "z");
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private static String record(String lock) {
-    return ScriptStage.KEYS.lock(new ResourceId(ResourceKind.LOCK, lock)).record();
+    return ScriptFixture.KEYS.lock(new ResourceId(ResourceKind.LOCK, lock)).record();
   }
 
-  private String ask(String goal) {
-    return ask("s", "3", goal, "0");
+  private String request(String goal) {
+    return request("s", "3", goal, "0");
   }
 
-  private String ask(String session, String epoch, String goal, String lease) {
-    List<String> keys = new ArrayList<>(List.of(ScriptStage.KEYS.sessions()));
+  private String request(String session, String epoch, String goal, String lease) {
+    List<String> keys = new ArrayList<>(List.of(ScriptFixture.KEYS.sessions()));
     List<String> arguments = new ArrayList<>(List.of(session, epoch, goal));
     for (String lock : LOCKS) {
       keys.add(record(lock));
       arguments.addAll(List.of("r-" + lock, lease, "thread\tnote"));
     }
     return (String)
-        stage.run(
+        fixture.run(
             Script.REQUEST_LOCKS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
   }
 
-  private static List<Long> sequences(String answer) {
-    String[] words = answer.split(" ", -1);
+  private static List<Long> sequences(String reply) {
+    String[] words = reply.split(" ", -1);
     return List.of(words[words.length - 1].split(",", -1)).stream().map(Long::parseLong).toList();
   }
 
   @ParameterizedTest
   @CsvSource({"all", "some"})
   void free_areAllGranted_withSequencesInOrder(String goal) {
-    stage.session("s");
-    long before = stage.nowMillis();
-    String answer = ask(goal);
-    assertThat(answer).startsWith("all ");
-    List<Long> sequences = sequences(answer);
+    fixture.session("s");
+    long before = fixture.nowMillis();
+    String reply = request(goal);
+    assertThat(reply).startsWith("all ");
+    List<Long> sequences = sequences(reply);
     assertThat(sequences).hasSize(3).isSorted().doesNotHaveDuplicates();
-    assertThat(sequences.get(0)).isBetween(before * 1000, (stage.nowMillis() + 1) * 1000);
+    assertThat(sequences.get(0)).isBetween(before * 1000, (fixture.nowMillis() + 1) * 1000);
     for (int i = 0; i < 3; i++) {
-      assertThat(stage.text(record(LOCKS.get(i))))
+      assertThat(fixture.text(record(LOCKS.get(i))))
           .isEqualTo(
               "- 0000000000000 %d r-%s s thread\tnote".formatted(sequences.get(i), LOCKS.get(i)));
-      assertThat(stage.millisLeft(record(LOCKS.get(i)))).isEqualTo(-1);
+      assertThat(fixture.millisLeft(record(LOCKS.get(i)))).isEqualTo(-1);
     }
-    assertThat(stage.field("{hf:0}:s", "#")).isEqualTo(Long.toString(sequences.get(2)));
-    assertThat(stage.everything()).hasSize(4);
+    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(Long.toString(sequences.get(2)));
+    assertThat(fixture.snapshot()).hasSize(4);
   }
 
   @Test
-  void askedAgain_stopsAtItsOwn_andChangesNothing() {
-    stage.session("s");
-    ask("all");
-    Map<String, String> after = stage.everything();
-    assertThat(ask("all")).isEqualTo("used 1 -");
-    assertThat(ask("some")).isEqualTo("used 1 -");
-    assertThat(stage.everything()).isEqualTo(after);
+  void repeatedCall_stopsAtItsOwnGrant_andChangesNothing() {
+    fixture.session("s");
+    request("all");
+    Map<String, String> after = fixture.snapshot();
+    assertThat(request("all")).isEqualTo("used 1 -");
+    assertThat(request("some")).isEqualTo("used 1 -");
+    assertThat(fixture.snapshot()).isEqualTo(after);
   }
 
   @Test
-  void lease_boundsEachOfThem() {
-    stage.session("s");
-    long before = stage.nowMillis();
-    ask("s", "3", "all", "1500");
+  void leaseTime_appliesToEachLock() {
+    fixture.session("s");
+    long before = fixture.nowMillis();
+    request("s", "3", "all", "1500");
     for (String lock : LOCKS) {
-      long bound = Long.parseLong(stage.text(record(lock)).substring(2, 15));
-      assertThat(bound).isBetween(before + 1_500, stage.nowMillis() + 1_501);
+      long deadline = Long.parseLong(fixture.text(record(lock)).substring(2, 15));
+      assertThat(deadline).isBetween(before + 1_500, fixture.nowMillis() + 1_501);
     }
   }
 
   @Test
-  void held_takesNone_ofAll_andThoseBefore_ofSome() {
-    stage.session("s").session("o").held("theirs", "o");
-    Map<String, String> before = stage.everything();
-    assertThat(ask("all")).isEqualTo("held 2 -");
-    assertThat(stage.everything()).isEqualTo(before);
-    assertThat(ask("some")).matches("held 2 [0-9]{16}");
-    assertThat(stage.text(record("a"))).contains("r-a s");
-    assertThat(stage.text(record("z"))).isEqualTo("null");
-    assertThat(stage.holder()).isEqualTo("theirs o");
+  void oneLockHeld_goalAllGrantsNone_andGoalSomeGrantsTheLocksBeforeIt() {
+    fixture.session("s").session("o").holder("theirs", "o");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(request("all")).isEqualTo("held 2 -");
+    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(request("some")).matches("held 2 [0-9]{16}");
+    assertThat(fixture.text(record("a"))).contains("r-a s");
+    assertThat(fixture.text(record("z"))).isEqualTo("null");
+    assertThat(fixture.currentHolder()).isEqualTo("theirs o");
   }
 
   @ParameterizedTest
   @CsvSource({"expired", "gone", "bounded", "nobody", "own"})
-  void recordOfAnotherKind_isLeftToTheScriptThatKnowsIt(String kind) {
-    stage.session("s");
+  void recordWithoutAnotherLiveHolder_isLeftToRequestLock(String kind) {
+    fixture.session("s");
     switch (kind) {
-      case "expired" -> stage.expired("o").held("theirs", "o");
-      case "gone" -> stage.held("theirs", "o");
-      case "bounded" -> stage.session("o").held("theirs", "o", stage.nowMillis() - 1);
-      case "nobody" -> stage.heldByNobody();
-      default -> stage.held("r-" + ScriptStage.LOCK, "s");
+      case "expired" -> fixture.expiredSession("o").holder("theirs", "o");
+      case "gone" -> fixture.holder("theirs", "o");
+      case "bounded" -> fixture.session("o").holder("theirs", "o", fixture.nowMillis() - 1);
+      case "nobody" -> fixture.placeholder();
+      default -> fixture.holder("r-" + ScriptFixture.LOCK, "s");
     }
-    Map<String, String> before = stage.everything();
-    assertThat(ask("all")).isEqualTo("used 2 -");
-    assertThat(stage.everything()).isEqualTo(before);
-    assertThat(ask("some")).matches("used 2 [0-9]{16}");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(request("all")).isEqualTo("used 2 -");
+    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(request("some")).matches("used 2 [0-9]{16}");
   }
 
   @Test
-  void counterAheadOfTheClock_isCountedOn() {
-    stage.session("s").counter(4_000_000_000_000_000L);
-    assertThat(sequences(ask("all")))
+  void counterAheadOfTheClock_isIncremented() {
+    fixture.session("s").counter(4_000_000_000_000_000L);
+    assertThat(sequences(request("all")))
         .containsExactly(4_000_000_000_000_001L, 4_000_000_000_000_002L, 4_000_000_000_000_003L);
-    assertThat(stage.field("{hf:0}:s", "#")).isEqualTo("4000000000000003");
+    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo("4000000000000003");
   }
 
   @Test
-  void lastSequencesThatLuaCanCount_areGrantedAndNoneAfterThem() {
-    stage.session("s").counter(SEQUENCE_MAX - 3);
-    assertThat(sequences(ask("all")).get(2)).isEqualTo(SEQUENCE_MAX);
-    LOCKS.forEach(lock -> stage.redis().command("DEL", record(lock)));
+  void highestSequences_areGranted_thenExhausted() {
+    fixture.session("s").counter(SEQUENCE_MAX - 3);
+    assertThat(sequences(request("all")).get(2)).isEqualTo(SEQUENCE_MAX);
+    LOCKS.forEach(lock -> fixture.redis().command("DEL", record(lock)));
     for (long counter = SEQUENCE_MAX - 2; counter <= SEQUENCE_MAX; counter++) {
-      stage.counter(counter);
-      Map<String, String> before = stage.everything();
-      assertThat(ask("some")).isEqualTo("exhausted");
-      assertThat(stage.everything()).isEqualTo(before);
+      fixture.counter(counter);
+      Map<String, String> before = fixture.snapshot();
+      assertThat(request("some")).isEqualTo("exhausted");
+      assertThat(fixture.snapshot()).isEqualTo(before);
     }
   }
 
   @Test
-  void endedSession_isGone_andAnOlderConnectionStale_withoutEffect() {
-    stage.expired("old").session("s");
-    Map<String, String> before = stage.everything();
-    assertThat(ask("old", "3", "all", "0")).isEqualTo("gone");
-    assertThat(ask("unknown", "3", "all", "0")).isEqualTo("gone");
-    assertThat(ask("s", "2", "all", "0")).isEqualTo("stale");
-    assertThat(stage.everything()).isEqualTo(before);
+  void expiredOrStaleCaller_changesNothing() {
+    fixture.expiredSession("old").session("s");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(request("old", "3", "all", "0")).isEqualTo("gone");
+    assertThat(request("unknown", "3", "all", "0")).isEqualTo("gone");
+    assertThat(request("s", "2", "all", "0")).isEqualTo("stale");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void withoutMemory_nothingIsGranted_andWhoIsHeldIsAnswered() {
-    stage.session("s").session("o");
-    Map<String, String> before = stage.everything();
-    stage.outOfMemory();
-    assertThatThrownBy(() -> ask("all"))
+  void outOfMemory_grantsNothing_butStillReportsAHeldLock() {
+    fixture.session("s").session("o");
+    Map<String, String> before = fixture.snapshot();
+    fixture.outOfMemory();
+    assertThatThrownBy(() -> request("all"))
         .isInstanceOf(RedisErrorException.class)
         .hasMessageContaining("OOM");
-    assertThat(stage.everything()).isEqualTo(before);
-    stage.redis().command("CONFIG", "SET", "maxmemory", "0");
-    stage.held("theirs", "o");
-    stage.outOfMemory();
-    assertThat(ask("all")).isEqualTo("held 2 -");
+    assertThat(fixture.snapshot()).isEqualTo(before);
+    fixture.redis().command("CONFIG", "SET", "maxmemory", "0");
+    fixture.holder("theirs", "o");
+    fixture.outOfMemory();
+    assertThat(request("all")).isEqualTo("held 2 -");
   }
 }

@@ -21,81 +21,81 @@ class RevokeLeaseScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private String revoke(String session, String note) {
-    String[] keys = ScriptStage.KEYS.forSession();
-    return (String) stage.run(Script.REVOKE_LEASE, keys, session, note);
+  private String revoke(String session, String revocation) {
+    String[] keys = ScriptFixture.KEYS.forSession();
+    return (String) fixture.run(Script.REVOKE_LEASE, keys, session, revocation);
   }
 
   @Test
-  void liveSession_getsANote_andAMessageEachTime() {
-    stage.session("s").held("r", "s");
-    String record = stage.text(stage.record());
-    try (RawRedis listening = stage.listener("s")) {
-      long before = stage.nowMillis();
+  void liveSession_recordsTheRevocationOnce_andIsNotifiedEachTime() {
+    fixture.session("s").holder("r", "s");
+    String record = fixture.text(fixture.record());
+    try (RawRedis subscriber = fixture.subscribe("s")) {
+      long before = fixture.nowMillis();
       assertThat(revoke("s", "r 7168 record by")).isEqualTo("noted");
-      String notes = stage.notes("s");
-      assertThat(notes).matches("[0-9]{13}\nr 7168 record by");
-      assertThat(Long.parseLong(notes.substring(0, 13)))
-          .isBetween(before + 86_400_000, stage.nowMillis() + 86_400_001);
+      String revocations = fixture.revocations("s");
+      assertThat(revocations).matches("[0-9]{13}\nr 7168 record by");
+      assertThat(Long.parseLong(revocations.substring(0, 13)))
+          .isBetween(before + 86_400_000, fixture.nowMillis() + 86_400_001);
       assertThat(revoke("s", "r 7168 record by")).isEqualTo("pending");
-      assertThat(stage.notes("s")).isEqualTo(notes);
+      assertThat(fixture.revocations("s")).isEqualTo(revocations);
       for (int i = 0; i < 2; i++) {
-        assertThat(listening.awaitPush(Duration.ofSeconds(10)).orElseThrow().toString())
+        assertThat(subscriber.awaitPush(Duration.ofSeconds(10)).orElseThrow().toString())
             .contains("revoke r 7168 record by");
       }
     }
-    assertThat(stage.text(stage.record())).isEqualTo(record);
+    assertThat(fixture.text(fixture.record())).isEqualTo(record);
   }
 
   @Test
-  void noteAboutTheSameRequest_isReplaced_othersStay() {
-    stage.session("s").noted("s", "a 1 record by", "r 1 record by", "b 1 record by");
+  void revocationOfTheSameRequest_isReplaced_andOthersAreKept() {
+    fixture.session("s").revoked("s", "a 1 record by", "r 1 record by", "b 1 record by");
     assertThat(revoke("s", "r * record by")).isEqualTo("noted");
-    assertThat(stage.notes("s").substring(13))
+    assertThat(fixture.revocations("s").substring(13))
         .isEqualTo("\na 1 record by\nb 1 record by\nr * record by");
   }
 
   @Test
-  void requestThatOnlyEndsOrBeginsLikeAnother_isAnother() {
-    stage.session("s").noted("s", "ar 1 record by", "ra 1 record by");
+  void requestIdThatIsAPrefixOrSuffixOfAnother_isDistinct() {
+    fixture.session("s").revoked("s", "ar 1 record by", "ra 1 record by");
     assertThat(revoke("s", "r * record by")).isEqualTo("noted");
-    assertThat(stage.notes("s").substring(13))
+    assertThat(fixture.revocations("s").substring(13))
         .isEqualTo("\nar 1 record by\nra 1 record by\nr * record by");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"missing", "over"})
   void sessionThatHasEnded_isGone_andNothingIsChanged(String session) {
-    stage.session("s").expired("over");
-    Map<String, String> before = stage.everything();
+    fixture.session("s").expiredSession("over");
+    Map<String, String> before = fixture.snapshot();
     assertThat(revoke(session, "r 7 record by")).isEqualTo("gone");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void moreNotesThanAreKept_areRefused() {
-    stage.session("s").noted("s", "a 1 record " + "x".repeat(50_000));
-    Map<String, String> before = stage.everything();
+  void revocationBeyondTheSizeLimit_isRefused() {
+    fixture.session("s").revoked("s", "a 1 record " + "x".repeat(50_000));
+    Map<String, String> before = fixture.snapshot();
     assertThat(revoke("s", "r 7 record by")).isEqualTo("full");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_isNotedAllTheSame() {
-    stage.session("s").outOfMemory();
+  void outOfMemory_stillRecordsTheRevocation() {
+    fixture.session("s").outOfMemory();
     assertThat(revoke("s", "r 7 record by")).isEqualTo("noted");
-    assertThat(stage.notes("s")).endsWith("\nr 7 record by");
+    assertThat(fixture.revocations("s")).endsWith("\nr 7 record by");
   }
 }

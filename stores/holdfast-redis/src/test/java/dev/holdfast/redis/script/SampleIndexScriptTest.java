@@ -17,24 +17,24 @@ class SampleIndexScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable()).session("s").expired("over");
+    fixture = ScriptFixture.on(version.assumeAvailable()).session("s").expiredSession("over");
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   @Test
   void recordsIdleForAMinute_areDue_andExpiredSessionsAreRemoved() {
-    stage.counter(7).noted("s", "note").noted("over", "note");
-    stage.indexed("{hf:0}:l:old", 61_000).indexed("{hf:0}:l:new", 0).outOfMemory();
-    assertThat(stage.due()).containsExactly("{hf:0}:l:old");
-    assertThat((List<?>) stage.redis().command("HKEYS", "{hf:0}:s"))
+    fixture.counter(7).revoked("s", "note").revoked("over", "note");
+    fixture.indexed("{hf:0}:l:old", 61_000).indexed("{hf:0}:l:new", 0).outOfMemory();
+    assertThat(fixture.dueForSweep()).containsExactly("{hf:0}:l:old");
+    assertThat((List<?>) fixture.redis().command("HKEYS", "{hf:0}:s"))
         .map(String::valueOf)
         .containsExactlyInAnyOrder("#", "s", "!s", "{hf:0}:l:old", "{hf:0}:l:new");
   }
@@ -42,15 +42,15 @@ class SampleIndexScriptTest {
   @Test
   void sample_isBounded() {
     for (int i = 0; i < 200; i++) {
-      stage.indexed("{hf:0}:l:" + i, 61_000);
+      fixture.indexed("{hf:0}:l:" + i, 61_000);
     }
-    assertThat(stage.due()).hasSizeBetween(48, 50);
+    assertThat(fixture.dueForSweep()).hasSizeBetween(48, 50);
   }
 
   /** Older clients delete every field whose first 13 digits are a time in the past. */
   @Test
-  void indexEntry_looksUnexpiredToOlderClients() {
-    stage.run(Script.REQUEST_LOCK, stage.lock().forRequests(), "s", "3", "r", "");
-    assertThat(stage.field("{hf:0}:s", stage.record())).matches("9[0-9]{16}");
+  void indexEntry_appearsUnexpiredToOlderClients() {
+    fixture.run(Script.REQUEST_LOCK, fixture.lock().forRequests(), "s", "3", "r", "");
+    assertThat(fixture.field("{hf:0}:s", fixture.record())).matches("9[0-9]{16}");
   }
 }

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ScriptHeaderTest {
 
   private static final Path SOURCES = Path.of("src/main/resources/dev/holdfast/redis/script");
-  private static final Path PROTOCOL = Path.of("../../docs/protocol/redis.md");
-  private static final Path PROTOCOL_OF_PLAIN = Path.of("../../docs/protocol/redlock.md");
+  private static final Path PROTOCOL = Path.of("../docs/protocol/redis.md");
+  private static final Path PLAIN_PROTOCOL = Path.of("../docs/protocol/redlock.md");
   private static final List<String> SECTIONS =
       List.of("Returns ", "Complexity  O(", "Called by   ", "Keeps       ", "Twice       ");
 
@@ -52,7 +52,7 @@ class ScriptHeaderTest {
     return text.substring(0, text.indexOf("\n]]\n"));
   }
 
-  private static List<String> declared(Script script, String array) {
+  private static List<String> declaredNames(Script script, String array) {
     Matcher line =
         Pattern.compile("(?m)^" + array + "\\[(\\d+)] (\\w+) +\\S").matcher(header(script));
     List<String> names = new ArrayList<>();
@@ -64,7 +64,7 @@ class ScriptHeaderTest {
   }
 
   /** The names that the first lines bind to an array's elements, in the order of the elements. */
-  private static List<String> bound(Script script, String array) {
+  private static List<String> boundNames(Script script, String array) {
     Matcher line =
         Pattern.compile("(?m)^local ([\\w, ]+) = (.*(?:KEYS|ARGV)\\[.*)$").matcher(script.text());
     List<String> names = new ArrayList<>();
@@ -92,18 +92,18 @@ class ScriptHeaderTest {
     int last = Math.max(header.indexOf("KEYS[1]"), header.indexOf("ARGV[1]"));
     assertThat(last).isPositive();
     for (String section : SECTIONS) {
-      int at = header.indexOf("\n" + section);
-      assertThat(at).as(section).isGreaterThan(last);
-      last = at;
+      int position = header.indexOf("\n" + section);
+      assertThat(position).as(section).isGreaterThan(last);
+      last = position;
     }
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void keysAndArguments_areThoseThatAreBound_andUsed(Script script) {
+  void declaredKeysAndArguments_areBoundAndUsed(Script script) {
     for (String array : List.of("KEYS", "ARGV")) {
-      List<String> names = declared(script, array);
-      assertThat(names).isEqualTo(bound(script, array));
+      List<String> names = declaredNames(script, array);
+      assertThat(names).isEqualTo(boundNames(script, array));
       String body = script.text().replaceAll("(?m)^local [\\w, ]+ = .*(?:KEYS|ARGV)\\[.*$", "");
       assertThat(body).doesNotContain(array + "[");
       for (String name : names) {
@@ -114,15 +114,15 @@ class ScriptHeaderTest {
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void fileName_tellsTheNumberOfKeys(Script script) {
-    assertThat(script.file()).endsWith("-" + declared(script, "KEYS").size() + ".lua");
+  void fileName_endsWithTheNumberOfKeys(Script script) {
+    assertThat(script.file()).endsWith("-" + declaredNames(script, "KEYS").size() + ".lua");
   }
 
   @Test
   void sameName_hasTheSamePositionInAllScripts() {
     Map<String, Integer> positions = new HashMap<>();
     for (Script script : Script.ALL) {
-      List<String> names = declared(script, "ARGV");
+      List<String> names = declaredNames(script, "ARGV");
       for (String name : names) {
         Integer before = positions.put(name, names.indexOf(name));
         assertThat(before).as(script + " " + name).isIn(null, names.indexOf(name));
@@ -131,24 +131,24 @@ class ScriptHeaderTest {
   }
 
   /** The lines of answers in the header, alternatives taken one by one, with 7 for each number. */
-  private static Set<String> answers(Script script) {
-    Set<String> answers = new LinkedHashSet<>();
+  private static Set<String> documentedReplies(Script script) {
+    Set<String> replies = new LinkedHashSet<>();
     Matcher line = Pattern.compile("(?m)^(?:Returns|       ) '([^']+)'").matcher(header(script));
     while (line.find()) {
       Set<String> found = new LinkedHashSet<>(Set.of(""));
       for (String word : line.group(1).split(" ", -1)) {
         Set<String> longer = new LinkedHashSet<>();
-        for (String begin : found) {
+        for (String prefix : found) {
           for (String choice : word.split("\\|", -1)) {
             String text = choice.matches("[A-Z]+") ? "7" : choice;
-            longer.add(begin.isEmpty() ? text : begin + " " + text);
+            longer.add(prefix.isEmpty() ? text : prefix + " " + text);
           }
         }
         found = longer;
       }
-      answers.addAll(found);
+      replies.addAll(found);
     }
-    return answers;
+    return replies;
   }
 
   private static Object parse(Script script, String line) throws Exception {
@@ -163,7 +163,7 @@ class ScriptHeaderTest {
     }
   }
 
-  private static Stream<Script> scriptsThatAnswerALine() {
+  private static Stream<Script> scriptsWithAStringReply() {
     return scripts()
         .filter(
             script ->
@@ -174,20 +174,20 @@ class ScriptHeaderTest {
   }
 
   @ParameterizedTest
-  @MethodSource("scriptsThatAnswerALine")
-  void answersOfTheHeader_areReadByTheCaller_eachAsAnother(Script script) throws Exception {
-    Set<String> lines = answers(script);
+  @MethodSource("scriptsWithAStringReply")
+  void documentedReplies_parseToDistinctResults(Script script) throws Exception {
+    Set<String> lines = documentedReplies(script);
     assertThat(lines).isNotEmpty();
-    Set<Object> read = new LinkedHashSet<>();
+    Set<Object> parsed = new LinkedHashSet<>();
     for (String line : lines) {
-      read.add(parse(script, line));
+      parsed.add(parse(script, line));
     }
-    assertThat(read).hasSameSizeAs(lines);
+    assertThat(parsed).hasSameSizeAs(lines);
   }
 
   @ParameterizedTest
-  @MethodSource("scriptsThatAnswerALine")
-  void unknownAnswer_throwsIllegalStateException(Script script) {
+  @MethodSource("scriptsWithAStringReply")
+  void unknownReply_throwsIllegalStateException(Script script) {
     for (String line : List.of("", "unheard-of", "unheard-of 7", "granted", "queued x y")) {
       assertThatThrownBy(() -> parse(script, line))
           .isInstanceOf(IllegalStateException.class)
@@ -196,10 +196,10 @@ class ScriptHeaderTest {
   }
 
   @ParameterizedTest
-  @MethodSource("scriptsThatAnswerALine")
-  void wordsOfTheBody_areThoseOfTheHeader(Script script) {
+  @MethodSource("scriptsWithAStringReply")
+  void repliesInTheCode_matchTheHeader(Script script) {
     Set<String> words = new TreeSet<>();
-    answers(script).forEach(line -> words.addAll(List.of(line.split(" ", -1))));
+    documentedReplies(script).forEach(line -> words.addAll(List.of(line.split(" ", -1))));
     words.remove("7");
     Set<String> inCode = new TreeSet<>();
     Matcher line =
@@ -248,11 +248,11 @@ class ScriptHeaderTest {
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void everyScript_hasATableOfTests_andAPlaceInTheDocumentation(Script script) throws Exception {
+  void everyScript_hasATestClass_andIsDocumented(Script script) throws Exception {
     Matcher caller = Pattern.compile("\nCalled by   (\\w+)\n").matcher(header(script));
     assertThat(caller.find()).isTrue();
     Class.forName("dev.holdfast.redis.script." + caller.group(1) + "ScriptTest");
-    Path page = Script.PLAIN.contains(script) ? PROTOCOL_OF_PLAIN : PROTOCOL;
+    Path page = Script.PLAIN.contains(script) ? PLAIN_PROTOCOL : PROTOCOL;
     if (Script.REDISSON.contains(script)) {
       page = PROTOCOL.resolveSibling("redisson.md");
     }
@@ -260,13 +260,13 @@ class ScriptHeaderTest {
   }
 
   @Test
-  void lineOfAnError_isFoundInItsFile() {
+  void errorLine_isMappedToItsSourceFile() {
     Script script = Script.REQUEST_LOCK;
     List<String> lines = script.text().lines().toList();
     int number = lines.indexOf("local function decodeRecord(text)") + 1;
     String error =
         "ERR something script: %s, on @user_script:%d.".formatted(script.digest(), number);
-    assertThat(Script.place(error).orElseThrow()).startsWith("formats.lua:");
-    assertThat(Script.place("ERR something else")).isEmpty();
+    assertThat(Script.errorLocation(error).orElseThrow()).startsWith("formats.lua:");
+    assertThat(Script.errorLocation("ERR something else")).isEmpty();
   }
 }

@@ -20,131 +20,131 @@ class SetLatchScriptTest {
 
   @Parameter RedisVersion version;
 
-  private LatchStage stage;
+  private LatchFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = new LatchStage(version);
+    fixture = new LatchFixture(version);
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private String set(String request, long round, String count) {
-    return stage.run(Script.SET_LATCH, "s", "3", request, Long.toString(round), count);
+    return fixture.run(Script.SET_LATCH, "s", "3", request, Long.toString(round), count);
   }
 
-  private static long round(String answer) {
-    return Long.parseLong(answer.split(" ", -1)[1]);
+  private static long round(String reply) {
+    return Long.parseLong(reply.split(" ", -1)[1]);
   }
 
   @Test
-  void neverSet_beginsASeries() {
-    long before = stage.stage().nowMillis() * 1_000;
-    String answer = set("r", 0, "3");
-    long round = round(answer);
+  void neverSet_startsASeries() {
+    long before = fixture.base().nowMillis() * 1_000;
+    String reply = set("r", 0, "3");
+    long round = round(reply);
     assertThat(round).isGreaterThanOrEqualTo(before);
-    assertThat(answer).isEqualTo("applied " + round + " " + round + " 3");
-    assertThat(stage.latch()).isEqualTo("%016d %016d %016d r".formatted(round, round, 3));
-    assertThat(stage.latchMillisLeft()).isEqualTo(-1);
-    assertThat(stage.stage().field(ScriptStage.KEYS.sessions(), "#"))
+    assertThat(reply).isEqualTo("applied " + round + " " + round + " 3");
+    assertThat(fixture.latch()).isEqualTo("%016d %016d %016d r".formatted(round, round, 3));
+    assertThat(fixture.latchMillisLeft()).isEqualTo(-1);
+    assertThat(fixture.base().field(ScriptFixture.KEYS.sessions(), "#"))
         .isEqualTo("%016d".formatted(round));
-    Map<String, String> after = stage.everything();
-    assertThat(set("r", 0, "3")).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(after);
+    Map<String, String> after = fixture.snapshot();
+    assertThat(set("r", 0, "3")).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(after);
   }
 
   @Test
-  void endedRound_isFollowedByOneOfItsSeries_thatStays() {
-    stage.ended();
-    String answer = set("r", 7, "2");
-    assertThat(answer).isEqualTo("applied " + round(answer) + " 5 2");
-    assertThat(stage.latchMillisLeft()).isEqualTo(-1);
+  void endedRound_isFollowedByARoundOfTheSameSeries_withoutATtl() {
+    fixture.endedRound();
+    String reply = set("r", 7, "2");
+    assertThat(reply).isEqualTo("applied " + round(reply) + " 5 2");
+    assertThat(fixture.latchMillisLeft()).isEqualTo(-1);
   }
 
   @Test
-  void roundOfTheRequest_isKnown_alsoWhenItHasEnded() {
-    stage.ended();
+  void repeatedRequest_isRecognized_evenAfterItsRoundEnded() {
+    fixture.endedRound();
     assertThat(set("setter", 0, "3")).isEqualTo("applied 7 5 0");
     assertThat(set("setter", 7, "3")).isEqualTo("applied 7 5 0");
   }
 
   @ParameterizedTest
   @CsvSource({"7", "0", "6"})
-  void openRound_stays(long named) {
-    stage.open(3, "c1");
-    Map<String, String> before = stage.everything();
-    assertThat(set("r", named, "9")).isEqualTo("other 7 5 2");
-    assertThat(stage.everything()).isEqualTo(before);
+  void openRound_isKept(long round) {
+    fixture.openRound(3, "c1");
+    Map<String, String> before = fixture.snapshot();
+    assertThat(set("r", round, "9")).isEqualTo("other 7 5 2");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @ParameterizedTest
   @CsvSource({"0", "6", "8"})
-  void anotherRoundThanTheLast_changesNothing(long named) {
-    stage.ended();
-    Map<String, String> before = stage.everything();
-    assertThat(set("r", named, "9")).isEqualTo("other 7 5 0");
-    assertThat(stage.everything()).isEqualTo(before);
+  void roundOtherThanTheLast_changesNothing(long round) {
+    fixture.endedRound();
+    Map<String, String> before = fixture.snapshot();
+    assertThat(set("r", round, "9")).isEqualTo("other 7 5 0");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void zero_endsAtOnce_andSetsNoTtl() {
+  void zero_endsImmediately_andSetsNoTtl() {
     assertThat(set("r", 0, "0")).endsWith(" 0");
-    assertThat(stage.latchMillisLeft()).isEqualTo(-1);
+    assertThat(fixture.latchMillisLeft()).isEqualTo(-1);
   }
 
   @Test
   void highestCount_isKeptExactly() {
     assertThat(set("r", 0, "9007199254740991")).endsWith(" 9007199254740991");
-    assertThat(stage.latch()).endsWith(" 9007199254740991 r");
+    assertThat(fixture.latch()).endsWith(" 9007199254740991 r");
   }
 
   @Test
-  void whatARecordThatWasDeletedByHandHasLeft_isCleared() {
-    stage.open(3, "c1", "c2").awaits("w", "other");
-    stage.stage().redis().command("DEL", LatchStage.KEYS[1]);
+  void leftoversOfAManuallyDeletedRecord_areCleared() {
+    fixture.openRound(3, "c1", "c2").waiter("w", "other");
+    fixture.base().redis().command("DEL", LatchFixture.KEYS[1]);
     assertThat(set("r", 0, "5")).endsWith(" 5");
-    assertThat(stage.everything()).doesNotContainKeys(LatchStage.KEYS[2], LatchStage.KEYS[3]);
+    assertThat(fixture.snapshot()).doesNotContainKeys(LatchFixture.KEYS[2], LatchFixture.KEYS[3]);
   }
 
   @Test
-  void whoStillAwaitsTheEndedRound_isToldFirst_inSteps() {
-    stage.ended();
+  void waitersOfTheEndedRound_areNotifiedFirst_inSteps() {
+    fixture.endedRound();
     for (int i = 0; i < 501; i++) {
-      stage.awaits("w" + i, "other");
+      fixture.waiter("w" + i, "other");
     }
     assertThat(set("r", 7, "5")).isEqualTo("more");
-    assertThat(stage.latch()).endsWith(" setter");
+    assertThat(fixture.latch()).endsWith(" setter");
     assertThat(set("r", 7, "5")).endsWith(" 5 5");
-    assertThat(stage.everything()).doesNotContainKey(LatchStage.KEYS[3]);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.KEYS[3]);
   }
 
   @Test
-  void counterAheadOfTheClock_isFollowed_untilItsEnd() {
-    stage.stage().counter(9_007_199_254_740_989L);
+  void counterAheadOfTheClock_isIncremented_untilExhausted() {
+    fixture.base().counter(9_007_199_254_740_989L);
     assertThat(set("r", 0, "1")).startsWith("applied 9007199254740990 ");
-    assertThat(stage.run(Script.COUNT_LATCH_DOWN, "s", "3", "c", "9007199254740990"))
+    assertThat(fixture.run(Script.COUNT_LATCH_DOWN, "s", "3", "c", "9007199254740990"))
         .isEqualTo("applied 9007199254740990 9007199254740990 0");
     assertThat(set("r1", 9_007_199_254_740_990L, "1")).startsWith("applied 9007199254740991 ");
-    stage.run(Script.COUNT_LATCH_DOWN, "s", "3", "c", "9007199254740991");
+    fixture.run(Script.COUNT_LATCH_DOWN, "s", "3", "c", "9007199254740991");
     assertThat(set("r2", 9_007_199_254_740_991L, "1")).isEqualTo("exhausted");
   }
 
   @ParameterizedTest
   @CsvSource({"absent, 3, gone", "over, 3, gone", "s, 2, stale"})
-  void callerThatMayNot_changesNothing(String session, String epoch, String answer) {
-    Map<String, String> before = stage.everything();
-    assertThat(stage.run(Script.SET_LATCH, session, epoch, "r", "0", "3")).isEqualTo(answer);
-    assertThat(stage.everything()).isEqualTo(before);
+  void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
+    Map<String, String> before = fixture.snapshot();
+    assertThat(fixture.run(Script.SET_LATCH, session, epoch, "r", "0", "3")).isEqualTo(reply);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
-  void noMemory_isRefused_andBeginsNothing() {
-    Map<String, String> before = stage.everything();
-    stage.stage().outOfMemory();
+  void outOfMemory_isRefused_andStartsNoRound() {
+    Map<String, String> before = fixture.snapshot();
+    fixture.base().outOfMemory();
     assertThatThrownBy(() -> set("r", 0, "3")).hasMessageContaining("OOM");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 }

@@ -17,44 +17,44 @@ class SweepLockScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable()).session("s").expired("over");
+    fixture = ScriptFixture.on(version.assumeAvailable()).session("s").expiredSession("over");
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   /** Always without memory, which is when the sweep is needed most. */
   private Object sweep() {
-    stage.indexed(stage.record(), 61_000).outOfMemory();
-    Object reply = stage.run(Script.SWEEP_LOCK, stage.lock().forRequests());
-    stage.redis().command("CONFIG", "SET", "maxmemory", "0");
+    fixture.indexed(fixture.record(), 61_000).outOfMemory();
+    Object reply = fixture.run(Script.SWEEP_LOCK, fixture.lock().forRequests());
+    fixture.redis().command("CONFIG", "SET", "maxmemory", "0");
     return reply;
   }
 
   private void assertRemoved() {
     assertThat(sweep()).isEqualTo("removed");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s");
-    assertThat(stage.isIndexed(stage.record())).isFalse();
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
+    assertThat(fixture.isIndexed(fixture.record())).isFalse();
   }
 
   @Test
   void deadHolderAndWaiters_areRemoved() {
-    stage.held("r", "over").waits("r1", "over").waitsFair("r2", "absent");
+    fixture.holder("r", "over").waiter("r1", "over").fairWaiter("r2", "absent");
     assertRemoved();
   }
 
   @Test
   void expiredLeasesOfALiveSession_areRemoved() {
-    long past = stage.nowMillis() - 1;
-    stage.held("r", "s", past);
+    long past = fixture.nowMillis() - 1;
+    fixture.holder("r", "s", past);
     assertRemoved();
-    stage.shares("r", "s", 1, past, past);
+    fixture.sharer("r", "s", 1, past, past);
     assertRemoved();
   }
 
@@ -65,51 +65,51 @@ class SweepLockScriptTest {
 
   @Test
   void semaphore_keepsItsPermits() {
-    stage.semaphore().permits(2).shares("r", "over", 2).waits("r1", "over", 1);
+    fixture.semaphore().permits(2).sharer("r", "over", 2).waiter("r1", "over", 1);
     assertThat(sweep()).isEqualTo("removed");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s", stage.record());
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", fixture.record());
   }
 
   @Test
   void liveHolder_isKept_andIsNoLongerDue() {
-    stage.held("r", "s").waits("r1", "over");
+    fixture.holder("r", "s").waiter("r1", "over");
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(stage.holder()).isEqualTo("r s");
-    assertThat(stage.due()).isEmpty();
-    assertThat(stage.run(Script.RELEASE_LOCK, stage.lock().forRequests(), "s", "3", "r"))
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
+    assertThat(fixture.dueForSweep()).isEmpty();
+    assertThat(fixture.run(Script.RELEASE_LOCK, fixture.lock().forRequests(), "s", "3", "r"))
         .isEqualTo("released free");
-    assertThat(stage.everything()).containsOnlyKeys("{hf:0}:s");
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
   }
 
   @Test
-  void liveWaiterOfADeadHolder_keepsItsPlace() {
-    stage.held("r", "over").waits("r1", "s");
-    Map<String, String> before = stage.everything();
+  void liveWaiterOfADeadHolder_keepsItsPosition() {
+    fixture.holder("r", "over").waiter("r1", "s");
+    Map<String, String> before = fixture.snapshot();
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(stage.everything()).isEqualTo(before);
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
   void ttlsOfOlderClients_areRemoved() {
-    stage.shares("r", "s", 1).waits("r1", "s");
-    stage.redis().command("PEXPIRE", stage.holders(), ScriptStage.DAY);
+    fixture.sharer("r", "s", 1).waiter("r1", "s");
+    fixture.redis().command("PEXPIRE", fixture.holders(), ScriptFixture.DAY_MILLIS);
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(stage.lock().forRequests()).allMatch(key -> stage.millisLeft(key) == -1);
+    assertThat(fixture.lock().forRequests()).allMatch(key -> fixture.millisLeft(key) == -1);
   }
 
   @Test
   void manyDeadSharers_areRemovedInSteps_andTheCountStaysExact() {
-    stage.semaphore().permits(1_000).shares("live", "s", 3);
+    fixture.semaphore().permits(1_000).sharer("live", "s", 3);
     for (int i = 0; i < 120; i++) {
-      stage.shares("dead-" + i, "over", 2);
+      fixture.sharer("dead-" + i, "over", 2);
     }
     assertThat(sweep()).isEqualTo("more");
-    assertThat(stage.due()).containsExactly(stage.record());
-    assertThat(stage.sharers()).hasSizeBetween(21, 23);
-    assertThat(Integer.parseInt(stage.field(stage.waiters(), "#")))
-        .isEqualTo(2 * stage.sharers().size() + 1);
+    assertThat(fixture.dueForSweep()).containsExactly(fixture.record());
+    assertThat(fixture.sharers()).hasSizeBetween(21, 23);
+    assertThat(Integer.parseInt(fixture.field(fixture.waiters(), "#")))
+        .isEqualTo(2 * fixture.sharers().size() + 1);
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(stage.sharers()).isEqualTo(Map.of("live", 3));
-    assertThat(stage.field(stage.waiters(), "#")).isEqualTo("3");
+    assertThat(fixture.sharers()).isEqualTo(Map.of("live", 3));
+    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("3");
   }
 }

@@ -18,77 +18,77 @@ class TakePlainScriptTest {
 
   @Parameter RedisVersion version;
 
-  private ScriptStage stage;
+  private ScriptFixture fixture;
 
   @BeforeEach
   void open() {
-    stage = ScriptStage.on(version.assumeAvailable());
+    fixture = ScriptFixture.on(version.assumeAvailable());
   }
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
-  private String take(String value) {
+  private String acquire(String value) {
     return String.valueOf(
-        stage.run(Script.TAKE_PLAIN, new String[] {"n", COUNTER}, value, "50000"));
+        fixture.run(Script.TAKE_PLAIN, new String[] {"n", COUNTER}, value, "50000"));
   }
 
-  private long number(String answer) {
-    assertThat(answer).matches("granted \\d+");
-    return Long.parseLong(answer.substring(8));
-  }
-
-  @Test
-  void free_isTaken_withTheClockWithoutItsLast20Bits() {
-    long before = stage.nowMillis() * 1_000;
-    long number = number(take("v1"));
-    assertThat(number % (1 << 20)).isZero();
-    assertThat(number).isBetween(before - (1 << 20), (stage.nowMillis() + 1) * 1_000);
-    assertThat(stage.text("n")).isEqualTo("v1");
-    assertThat(stage.millisLeft("n")).isBetween(40_000L, 50_000L);
-    assertThat(stage.text(COUNTER)).isEqualTo(Long.toString(number));
-    assertThat(stage.millisLeft(COUNTER)).isBetween(86_000_000L, 86_400_000L);
+  private long sequence(String reply) {
+    assertThat(reply).matches("granted \\d+");
+    return Long.parseLong(reply.substring(8));
   }
 
   @Test
-  void numberAheadOfTheClock_risesByOne() {
-    stage.redis().command("SET", COUNTER, "8000000000000001");
-    assertThat(take("v1")).isEqualTo("granted 8000000000000002");
+  void free_isGranted_withTheClockRoundedDownTo20BitsAsSequence() {
+    long before = fixture.nowMillis() * 1_000;
+    long sequence = sequence(acquire("v1"));
+    assertThat(sequence % (1 << 20)).isZero();
+    assertThat(sequence).isBetween(before - (1 << 20), (fixture.nowMillis() + 1) * 1_000);
+    assertThat(fixture.text("n")).isEqualTo("v1");
+    assertThat(fixture.millisLeft("n")).isBetween(40_000L, 50_000L);
+    assertThat(fixture.text(COUNTER)).isEqualTo(Long.toString(sequence));
+    assertThat(fixture.millisLeft(COUNTER)).isBetween(86_000_000L, 86_400_000L);
   }
 
   @Test
-  void noNumberLeft_nothingIsTaken() {
-    stage.redis().command("SET", COUNTER, "9007199254740991");
-    assertThat(take("v1")).isEqualTo("exhausted");
-    assertThat(stage.text("n")).isEqualTo("null");
+  void counterAheadOfTheClock_isIncremented() {
+    fixture.redis().command("SET", COUNTER, "8000000000000001");
+    assertThat(acquire("v1")).isEqualTo("granted 8000000000000002");
   }
 
   @Test
-  void held_changesNothing_andTellsWhatIsLeft() {
-    stage.redis().command("SET", "n", "anything", "PX", "30000");
-    assertThat(take("v1")).matches("held others (2\\d{4}|30000) anything");
-    stage.redis().command("SET", "n", "hf:anything", "PX", "30000");
-    assertThat(take("v1")).matches("held ours (2\\d{4}|30000) hf:anything");
-    stage.redis().command("SET", "n", "anything");
-    assertThat(take("v1")).isEqualTo("held others -1 anything");
-    assertThat(stage.everything()).containsOnlyKeys("n");
+  void exhaustedCounter_grantsNothing() {
+    fixture.redis().command("SET", COUNTER, "9007199254740991");
+    assertThat(acquire("v1")).isEqualTo("exhausted");
+    assertThat(fixture.text("n")).isEqualTo("null");
   }
 
   @Test
-  void setBeforeTheClockWasSteppedBack_lastsAsLongAsItsValueSays() {
-    stage.redis().command("SET", "n", "hf:20000:x", "PX", "3600000");
-    assertThat(take("v1")).isEqualTo("held ours 20000 hf:20000:x");
-    assertThat(stage.millisLeft("n")).isBetween(10_000L, 20_000L);
-    stage.redis().command("SET", "n", "other:20000:x", "PX", "3600000");
-    assertThat(take("v1")).startsWith("held others 3");
-    assertThat(stage.millisLeft("n")).isGreaterThan(3_000_000L);
+  void held_changesNothing_andReturnsTheTtl() {
+    fixture.redis().command("SET", "n", "anything", "PX", "30000");
+    assertThat(acquire("v1")).matches("held others (2\\d{4}|30000) anything");
+    fixture.redis().command("SET", "n", "hf:anything", "PX", "30000");
+    assertThat(acquire("v1")).matches("held ours (2\\d{4}|30000) hf:anything");
+    fixture.redis().command("SET", "n", "anything");
+    assertThat(acquire("v1")).isEqualTo("held others -1 anything");
+    assertThat(fixture.snapshot()).containsOnlyKeys("n");
   }
 
   @Test
-  void anotherLockOfTheSameNode_hasANumberOfItsOwn() {
-    stage.redis().command("SET", "holdfast:fence:other", "8000000000000001");
-    assertThat(number(take("v1"))).isLessThan(8_000_000_000_000_000L);
+  void afterABackwardClockStep_ttlIsCappedAtTheOneInTheValue() {
+    fixture.redis().command("SET", "n", "hf:20000:x", "PX", "3600000");
+    assertThat(acquire("v1")).isEqualTo("held ours 20000 hf:20000:x");
+    assertThat(fixture.millisLeft("n")).isBetween(10_000L, 20_000L);
+    fixture.redis().command("SET", "n", "other:20000:x", "PX", "3600000");
+    assertThat(acquire("v1")).startsWith("held others 3");
+    assertThat(fixture.millisLeft("n")).isGreaterThan(3_000_000L);
+  }
+
+  @Test
+  void eachLock_hasItsOwnCounter() {
+    fixture.redis().command("SET", "holdfast:fence:other", "8000000000000001");
+    assertThat(sequence(acquire("v1"))).isLessThan(8_000_000_000_000_000L);
   }
 }

@@ -12,7 +12,7 @@ import java.util.Objects;
  * A real Redis that executes each command while virtual time stands still. Its keys expire in real
  * time, so a simulation cannot rely on any expiry.
  */
-final class RealServer extends Server {
+final class RealServer extends SimulatedServer {
 
   private static final String END_OF_MESSAGES = "simulation:end";
 

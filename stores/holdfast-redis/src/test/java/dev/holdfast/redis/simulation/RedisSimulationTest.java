@@ -2,7 +2,7 @@ package dev.holdfast.redis.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.redis.simulation.World.Client;
+import dev.holdfast.redis.simulation.RedisSimulation.Client;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
@@ -48,9 +48,9 @@ class RedisSimulationTest {
   }
 
   private static void runAll(int seeds, LongFunction<Workload> simulation) {
-    Long one = Long.getLong("seed");
-    if (one != null) {
-      var unused = simulation.apply(one);
+    Long replaySeed = Long.getLong("seed");
+    if (replaySeed != null) {
+      var unused = simulation.apply(replaySeed);
       return;
     }
     int grants = 0;
@@ -62,20 +62,20 @@ class RedisSimulationTest {
 
   private static Workload redlock(long seed) {
     int nodes = List.of(1, 3, 5).get(Math.floorMod(seed, 3));
-    try (World world = World.plain(seed, nodes)) {
-      for (int clients = 2 + world.random.nextInt(2); clients > 0; clients--) {
+    try (RedisSimulation sim = RedisSimulation.plain(seed, nodes)) {
+      for (int clients = 2 + sim.random.nextInt(2); clients > 0; clients--) {
         String scheme = nodes == 1 ? "redis-plain" : "redlock";
-        disturb(world, world.connect(scheme, "longestTtl=3s&nodeTimeout=1s", TTL));
+        configureFaults(sim, sim.connect(scheme, "longestTtl=3s&nodeTimeout=1s", TTL));
       }
-      Workload workload = new Workload(world, TTL.multipliedBy(3), 0.6);
+      Workload workload = new Workload(sim, TTL.multipliedBy(3), 0.6);
       return run(
           seed,
           workload,
           () -> {
-            if (world.happens(0.05)) {
-              restart(world, workload, world.random.nextInt(nodes));
+            if (sim.withProbability(0.05)) {
+              restart(sim, workload, sim.random.nextInt(nodes));
             } else {
-              interrupt(world, workload, TTL.multipliedBy(world.happens(0.8) ? 1 : 2));
+              injectOutage(sim, workload, TTL.multipliedBy(sim.withProbability(0.8) ? 1 : 2));
             }
           });
     }
@@ -83,35 +83,35 @@ class RedisSimulationTest {
 
   /** Sessions must outlive every fault, because a real server does not expire them in time. */
   private static Workload minReplicas(long seed, RedisServer redis) {
-    try (World world = new World(seed, time -> List.of(new RealServer(redis)))) {
-      for (int clients = 2 + world.random.nextInt(2); clients > 0; clients--) {
+    try (RedisSimulation sim = new RedisSimulation(seed, time -> List.of(new RealServer(redis)))) {
+      for (int clients = 2 + sim.random.nextInt(2); clients > 0; clients--) {
         String options = "minReplicas=1&minReplicasTimeout=500ms";
-        Client client = world.connect("redis", options, Duration.ofMinutes(10));
-        disturb(world, client);
-        client.routes().get(0).replicaLag = world.upTo(Duration.ofSeconds(1));
+        Client client = sim.connect("redis", options, Duration.ofMinutes(10));
+        configureFaults(sim, client);
+        client.routes().get(0).replicaLag = sim.randomDuration(Duration.ofSeconds(1));
       }
-      Workload workload = new Workload(world, TTL, 0);
-      return run(seed, workload, () -> interrupt(world, workload, TTL));
+      Workload workload = new Workload(sim, TTL, 0);
+      return run(seed, workload, () -> injectOutage(sim, workload, TTL));
     }
   }
 
-  private static void disturb(World world, Client client) {
-    Duration latency = Duration.ofMillis(world.happens(0.2) ? 5 : 300);
-    double breaks = world.happens(0.2) ? 0 : 0.15 * world.random.nextDouble();
-    double unknownScripts = world.happens(0.3) ? 0 : 0.6 * world.random.nextDouble();
+  private static void configureFaults(RedisSimulation sim, Client client) {
+    Duration latency = Duration.ofMillis(sim.withProbability(0.2) ? 5 : 300);
+    double disconnectRate = sim.withProbability(0.2) ? 0 : 0.15 * sim.random.nextDouble();
+    double noScriptRate = sim.withProbability(0.3) ? 0 : 0.6 * sim.random.nextDouble();
     for (Route route : client.routes()) {
-      route.latency = latency.minus(world.upTo(latency));
-      route.breaks = breaks;
-      route.unknownScripts = unknownScripts;
+      route.latency = latency.minus(sim.randomDuration(latency));
+      route.disconnectRate = disconnectRate;
+      route.noScriptRate = noScriptRate;
     }
   }
 
-  private static void interrupt(World world, Workload workload, Duration longest) {
-    Client client = world.oneOf(world.clients);
+  private static void injectOutage(RedisSimulation sim, Workload workload, Duration maxDuration) {
+    Client client = sim.randomElement(sim.clients);
     List<Route> routes =
-        world.happens(0.5) ? client.routes() : List.of(world.oneOf(client.routes()));
-    Duration duration = world.upTo(longest);
-    boolean stalls = world.happens(0.4);
+        sim.withProbability(0.5) ? client.routes() : List.of(sim.randomElement(client.routes()));
+    Duration duration = sim.randomDuration(maxDuration);
+    boolean stalls = sim.withProbability(0.4);
     workload.log(
         "%s: %d routes %s for %s"
             .formatted(client.name(), routes.size(), stalls ? "stall" : "are down", duration));
@@ -124,10 +124,10 @@ class RedisSimulationTest {
     }
   }
 
-  private static void restart(World world, Workload workload, int node) {
+  private static void restart(RedisSimulation sim, Workload workload, int node) {
     workload.log("node " + node + " restarts without its data");
-    world.clients.forEach(client -> client.routes().get(node).cut(Duration.ZERO));
-    ((PlainServer) world.servers.get(node)).restart();
+    sim.clients.forEach(client -> client.routes().get(node).cut(Duration.ZERO));
+    ((PlainServerModel) sim.servers.get(node)).restart();
   }
 
   private static Workload run(long seed, Workload workload, Runnable fault) {

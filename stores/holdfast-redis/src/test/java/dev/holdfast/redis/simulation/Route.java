@@ -16,8 +16,8 @@ public final class Route {
 
   final VirtualTime time;
   final Random random;
-  final Server server;
-  final List<Connection> connections = new ArrayList<>();
+  final SimulatedServer server;
+  final List<SimulatedConnection> connections = new ArrayList<>();
 
   /** In each direction; a message takes between half of it and all of it. */
   Duration latency = Duration.ofMillis(1);
@@ -29,10 +29,10 @@ public final class Route {
   Duration replicaLag = Duration.ZERO;
 
   /** How likely the server has forgotten a script, so that later commands overtake its resend. */
-  double unknownScripts;
+  double noScriptRate;
 
   /** How likely a command breaks its connection before the reply. */
-  double breaks;
+  double disconnectRate;
 
   /** Sees each message that reaches the client. */
   Consumer<String> onMessage = message -> {};
@@ -42,7 +42,7 @@ public final class Route {
   long stalledUntilNanos;
   private long downUntilNanos;
 
-  Route(VirtualTime time, Random random, Server server) {
+  Route(VirtualTime time, Random random, SimulatedServer server) {
     this.time = time;
     this.random = random;
     this.server = server;
@@ -55,7 +55,7 @@ public final class Route {
           if (time.elapsedNanos() < Math.max(downUntilNanos, stalledUntilNanos)) {
             connected.completeExceptionally(new RedisConnectionException("Connection refused"));
           } else {
-            Connection connection = new Connection(this);
+            SimulatedConnection connection = new SimulatedConnection(this);
             connections.add(connection);
             connected.complete(connection.driver());
           }
@@ -73,9 +73,9 @@ public final class Route {
   }
 
   /** Closes the connections, and refuses new ones for a time. */
-  void cut(Duration down) {
-    downUntilNanos = time.elapsedNanos() + down.toNanos();
-    List.copyOf(connections).forEach(Connection::close);
+  void cut(Duration downtime) {
+    downUntilNanos = time.elapsedNanos() + downtime.toNanos();
+    List.copyOf(connections).forEach(SimulatedConnection::close);
   }
 
   /** Delivers nothing for a time, without closing anything. */
@@ -87,7 +87,7 @@ public final class Route {
     latency = Duration.ofMillis(1);
     bytesPerSecond = Long.MAX_VALUE;
     replicaLag = Duration.ZERO;
-    unknownScripts = 0;
-    breaks = 0;
+    noScriptRate = 0;
+    disconnectRate = 0;
   }
 }

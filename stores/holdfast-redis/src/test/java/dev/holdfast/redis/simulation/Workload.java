@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
-import dev.holdfast.redis.simulation.World.Client;
+import dev.holdfast.redis.simulation.RedisSimulation.Client;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,12 +18,12 @@ import java.util.concurrent.CompletableFuture;
  */
 final class Workload {
 
-  private static final Duration FAULTY = Duration.ofSeconds(30);
-  private static final Duration CALM = Duration.ofSeconds(40);
+  private static final Duration FAULT_PHASE = Duration.ofSeconds(30);
+  private static final Duration RECOVERY_PHASE = Duration.ofSeconds(40);
 
-  private final World world;
-  private final Duration holdMax;
-  private final double leaseTimes;
+  private final RedisSimulation sim;
+  private final Duration maxHoldTime;
+  private final double leaseTimeShare;
   private final List<String> names;
   private final List<Lease> leases = new ArrayList<>();
   private final Map<String, Long> tokens = new HashMap<>();
@@ -36,47 +36,50 @@ final class Workload {
   /**
    * Prepares a run.
    *
-   * @param leaseTimes the share of acquisitions that have a lease time
+   * @param leaseTimeShare the share of acquisitions that have a lease time
    */
-  Workload(World world, Duration holdMax, double leaseTimes) {
-    this.world = world;
-    this.holdMax = holdMax;
-    this.leaseTimes = leaseTimes;
-    this.names = List.of("a", "b", "c", "d", "e", "f").subList(0, 1 + world.random.nextInt(6));
+  Workload(RedisSimulation sim, Duration maxHoldTime, double leaseTimeShare) {
+    this.sim = sim;
+    this.maxHoldTime = maxHoldTime;
+    this.leaseTimeShare = leaseTimeShare;
+    this.names = List.of("a", "b", "c", "d", "e", "f").subList(0, 1 + sim.random.nextInt(6));
   }
 
   void run(Runnable fault) {
-    for (Client client : world.clients) {
+    for (Client client : sim.clients) {
       client.routes().forEach(route -> route.onMessage = text -> cancelOnGrant(client, text));
     }
-    Duration pause = Duration.ofMillis(world.happens(0.5) ? 400 : 1500);
-    for (Duration at = Duration.ZERO; at.compareTo(FAULTY) < 0; at = at.plus(world.upTo(pause))) {
-      world.later(at, world.happens(0.15) ? fault : this::acquire);
+    Duration pause = Duration.ofMillis(sim.withProbability(0.5) ? 400 : 1500);
+    for (Duration offset = Duration.ZERO;
+        offset.compareTo(FAULT_PHASE) < 0;
+        offset = offset.plus(sim.randomDuration(pause))) {
+      sim.schedule(offset, sim.withProbability(0.15) ? fault : this::acquire);
     }
-    advance(FAULTY);
-    world.clients.forEach(client -> client.routes().forEach(Route::heal));
-    advance(CALM);
+    advance(FAULT_PHASE);
+    sim.clients.forEach(client -> client.routes().forEach(Route::heal));
+    advance(RECOVERY_PHASE);
     assertThat(calls).allMatch(CompletableFuture::isDone, "has ended");
     assertThat(leases).isEmpty();
     names.forEach(this::assertFree);
-    assertThat(world.loggedErrors).isEmpty();
+    assertThat(sim.loggedErrors).isEmpty();
   }
 
   private void assertFree(String name) {
     CompletableFuture<Lease> probe =
-        world.clients.get(0).locks().lock(name).acquireAsync(Duration.ZERO);
+        sim.clients.get(0).locks().lock(name).acquireAsync(Duration.ZERO);
     advance(Duration.ofSeconds(1));
     assertThat(probe).as("acquiring %s, which has no owner", name).isCompleted();
   }
 
   private void acquire() {
-    Client client = world.oneOf(world.clients);
-    DistributedLock lock = client.locks().lock(world.oneOf(names));
+    Client client = sim.randomElement(sim.clients);
+    DistributedLock lock = client.locks().lock(sim.randomElement(names));
     Duration leaseTime =
-        world.happens(leaseTimes)
-            ? Duration.ofNanos(1_000_000 + (long) (holdMax.toNanos() * world.random.nextDouble()))
+        sim.withProbability(leaseTimeShare)
+            ? Duration.ofNanos(1_000_000 + (long) (maxHoldTime.toNanos() * sim.random.nextDouble()))
             : Duration.ZERO;
-    Duration wait = world.happens(0.15) ? Duration.ZERO : world.upTo(Duration.ofSeconds(15));
+    Duration wait =
+        sim.withProbability(0.15) ? Duration.ZERO : sim.randomDuration(Duration.ofSeconds(15));
     log(client.name() + " requests " + lock.name() + ", wait " + wait + ", lease " + leaseTime);
     CompletableFuture<Lease> call =
         (leaseTime.isZero() ? lock : lock.leaseTime(leaseTime)).acquireAsync(wait);
@@ -85,8 +88,8 @@ final class Workload {
       requests.computeIfAbsent(key, same -> new ArrayList<>()).add(call);
     }
     calls.add(call.thenAccept(lease -> hold(client, lease)));
-    if (world.happens(0.2)) {
-      world.later(world.upTo(Duration.ofSeconds(2)), () -> call.cancel(false));
+    if (sim.withProbability(0.2)) {
+      sim.schedule(sim.randomDuration(Duration.ofSeconds(2)), () -> call.cancel(false));
     }
   }
 
@@ -97,20 +100,20 @@ final class Workload {
       grants++;
       Long before = tokens.put(lease.name(), lease.fencingToken());
       // An exception here would only fail the dependent future.
-      world.time.execute(
+      sim.time.execute(
           () -> assertThat(lease.fencingToken()).isGreaterThan(before == null ? 0 : before));
     }
     Duration hold =
-        world.happens(0.6)
-            ? world.upTo(Duration.ofMillis(300))
-            : holdMax.minus(world.upTo(holdMax));
-    world.later(
+        sim.withProbability(0.6)
+            ? sim.randomDuration(Duration.ofMillis(300))
+            : maxHoldTime.minus(sim.randomDuration(maxHoldTime));
+    sim.schedule(
         hold,
         () -> {
           log(client.name() + " releases " + lease.name());
           leases.remove(lease);
-          calls.add(World.release(lease));
-          if (world.happens(0.4)) {
+          calls.add(RedisSimulation.release(lease));
+          if (sim.withProbability(0.4)) {
             cancelDuringHandoff(lease.name());
           }
         });
@@ -118,7 +121,7 @@ final class Workload {
 
   /** A cancellation races with the poll that a grant message starts. */
   private void cancelOnGrant(Client client, String message) {
-    if (message.startsWith("grant") && world.happens(0.5)) {
+    if (message.startsWith("grant") && sim.withProbability(0.5)) {
       log("the waiters of " + client.name() + " cancel");
       List.copyOf(requests.get(client.name())).forEach(call -> call.cancel(false));
     }
@@ -126,8 +129,8 @@ final class Workload {
 
   private void cancelDuringHandoff(String name) {
     List<CompletableFuture<?>> waiting = List.copyOf(requests.get(name));
-    world.later(
-        Duration.ofMillis(world.random.nextInt(1000)),
+    sim.schedule(
+        Duration.ofMillis(sim.random.nextInt(1000)),
         () -> {
           log("the earlier waiters for " + name + " cancel");
           waiting.forEach(call -> call.cancel(false));
@@ -135,7 +138,7 @@ final class Workload {
   }
 
   private void advance(Duration duration) {
-    boolean overlap = world.time.runUntil(this::overlaps, duration);
+    boolean overlap = sim.time.runUntil(this::overlaps, duration);
     assertThat(overlap).as("two valid leases of one lock among %s", leases).isFalse();
   }
 
@@ -145,7 +148,7 @@ final class Workload {
   }
 
   void log(String event) {
-    events.add(Duration.ofNanos(world.time.elapsedNanos()) + " " + event);
+    events.add(Duration.ofNanos(sim.time.elapsedNanos()) + " " + event);
   }
 
   List<String> events() {

@@ -16,19 +16,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Faults {
 
-  private final ReentrantLock guard = new ReentrantLock();
+  private final ReentrantLock mutex = new ReentrantLock();
 
   // All guarded by the guard.
   private final Random random;
-  private final Map<Call, Queue<Fate>> ordered = new EnumMap<>(Call.class);
-  private final Map<Call, Integer> counts = new EnumMap<>(Call.class);
-  private double lossOfCall;
-  private double lossOfAnswer;
-  private double lossOfMessage;
-  private double doubledMessage;
-  private double lateArrival;
-  private Duration delayMax = Duration.ZERO;
-  private @Nullable Predicate<Call> blackHole;
+  private final Map<CallType, Queue<DeliveryFault>> scripted = new EnumMap<>(CallType.class);
+  private final Map<CallType, Integer> counts = new EnumMap<>(CallType.class);
+  private double requestLossRate;
+  private double responseLossRate;
+  private double messageLossRate;
+  private double messageDuplicationRate;
+  private double lateArrivalRate;
+  private Duration maxDelay = Duration.ZERO;
+  private @Nullable Predicate<CallType> dropped;
 
   /**
    * Makes a source of faults.
@@ -44,7 +44,7 @@ public final class Faults {
    *
    * @return a source without chances
    */
-  public static Faults onlyOrdered() {
+  public static Faults scriptedOnly() {
     return new Faults(0);
   }
 
@@ -52,14 +52,14 @@ public final class Faults {
    * Lets single calls and answers get lost.
    *
    * @param call how likely a call is lost, from 0 to 1
-   * @param answer how likely an answer is lost, from 0 to 1
+   * @param responseLoss how likely an answer is lost, from 0 to 1
    * @return this
    */
-  public Faults loseCalls(double call, double answer) {
-    guarded(
+  public Faults loseCalls(double call, double responseLoss) {
+    withMutex(
         () -> {
-          lossOfCall = call;
-          lossOfAnswer = answer;
+          requestLossRate = call;
+          responseLossRate = responseLoss;
         });
     return this;
   }
@@ -68,14 +68,14 @@ public final class Faults {
    * Lets messages get lost or come twice.
    *
    * @param lost how likely a message is lost, from 0 to 1
-   * @param doubled how likely it comes twice, from 0 to 1
+   * @param duplicated how likely it comes twice, from 0 to 1
    * @return this
    */
-  public Faults spoilMessages(double lost, double doubled) {
-    guarded(
+  public Faults loseOrDuplicateMessages(double lost, double duplicated) {
+    withMutex(
         () -> {
-          lossOfMessage = lost;
-          doubledMessage = doubled;
+          messageLossRate = lost;
+          messageDuplicationRate = duplicated;
         });
     return this;
   }
@@ -87,7 +87,7 @@ public final class Faults {
    * @return this
    */
   public Faults delay(Duration max) {
-    guarded(() -> delayMax = max);
+    withMutex(() -> maxDelay = max);
     return this;
   }
 
@@ -95,45 +95,45 @@ public final class Faults {
    * Lets calls that were on their way when the connection broke arrive all the same, before the
    * next connection is there.
    *
-   * @param chance how likely, from 0 to 1
+   * @param probability how likely, from 0 to 1
    * @return this
    */
-  public Faults arriveLate(double chance) {
-    guarded(() -> lateArrival = chance);
+  public Faults arriveLate(double probability) {
+    withMutex(() -> lateArrivalRate = probability);
     return this;
   }
 
   /**
-   * Swallows all calls of some kinds until {@link #calm}.
+   * Swallows all calls of some kinds until {@link #clear}.
    *
-   * @param which the kinds
+   * @param filter the kinds
    */
-  public void swallow(Predicate<Call> which) {
-    guarded(() -> blackHole = which);
+  public void dropCalls(Predicate<CallType> filter) {
+    withMutex(() -> dropped = filter);
   }
 
   /**
    * Orders the fate of the next call of a kind; orders queue up.
    *
    * @param call the kind
-   * @param fate its fate
+   * @param fault its fate
    */
-  public void next(Call call, Fate fate) {
-    guarded(() -> ordered.computeIfAbsent(call, kind -> new ArrayDeque<>()).add(fate));
+  public void injectNext(CallType call, DeliveryFault fault) {
+    withMutex(() -> scripted.computeIfAbsent(call, kind -> new ArrayDeque<>()).add(fault));
   }
 
   /** Ends all faults: no chances, no orders. */
-  public void calm() {
-    guarded(
+  public void clear() {
+    withMutex(
         () -> {
-          ordered.clear();
-          blackHole = null;
-          lossOfCall = 0;
-          lossOfAnswer = 0;
-          lossOfMessage = 0;
-          doubledMessage = 0;
-          lateArrival = 0;
-          delayMax = Duration.ZERO;
+          scripted.clear();
+          dropped = null;
+          requestLossRate = 0;
+          responseLossRate = 0;
+          messageLossRate = 0;
+          messageDuplicationRate = 0;
+          lateArrivalRate = 0;
+          maxDelay = Duration.ZERO;
         });
   }
 
@@ -143,82 +143,83 @@ public final class Faults {
    * @param call the kind
    * @return how many were made so far, lost ones included
    */
-  public int count(Call call) {
-    guard.lock();
+  public int count(CallType call) {
+    mutex.lock();
     try {
       return counts.getOrDefault(call, 0);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** Decides about a call. */
-  Fate ofCall(Call call) {
-    guard.lock();
+  DeliveryFault forCall(CallType call) {
+    mutex.lock();
     try {
       counts.merge(call, 1, Integer::sum);
-      Queue<Fate> orders = ordered.get(call);
-      Fate order = orders == null ? null : orders.poll();
-      if (order != null) {
-        return order;
+      Queue<DeliveryFault> script = scripted.get(call);
+      DeliveryFault next = script == null ? null : script.poll();
+      if (next != null) {
+        return next;
       }
-      if (blackHole != null && blackHole.test(call)) {
-        return Fate.LOST;
+      if (dropped != null && dropped.test(call)) {
+        return DeliveryFault.REQUEST_LOST;
       }
-      return new Fate(!chance(lossOfCall), !chance(lossOfAnswer), delay(), delay());
+      return new DeliveryFault(!draw(requestLossRate), !draw(responseLossRate), delay(), delay());
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** Decides how often and how late a message arrives. */
-  Message ofMessage() {
-    guard.lock();
+  MessageDelivery forMessage() {
+    mutex.lock();
     try {
-      return new Message(chance(lossOfMessage) ? 0 : chance(doubledMessage) ? 2 : 1, delay());
+      return new MessageDelivery(
+          draw(messageLossRate) ? 0 : draw(messageDuplicationRate) ? 2 : 1, delay());
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** Decides whether a call that a broken connection left behind arrives. */
   boolean arrivesLate() {
-    guard.lock();
+    mutex.lock();
     try {
-      return chance(lateArrival);
+      return draw(lateArrivalRate);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** Decides something else by chance. */
-  boolean happens(double chance) {
-    guard.lock();
+  boolean happens(double probability) {
+    mutex.lock();
     try {
-      return chance(chance);
+      return draw(probability);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** What becomes of a message. */
-  record Message(int times, Duration delay) {}
+  record MessageDelivery(int copies, Duration delay) {}
 
-  private boolean chance(double chance) {
-    return chance > 0 && random.nextDouble() < chance;
+  private boolean draw(double probability) {
+    return probability > 0 && random.nextDouble() < probability;
   }
 
   private Duration delay() {
-    long max = delayMax.toNanos();
+    long max = maxDelay.toNanos();
     return max == 0 ? Duration.ZERO : Duration.ofNanos((long) (random.nextDouble() * max));
   }
 
-  private void guarded(Runnable change) {
-    guard.lock();
+  private void withMutex(Runnable change) {
+    mutex.lock();
     try {
       change.run();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 }

@@ -34,17 +34,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultySession implements StoreSession {
 
-  private static final Duration ATTACH_AGAIN = Duration.ofMillis(50);
+  private static final Duration ATTACH_RETRY_DELAY = Duration.ofMillis(50);
 
   private final FaultyStore store;
   private final SessionListener listener;
-  private final ReentrantLock guard = new ReentrantLock();
+  private final ReentrantLock mutex = new ReentrantLock();
 
   /** What the store may still know of this session. Guarded by the guard. */
   private final Map<RequestId, ResourceId> sent = new LinkedHashMap<>();
 
   /** What the store has lost and the client has not been told of. Guarded by the guard. */
-  private final Set<RequestId> lost = new HashSet<>();
+  private final Set<RequestId> lostUnreported = new HashSet<>();
 
   /** The requests about which a call is on its way. Guarded by the guard. */
   private final Set<RequestId> inFlight = new HashSet<>();
@@ -53,10 +53,10 @@ final class FaultySession implements StoreSession {
    * What the store has lost and was not asked for again: a grant of it that is still on its way was
    * lost with it.
    */
-  private final Set<RequestId> forgotten = ConcurrentHashMap.newKeySet();
+  private final Set<RequestId> discarded = ConcurrentHashMap.newKeySet();
 
   /** How much of the data the next connection finds lost; negative if the process is the same. */
-  private volatile double shareLost = -1;
+  private volatile double lostFraction = -1;
 
   /** Set once, before anyone sees the session. */
   private volatile @Nullable StoreSession delegate;
@@ -64,7 +64,7 @@ final class FaultySession implements StoreSession {
   private volatile boolean attached;
 
   /** Closed, or its end was told: the listener hears nothing more. */
-  private volatile boolean over;
+  private volatile boolean ended;
 
   FaultySession(FaultyStore store, SessionListener listener) {
     this.store = store;
@@ -75,7 +75,7 @@ final class FaultySession implements StoreSession {
     delegate = opened;
     attached = connected;
     if (!connected) {
-      store.connection().wire().tell(listener::onDetached);
+      store.connection().socket().notifyClient(listener::onDetached);
     }
   }
 
@@ -109,30 +109,33 @@ final class FaultySession implements StoreSession {
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    Duration sixth = ttl().dividedBy(6);
-    Duration usual = store.commandTimeout();
+    Duration sixthOfTtl = ttl().dividedBy(6);
+    Duration commandTimeout = store.commandTimeout();
     return call(
-        Call.RENEW, "", sixth.compareTo(usual) < 0 ? sixth : usual, () -> delegate().renew(held));
+        CallType.RENEW,
+        "",
+        sixthOfTtl.compareTo(commandTimeout) < 0 ? sixthOfTtl : commandTimeout,
+        () -> delegate().renew(held));
   }
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
     if (attached) {
-      guarded(
+      withMutex(
           () -> {
             sent.put(request.id(), request.resource());
-            forgotten.remove(request.id());
+            discarded.remove(request.id());
           });
     }
-    return callAbout(
+    return callForRequest(
             request.id(),
-            Call.REQUEST,
+            CallType.REQUEST,
             request.resource().name(),
             () -> delegate().request(request))
         .thenApply(
             answer -> {
               if (answer instanceof RequestAnswer.Refused) {
-                guarded(() -> sent.remove(request.id()));
+                withMutex(() -> sent.remove(request.id()));
               }
               return answer;
             });
@@ -141,31 +144,31 @@ final class FaultySession implements StoreSession {
   @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     if (attached && request instanceof LatchRequest.Await) {
-      guarded(() -> sent.put(request.id(), request.latch()));
+      withMutex(() -> sent.put(request.id(), request.latch()));
     }
-    return callAbout(
-        request.id(), Call.LATCH, request.latch().name(), () -> delegate().latch(request));
+    return callForRequest(
+        request.id(), CallType.LATCH, request.latch().name(), () -> delegate().latch(request));
   }
 
   @Override
   public CompletionStage<List<RequestAnswer>> requestTogether(
       List<Request> requests, boolean allOrNone) {
-    guarded(() -> requests.forEach(this::begin));
+    withMutex(() -> requests.forEach(this::markInFlight));
     return call(
-            Call.TOGETHER,
+            CallType.TOGETHER,
             requests.get(0).resource().name(),
             store.commandTimeout(),
             () -> delegate().requestTogether(requests, allOrNone))
-        .whenComplete((answers, failure) -> guarded(() -> end(requests, answers)));
+        .whenComplete((answers, failure) -> withMutex(() -> end(requests, answers)));
   }
 
-  private void begin(Request request) {
+  private void markInFlight(Request request) {
     if (attached) {
       sent.put(request.id(), request.resource());
-      forgotten.remove(request.id());
+      discarded.remove(request.id());
     }
     if (!inFlight.add(request.id())) {
-      store.complain("A call about " + request.id() + " is on its way already");
+      store.recordViolation("A call about " + request.id() + " is on its way already");
     }
   }
 
@@ -183,10 +186,11 @@ final class FaultySession implements StoreSession {
 
   @Override
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
-    return callAbout(id, Call.RELEASE, resource.name(), () -> delegate().release(resource, id))
+    return callForRequest(
+            id, CallType.RELEASE, resource.name(), () -> delegate().release(resource, id))
         .thenApply(
             answer -> {
-              guarded(() -> sent.remove(id));
+              withMutex(() -> sent.remove(id));
               return answer;
             });
   }
@@ -195,7 +199,7 @@ final class FaultySession implements StoreSession {
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return call(
-        Call.SETTLE,
+        CallType.SETTLE,
         resource.name(),
         store.commandTimeout(),
         () -> delegate().settle(resource, id, leaseTime));
@@ -208,7 +212,7 @@ final class FaultySession implements StoreSession {
       return StoreSession.super.holdAtLeast(resource, id, minimum);
     }
     return call(
-        Call.SETTLE,
+        CallType.SETTLE,
         resource.name(),
         store.commandTimeout(),
         () -> delegate().holdAtLeast(resource, id, minimum));
@@ -216,156 +220,157 @@ final class FaultySession implements StoreSession {
 
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
-    return callAbout(
-        id, Call.SHRINK, resource.name(), () -> delegate().shrink(resource, id, units));
+    return callForRequest(
+        id, CallType.SHRINK, resource.name(), () -> delegate().shrink(resource, id, units));
   }
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    return callAbout(
+    return callForRequest(
         change.id(),
-        Call.PERMITS,
+        CallType.PERMITS,
         change.semaphore().name(),
         () -> delegate().changePermits(change));
   }
 
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
-    return call(Call.ACKNOWLEDGE, "", store.commandTimeout(), () -> delegate().acknowledge(id));
+    return call(CallType.ACKNOWLEDGE, "", store.commandTimeout(), () -> delegate().acknowledge(id));
   }
 
   @Override
   public CompletionStage<Void> close() {
     CompletionStage<Void> answer =
-        call(Call.CLOSE, "", store.commandTimeout(), () -> delegate().close());
-    over = true;
-    store.connection().forget(this);
+        call(CallType.CLOSE, "", store.commandTimeout(), () -> delegate().close());
+    ended = true;
+    store.connection().unregister(this);
     return answer;
   }
 
   /** A call about a request, of which the caller may have one on its way only. */
-  private <T> CompletableFuture<T> callAbout(
-      RequestId id, Call kind, String lockName, Supplier<CompletionStage<T>> send) {
-    guarded(
+  private <T> CompletableFuture<T> callForRequest(
+      RequestId id, CallType type, String lockName, Supplier<CompletionStage<T>> send) {
+    withMutex(
         () -> {
           if (!inFlight.add(id)) {
-            store.complain(kind + " sent while another call about " + id + " is on its way");
+            store.recordViolation(type + " sent while another call about " + id + " is on its way");
           }
         });
-    return call(kind, lockName, store.commandTimeout(), send)
-        .whenComplete((result, failure) -> guarded(() -> inFlight.remove(id)));
+    return call(type, lockName, store.commandTimeout(), send)
+        .whenComplete((result, failure) -> withMutex(() -> inFlight.remove(id)));
   }
 
   private <T> CompletableFuture<T> call(
-      Call kind, String lockName, Duration timeout, Supplier<CompletionStage<T>> send) {
+      CallType type, String lockName, Duration timeout, Supplier<CompletionStage<T>> send) {
     if (!attached) {
       CompletableFuture<T> answer = new CompletableFuture<>();
       store
           .connection()
-          .wire()
-          .tell(
+          .socket()
+          .notifyClient(
               () ->
                   answer.completeExceptionally(
                       store.connection().unavailable(lockName, "not attached yet")));
       return answer;
     }
-    return store.call(kind, lockName, timeout, send);
+    return store.call(type, lockName, timeout, send);
   }
 
   /** Whether a grant of the request that is still on its way was lost by the store. */
-  boolean hasForgotten(RequestId id) {
-    return forgotten.contains(id);
+  boolean wasDiscarded(RequestId id) {
+    return discarded.contains(id);
   }
 
   /** Called inside the store's guard. */
-  void detach(Wire next) {
+  void detach(SimulatedSocket next) {
     if (attached) {
       attached = false;
-      next.tell(() -> hear(listener::onDetached));
+      next.notifyClient(() -> notifyUnlessEnded(listener::onDetached));
     }
   }
 
   /** Called inside the store's guard. */
-  void suspectLoss(double share) {
-    shareLost = share;
+  void scheduleDataLoss(double fraction) {
+    lostFraction = fraction;
   }
 
   /** Verifies the session over a new connection. Called inside the store's guard. */
-  void attach(Wire wire) {
-    wire.bring(() -> verify(wire), Duration.ZERO);
+  void attach(SimulatedSocket socket) {
+    socket.sendToClient(() -> verify(socket), Duration.ZERO);
   }
 
-  private void verify(Wire wire) {
-    if (over) {
+  private void verify(SimulatedSocket socket) {
+    if (ended) {
       return;
     }
-    boolean processChanged = shareLost >= 0;
+    boolean processChanged = lostFraction >= 0;
     List<Known> known = processChanged ? listener.known() : List.of();
-    CompletionStage<?> based = rebase(processChanged, known);
+    CompletionStage<?> recovered = applyDataLoss(processChanged, known);
     Set<RequestId> missing = missing(known);
     long sentNanos = store.context().time().nanos();
-    based
+    recovered
         .thenCompose(done -> delegate().renew())
         .whenComplete(
             (answer, failure) ->
-                wire.bring(
-                    () -> verified(wire, sentNanos, processChanged, missing, answer),
-                    store.faults().ofMessage().delay()));
+                socket.sendToClient(
+                    () -> onVerified(socket, sentNanos, processChanged, missing, answer),
+                    store.faults().forMessage().delay()));
   }
 
   private Set<RequestId> missing(List<Known> known) {
     Set<RequestId> missing = new HashSet<>();
-    guarded(() -> known.stream().map(Known::id).filter(lost::contains).forEach(missing::add));
+    withMutex(
+        () -> known.stream().map(Known::id).filter(lostUnreported::contains).forEach(missing::add));
     return missing;
   }
 
   /** Frees in the store what it has lost, and what the client does not know. */
-  private CompletableFuture<?> rebase(boolean processChanged, List<Known> known) {
+  private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> known) {
     if (!processChanged) {
       return CompletableFuture.completedFuture(null);
     }
     Set<RequestId> keep = new HashSet<>();
-    Map<RequestId, ResourceId> free = new LinkedHashMap<>();
-    guarded(
+    Map<RequestId, ResourceId> toRelease = new LinkedHashMap<>();
+    withMutex(
         () -> {
           for (Known request : known) {
-            if (lost.contains(request.id())) {
+            if (lostUnreported.contains(request.id())) {
               continue;
             }
-            if (store.faults().happens(shareLost)) {
+            if (store.faults().happens(lostFraction)) {
               if (request.held()) {
-                lost.add(request.id());
+                lostUnreported.add(request.id());
               }
-              free.put(request.id(), request.resource());
+              toRelease.put(request.id(), request.resource());
             } else {
               keep.add(request.id());
             }
           }
-          free.putAll(sent);
-          free.keySet().removeAll(keep);
+          toRelease.putAll(sent);
+          toRelease.keySet().removeAll(keep);
           sent.keySet().retainAll(keep);
-          forgotten.addAll(free.keySet());
+          discarded.addAll(toRelease.keySet());
         });
     return CompletableFuture.allOf(
-        free.entrySet().stream()
+        toRelease.entrySet().stream()
             .map(entry -> delegate().release(entry.getValue(), entry.getKey()))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  private void verified(
-      Wire wire,
+  private void onVerified(
+      SimulatedSocket socket,
       long sentNanos,
       boolean processChanged,
       Set<RequestId> missing,
       @Nullable RenewAnswer answer) {
     if (answer == null) {
-      store.context().scheduler().schedule(() -> attach(wire), ATTACH_AGAIN.toNanos());
+      store.context().scheduler().schedule(() -> attach(socket), ATTACH_RETRY_DELAY.toNanos());
     } else if (answer == RenewAnswer.GONE) {
       end();
-    } else if (!over) {
-      guarded(lost::clear);
-      shareLost = -1;
+    } else if (!ended) {
+      withMutex(lostUnreported::clear);
+      lostFraction = -1;
       attached = true;
       listener.onAttached(sentNanos, processChanged, missing);
     }
@@ -373,31 +378,31 @@ final class FaultySession implements StoreSession {
 
   /** The store has ended it. */
   void end() {
-    if (!over) {
-      over = true;
-      store.connection().forget(this);
+    if (!ended) {
+      ended = true;
+      store.connection().unregister(this);
       listener.onGone();
     }
   }
 
   /** Tells the listener, unless it hears nothing more. */
-  void hear(Runnable news) {
-    if (!over) {
-      news.run();
+  void notifyUnlessEnded(Runnable event) {
+    if (!ended) {
+      event.run();
     }
   }
 
-  private void guarded(Runnable change) {
-    guard.lock();
+  private void withMutex(Runnable change) {
+    mutex.lock();
     try {
       change.run();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** What the store behind is told to call: each message takes its chances on the way. */
-  SessionListener inner() {
-    return new FaultyMessages(store, listener, this);
+  SessionListener storeListener() {
+    return new FaultyListener(store, listener, this);
   }
 }

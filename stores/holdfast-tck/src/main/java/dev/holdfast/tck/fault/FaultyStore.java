@@ -29,13 +29,13 @@ import java.util.function.Supplier;
 public final class FaultyStore implements LockStore {
 
   /** When a call that is lost is given up, if not earlier: tests wait for it. */
-  static final Duration LOST_CALL = Duration.ofMillis(500);
+  static final Duration LOST_CALL_TIMEOUT = Duration.ofMillis(500);
 
   private final LockStore delegate;
   private final Faults faults;
   private final StoreContext context;
-  private final Connection connection;
-  private final Queue<String> complaints = new ConcurrentLinkedQueue<>();
+  private final FaultyConnection connection;
+  private final Queue<String> violations = new ConcurrentLinkedQueue<>();
   // Set by tests, to behave like a store that predates StoreSession.holdAtLeast.
   volatile boolean lacksMinimumHolds;
 
@@ -50,7 +50,7 @@ public final class FaultyStore implements LockStore {
     this.delegate = delegate;
     this.faults = faults;
     this.context = context;
-    this.connection = new Connection(faults, context, delegate.address());
+    this.connection = new FaultyConnection(faults, context, delegate.address());
   }
 
   @Override
@@ -116,7 +116,7 @@ public final class FaultyStore implements LockStore {
   @Override
   public CompletionStage<Void> connect() {
     // The store has its own connect timeout, which can be far longer than that of a command.
-    return call(Call.CONNECT, "", Duration.ofMinutes(1), delegate::connect);
+    return call(CallType.CONNECT, "", Duration.ofMinutes(1), delegate::connect);
   }
 
   @Override
@@ -124,40 +124,41 @@ public final class FaultyStore implements LockStore {
       int shard, Duration ttl, SessionListener listener) {
     FaultySession session = new FaultySession(this, listener);
     return call(
-            Call.OPEN,
+            CallType.OPEN,
             "",
             commandTimeout(),
-            () -> delegate.openSession(shard, ttl, session.inner()))
-        .thenApply(opened -> connection.admit(session, opened));
+            () -> delegate.openSession(shard, ttl, session.storeListener()))
+        .thenApply(opened -> connection.register(session, opened));
   }
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
-    return call(Call.INSPECT, resource.name(), commandTimeout(), () -> delegate.inspect(resource));
+    return call(
+        CallType.INSPECT, resource.name(), commandTimeout(), () -> delegate.inspect(resource));
   }
 
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
     return call(
-        Call.INSPECT, resource.name(), commandTimeout(), () -> delegate.inspectHead(resource));
+        CallType.INSPECT, resource.name(), commandTimeout(), () -> delegate.inspectHead(resource));
   }
 
   @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
     return call(
-        Call.INSPECT, semaphore.name(), commandTimeout(), () -> delegate.permits(semaphore));
+        CallType.INSPECT, semaphore.name(), commandTimeout(), () -> delegate.permits(semaphore));
   }
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return call(Call.LIST, "", commandTimeout(), () -> delegate.list(pattern, cursor));
+    return call(CallType.LIST, "", commandTimeout(), () -> delegate.list(pattern, cursor));
   }
 
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return call(
-        Call.REVOKE,
+        CallType.REVOKE,
         resource.name(),
         commandTimeout(),
         () -> delegate.revoke(resource, sequence, token, force));
@@ -183,12 +184,12 @@ public final class FaultyStore implements LockStore {
    *
    * @return one text for each time
    */
-  public List<String> complaints() {
-    return List.copyOf(complaints);
+  public List<String> violations() {
+    return List.copyOf(violations);
   }
 
-  void complain(String complaint) {
-    complaints.add(complaint);
+  void recordViolation(String violation) {
+    violations.add(violation);
   }
 
   /**
@@ -197,8 +198,8 @@ public final class FaultyStore implements LockStore {
    *
    * @return false while one is on its way
    */
-  public boolean isQuiet() {
-    return connection.isQuiet();
+  public boolean isIdle() {
+    return connection.isIdle();
   }
 
   /** Breaks the connection. It stays broken until {@link #reconnect}. */
@@ -225,18 +226,18 @@ public final class FaultyStore implements LockStore {
    * holds and waits for: it is freed in the store, and the sessions hear of it when they have said
    * what they know.
    *
-   * @param share how likely each request is lost, from 0 to 1
+   * @param fraction how likely each request is lost, from 0 to 1
    */
-  public void loseData(double share) {
-    connection.loseData(share);
+  public void loseData(double fraction) {
+    connection.loseData(fraction);
   }
 
   <T> CompletableFuture<T> call(
-      Call kind, String lockName, Duration timeout, Supplier<CompletionStage<T>> send) {
-    return connection.call(kind, lockName, timeout, send);
+      CallType type, String lockName, Duration timeout, Supplier<CompletionStage<T>> send) {
+    return connection.call(type, lockName, timeout, send);
   }
 
-  Connection connection() {
+  FaultyConnection connection() {
     return connection;
   }
 

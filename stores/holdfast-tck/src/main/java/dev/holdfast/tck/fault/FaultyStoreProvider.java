@@ -7,7 +7,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.tck.Stores;
 import java.util.Set;
 
-/** Makes the stores behind {@link BadNetwork} addresses. */
+/** Makes the stores behind {@link FaultyNetwork} addresses. */
 public final class FaultyStoreProvider implements LockStoreProvider {
 
   /** Called by {@link java.util.ServiceLoader}. */
@@ -15,12 +15,12 @@ public final class FaultyStoreProvider implements LockStoreProvider {
 
   @Override
   public Set<String> schemes() {
-    return Set.of(BadNetwork.SCHEME);
+    return Set.of(FaultyNetwork.SCHEME);
   }
 
   @Override
   public LockStore create(StoreAddress address, StoreContext context) {
-    BadNetwork network = BadNetwork.find(address.hosts());
+    FaultyNetwork network = FaultyNetwork.find(address.hosts());
     FaultyStore store =
         new FaultyStore(Stores.create(network.storeUri(), context), network.faults(), context);
     network.add(store);

@@ -15,10 +15,10 @@ final class Pipe {
 
   private final TimeSource time;
   private final Scheduler scheduler;
-  private final ReentrantLock guard = new ReentrantLock();
+  private final ReentrantLock mutex = new ReentrantLock();
 
   // Guarded by the guard.
-  private final Queue<Runnable> letters = new ArrayDeque<>();
+  private final Queue<Runnable> messages = new ArrayDeque<>();
   private long lastArrivalNanos;
   private boolean used;
 
@@ -27,8 +27,8 @@ final class Pipe {
     this.scheduler = scheduler;
   }
 
-  void send(Runnable letter, Duration delay) {
-    guard.lock();
+  void send(Runnable message, Duration delay) {
+    mutex.lock();
     try {
       long now = time.nanos();
       long wait = Math.max(0, delay.toNanos());
@@ -38,24 +38,24 @@ final class Pipe {
       }
       used = true;
       lastArrivalNanos = now + wait;
-      letters.add(letter);
+      messages.add(message);
       scheduler.schedule(this::deliverOne, wait);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** Every task delivers the oldest letter, so tasks of one moment may run in any order. */
   private void deliverOne() {
-    Runnable letter;
-    guard.lock();
+    Runnable message;
+    mutex.lock();
     try {
-      letter = letters.poll();
+      message = messages.poll();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
-    if (letter != null) {
-      letter.run();
+    if (message != null) {
+      message.run();
     }
   }
 }

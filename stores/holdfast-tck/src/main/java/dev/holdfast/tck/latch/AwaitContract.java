@@ -8,9 +8,9 @@ import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.LockClient;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,18 +29,18 @@ final class AwaitContract {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(50);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedCountDownLatch latch;
   private final DistributedCountDownLatch other;
 
-  AwaitContract(Arena arena) {
-    this.arena = arena;
-    this.latch = arena.client().countDownLatch(arena.name());
-    this.other = arena.client().countDownLatch(arena.name());
+  AwaitContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.latch = fixture.client().countDownLatch(fixture.name());
+    this.other = fixture.client().countDownLatch(fixture.name());
     other.trySetCount(1);
   }
 
-  private List<Callable<Object>> calls() {
+  private List<Callable<Object>> blockingAwaits() {
     return List.of(
         () -> {
           latch.await();
@@ -51,25 +51,25 @@ final class AwaitContract {
   }
 
   @Test
-  void everyoneOfAllClients_getsThrough() throws Exception {
+  void countReachingZero_wakesAllWaitersOfAllClients() throws Exception {
     List<CompletableFuture<?>> all = new ArrayList<>();
-    for (Callable<Object> call : calls()) {
-      all.add(arena.actor().begins(call));
+    for (Callable<Object> call : blockingAwaits()) {
+      all.add(fixture.thread().submit(call));
     }
-    all.add(arena.watch(latch.awaitAsync()));
-    all.add(arena.watch(latch.awaitAsync(LONG)));
-    all.add(arena.watch(other.awaitAsync(LONG)));
-    arena.awaitAwaiting(2);
+    all.add(fixture.track(latch.awaitAsync()));
+    all.add(fixture.track(latch.awaitAsync(LONG)));
+    all.add(fixture.track(other.awaitAsync(LONG)));
+    fixture.awaitLatchWaiters(2);
     assertThat(all).noneMatch(CompletableFuture::isDone);
     latch.countDown();
-    for (CompletableFuture<?> one : all) {
-      assertThat(one.get(5, TimeUnit.SECONDS)).isIn(true, null);
+    for (CompletableFuture<?> each : all) {
+      assertThat(each.get(5, TimeUnit.SECONDS)).isIn(true, null);
     }
-    assertThat(arena.store().awaiting(arena.latch())).isZero();
+    assertThat(fixture.store().awaiting(fixture.latch())).isZero();
   }
 
   @Test
-  void waitThatIsOver_returnsFalse_andLeavesNothing() throws Exception {
+  void timeout_returnsFalse_andLeavesNothing() throws Exception {
     assertThat(latch.await(Duration.ZERO)).isFalse();
     assertThat(latch.await(0, TimeUnit.SECONDS)).isFalse();
     assertThat(latch.await(-1, TimeUnit.SECONDS)).isFalse();
@@ -77,29 +77,29 @@ final class AwaitContract {
     assertThat(latch.await(1, TimeUnit.NANOSECONDS)).isFalse();
     assertThat(latch.awaitAsync(SHORT).get(5, TimeUnit.SECONDS)).isFalse();
     assertThat(latch.awaitAsync(Duration.ZERO).get(5, TimeUnit.SECONDS)).isFalse();
-    arena.awaitAwaiting(0);
+    fixture.awaitLatchWaiters(0);
     other.countDown();
     assertThat(latch.await(Duration.ZERO)).isTrue();
     assertThat(latch.await(1, TimeUnit.NANOSECONDS)).isTrue();
   }
 
   @Test
-  void waitThatIsOver_leavesTheOthersWaiting() throws Exception {
-    CompletableFuture<Boolean> patient = arena.watch(latch.awaitAsync(LONG));
+  void timeout_leavesTheOthersWaiting() throws Exception {
+    CompletableFuture<Boolean> longWait = fixture.track(latch.awaitAsync(LONG));
     assertThat(latch.await(SHORT)).isFalse();
-    assertThat(arena.store().awaiting(arena.latch())).isEqualTo(1);
+    assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
     other.countDown();
-    assertThat(patient.get(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(longWait.get(5, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
-  void interruptedBefore_throwsInterruptedException_alsoWhenTheCountIsZero() {
-    Actor actor = arena.actor();
+  void interruptedBefore_throwsInterruptedException_evenIfTheCountIsZero() {
+    TestThread thread = fixture.thread();
     for (int count = 1; count >= 0; count--) {
-      for (Callable<Object> call : calls()) {
+      for (Callable<Object> call : blockingAwaits()) {
         assertThatThrownBy(
                 () ->
-                    actor.gets(
+                    thread.call(
                         () -> {
                           Thread.currentThread().interrupt();
                           return call.call();
@@ -112,24 +112,24 @@ final class AwaitContract {
 
   @Test
   void interruptedWhileWaiting_throwsInterruptedException_andLeavesNothing() {
-    Actor actor = arena.actor();
-    for (Callable<Object> call : calls()) {
-      CompletableFuture<Object> waiting = actor.begins(call);
-      arena.awaitAwaiting(1);
-      actor.awaitBlocked();
-      actor.interrupt();
+    TestThread thread = fixture.thread();
+    for (Callable<Object> call : blockingAwaits()) {
+      CompletableFuture<Object> waiting = thread.submit(call);
+      fixture.awaitLatchWaiters(1);
+      thread.awaitBlocked();
+      thread.interrupt();
       assertThatThrownBy(() -> waiting.get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(InterruptedException.class);
-      arena.awaitAwaiting(0);
+      fixture.awaitLatchWaiters(0);
     }
     other.countDown();
   }
 
   @Test
   void commands_areNotInterruptible_andKeepTheInterruptPending() throws Exception {
-    Actor actor = arena.actor();
+    TestThread thread = fixture.thread();
     boolean pending =
-        actor.gets(
+        thread.call(
             () -> {
               Thread.currentThread().interrupt();
               latch.countDown();
@@ -145,47 +145,47 @@ final class AwaitContract {
     CompletableFuture<Boolean> bounded = latch.awaitAsync(LONG);
     CompletableFuture<Void> unlimited = latch.awaitAsync();
     CompletableFuture<Boolean> timedOut = latch.awaitAsync(LONG);
-    arena.awaitAwaiting(1);
+    fixture.awaitLatchWaiters(1);
     bounded.cancel(false);
     unlimited.cancel(false);
     timedOut.completeExceptionally(new TimeoutException());
-    arena.awaitAwaiting(0);
+    fixture.awaitLatchWaiters(0);
     other.countDown();
   }
 
   @Test
-  void closedClient_endsItsAwaits_byClientClosedException_andLeavesNothing() throws Exception {
-    LockClient closing = arena.client();
-    DistributedCountDownLatch mine = closing.countDownLatch(arena.name());
-    CompletableFuture<Boolean> blocked = arena.actor().begins(() -> mine.await(LONG));
-    CompletableFuture<Void> async = arena.watch(mine.awaitAsync());
-    arena.awaitAwaiting(1);
+  void closedClient_failsItsAwaits_andLeavesNothing() throws Exception {
+    LockClient closing = fixture.client();
+    DistributedCountDownLatch closingLatch = closing.countDownLatch(fixture.name());
+    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> closingLatch.await(LONG));
+    CompletableFuture<Void> async = fixture.track(closingLatch.awaitAsync());
+    fixture.awaitLatchWaiters(1);
     closing.close();
     for (CompletableFuture<?> call : List.of(blocked, async)) {
       assertThatThrownBy(() -> call.get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(ClientClosedException.class);
     }
-    arena.awaitAwaiting(0);
-    assertThatThrownBy(mine::await).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(mine::awaitAsync).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(mine::countDown).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(mine::countDownAsync).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(mine::getCount).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(mine::delete).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(() -> mine.trySetCount(1)).isInstanceOf(ClientClosedException.class);
+    fixture.awaitLatchWaiters(0);
+    assertThatThrownBy(closingLatch::await).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(closingLatch::awaitAsync).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(closingLatch::countDown).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(closingLatch::countDownAsync).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(closingLatch::getCount).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(closingLatch::delete).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(() -> closingLatch.trySetCount(1)).isInstanceOf(ClientClosedException.class);
     other.countDown();
   }
 
   @Test
-  void manyLatches_awaitedAtOnce_eachGetsThroughByItself() throws Exception {
-    LockClient client = arena.client();
+  void manyLatchesAwaitedConcurrently_openIndependently() throws Exception {
+    LockClient client = fixture.client();
     List<DistributedCountDownLatch> latches = new ArrayList<>();
     List<CompletableFuture<Void>> awaits = new ArrayList<>();
     for (int i = 0; i < 30; i++) {
-      DistributedCountDownLatch one = client.countDownLatch(arena.name() + "-" + i);
-      one.trySetCount(1);
-      latches.add(one);
-      awaits.add(arena.watch(one.awaitAsync()));
+      DistributedCountDownLatch each = client.countDownLatch(fixture.name() + "-" + i);
+      each.trySetCount(1);
+      latches.add(each);
+      awaits.add(fixture.track(each.awaitAsync()));
     }
     for (int i = 0; i < latches.size(); i++) {
       latches.get(i).countDown();

@@ -7,8 +7,8 @@ import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.LockClient;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -21,14 +21,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.LATCHES)
 final class LatchArgumentsContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedCountDownLatch latch;
 
-  LatchArgumentsContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.latch = client.countDownLatch(arena.name());
+  LatchArgumentsContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.latch = client.countDownLatch(fixture.name());
   }
 
   @Test
@@ -90,17 +90,17 @@ final class LatchArgumentsContract {
   }
 
   @Test
-  void oddNames_areLatchesOfTheirOwn() {
+  void unusualNames_identifyDistinctLatches() {
     String[] names = {"{x}:d:y", "a b", "\u00e9\ud83d\ude00", "  ", "d:", "#"};
     for (String name : names) {
-      DistributedCountDownLatch odd = client.countDownLatch(arena.name() + name);
-      assertThat(odd.name()).isEqualTo(arena.name() + name);
-      assertThat(odd.trySetCount(2)).isTrue();
+      DistributedCountDownLatch named = client.countDownLatch(fixture.name() + name);
+      assertThat(named.name()).isEqualTo(fixture.name() + name);
+      assertThat(named.trySetCount(2)).isTrue();
     }
     for (String name : names) {
-      DistributedCountDownLatch odd = client.countDownLatch(arena.name() + name);
-      assertThat(odd.getCount()).isEqualTo(2);
-      assertThat(odd.delete()).isTrue();
+      DistributedCountDownLatch named = client.countDownLatch(fixture.name() + name);
+      assertThat(named.getCount()).isEqualTo(2);
+      assertThat(named.delete()).isTrue();
     }
   }
 }

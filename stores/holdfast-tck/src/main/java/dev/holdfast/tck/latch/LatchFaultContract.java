@@ -8,12 +8,12 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Patience;
-import dev.holdfast.tck.fault.BadNetwork;
-import dev.holdfast.tck.fault.Call;
-import dev.holdfast.tck.fault.Fate;
+import dev.holdfast.tck.fault.CallType;
+import dev.holdfast.tck.fault.DeliveryFault;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.Waits;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -27,49 +27,49 @@ final class LatchFaultContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
-  private final BadNetwork network;
+  private final ContractFixture fixture;
+  private final FaultyNetwork network;
 
   /** Behind the bad network. */
   private final DistributedCountDownLatch latch;
 
   private final DistributedCountDownLatch other;
 
-  LatchFaultContract(Arena arena) {
-    this.arena = arena;
-    this.network = arena.network();
-    this.latch = arena.client(network).countDownLatch(arena.name());
-    this.other = arena.client().countDownLatch(arena.name());
+  LatchFaultContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.network = fixture.network();
+    this.latch = fixture.client(network).countDownLatch(fixture.name());
+    this.other = fixture.client().countDownLatch(fixture.name());
   }
 
   private static <T> T get(CompletableFuture<T> future) throws Exception {
-    return future.get(Patience.LIMIT.toSeconds(), TimeUnit.SECONDS);
+    return future.get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   /** What a command asks after it has looked comes to this fate. */
-  private void afterTheLook(Fate fate) {
-    network.faults().next(Call.LATCH, Fate.GOOD);
-    network.faults().next(Call.LATCH, fate);
+  private void injectAfterInitialRead(DeliveryFault fault) {
+    network.faults().injectNext(CallType.LATCH, DeliveryFault.NONE);
+    network.faults().injectNext(CallType.LATCH, fault);
   }
 
   @Test
-  void countDown_whoseAnswerIsLost_countsOnce() {
+  void countDown_responseLost_countsOnce() {
     other.trySetCount(3);
-    afterTheLook(Fate.ANSWER_LOST);
+    injectAfterInitialRead(DeliveryFault.RESPONSE_LOST);
     latch.countDown();
     assertThat(other.getCount()).isEqualTo(2);
-    afterTheLook(Fate.LOST);
+    injectAfterInitialRead(DeliveryFault.REQUEST_LOST);
     latch.countDown();
     assertThat(other.getCount()).isEqualTo(1);
     other.countDown();
   }
 
   @Test
-  void countDown_whoseAnswerIsLost_doesNotHitTheNextRound() throws Exception {
+  void countDown_responseLost_doesNotAffectTheNextRound() throws Exception {
     other.trySetCount(1);
-    afterTheLook(Fate.ANSWER_LOST);
-    CompletableFuture<Void> counting = arena.watch(latch.countDownAsync());
-    Patience.await("zero").until(() -> other.getCount() == 0);
+    injectAfterInitialRead(DeliveryFault.RESPONSE_LOST);
+    CompletableFuture<Void> counting = fixture.track(latch.countDownAsync());
+    Waits.await("zero").until(() -> other.getCount() == 0);
     assertThat(other.trySetCount(2)).isTrue();
     get(counting);
     assertThat(other.getCount()).isEqualTo(2);
@@ -77,17 +77,17 @@ final class LatchFaultContract {
   }
 
   @Test
-  void countDown_thatArrivesInTheNextRound_countsThere_becauseItCertainlyHasNotBefore()
-      throws Exception {
+  void countDown_firstArrivingInTheNextRound_countsInThatRound() throws Exception {
     other.trySetCount(1);
     Duration late = Duration.ofSeconds(1);
     // A renewal that timed out behind the late call would cause a reconnect and a retry.
-    var client = arena.client(network.uri(), options -> options.sessionTtl(Arena.STEADY_TTL));
-    DistributedCountDownLatch delayed = client.countDownLatch(arena.name());
-    afterTheLook(Fate.late(late));
+    var client =
+        fixture.client(network.uri(), options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
+    DistributedCountDownLatch delayed = client.countDownLatch(fixture.name());
+    injectAfterInitialRead(DeliveryFault.delayRequest(late));
     long startNanos = System.nanoTime();
-    CompletableFuture<Void> counting = arena.watch(delayed.countDownAsync());
-    Patience.await("the look").until(() -> network.faults().count(Call.LATCH) >= 2);
+    CompletableFuture<Void> counting = fixture.track(delayed.countDownAsync());
+    Waits.await("the look").until(() -> network.faults().count(CallType.LATCH) >= 2);
     other.countDown();
     assertThat(other.trySetCount(2)).isTrue();
     boolean inTime = System.nanoTime() - startNanos < late.toNanos();
@@ -101,10 +101,10 @@ final class LatchFaultContract {
   }
 
   @Test
-  void setCount_whoseAnswerIsLost_beginsOneRound() throws Exception {
-    afterTheLook(Fate.ANSWER_LOST);
-    CompletableFuture<Boolean> setting = arena.actor().begins(() -> latch.trySetCount(1));
-    Patience.await("the round").until(() -> other.getCount() == 1);
+  void setCount_responseLost_startsOneRound() throws Exception {
+    injectAfterInitialRead(DeliveryFault.RESPONSE_LOST);
+    CompletableFuture<Boolean> setting = fixture.thread().submit(() -> latch.trySetCount(1));
+    Waits.await("the round").until(() -> other.getCount() == 1);
     other.countDown();
     assertThat(get(setting)).isTrue();
     assertThat(other.getCount()).isZero();
@@ -112,11 +112,11 @@ final class LatchFaultContract {
   }
 
   @Test
-  void message_thatIsLost_isMadeUpForBySlowChecks() throws Exception {
+  void lostNotification_isRecoveredByPolling() throws Exception {
     other.trySetCount(1);
-    network.faults().spoilMessages(1, 0);
-    CompletableFuture<Void> awaited = arena.watch(latch.awaitAsync());
-    arena.awaitAwaiting(1);
+    network.faults().loseOrDuplicateMessages(1, 0);
+    CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
+    fixture.awaitLatchWaiters(1);
     other.countDown();
     assertThat(other.trySetCount(1)).isTrue();
     get(awaited);
@@ -124,11 +124,11 @@ final class LatchFaultContract {
   }
 
   @Test
-  void connection_thatBreaks_losesNoEndOfARound() throws Exception {
+  void roundEndingDuringADisconnect_isNotMissed() throws Exception {
     other.trySetCount(1);
-    CompletableFuture<Void> awaited = arena.watch(latch.awaitAsync());
-    arena.awaitAwaiting(1);
-    Patience.await("the answer, which names the round").until(network.store()::isQuiet);
+    CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
+    fixture.awaitLatchWaiters(1);
+    Waits.await("the answer, which names the round").until(network.store()::isIdle);
     network.store().disconnect();
     other.countDown();
     assertThat(other.trySetCount(1)).isTrue();
@@ -138,11 +138,11 @@ final class LatchFaultContract {
   }
 
   @Test
-  void countDown_whileThereIsNoConnection_isMadeLater_once() throws Exception {
+  void countDown_whileDisconnected_isAppliedOnceAfterTheReconnect() throws Exception {
     other.trySetCount(2);
     assertThat(latch.getCount()).isEqualTo(2);
     network.store().disconnect();
-    CompletableFuture<Void> counting = arena.watch(latch.countDownAsync());
+    CompletableFuture<Void> counting = fixture.track(latch.countDownAsync());
     assertThat(counting).isNotDone();
     network.store().reconnect();
     get(counting);
@@ -152,15 +152,15 @@ final class LatchFaultContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void session_thatIsLost_endsNoAwait_andNoCountDown() throws Exception {
+  void lostSession_failsNeitherAwaitNorCountDown() throws Exception {
     other.trySetCount(2);
-    CompletableFuture<Void> awaited = arena.watch(latch.awaitAsync());
-    arena.awaitAwaiting(1);
+    CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
+    fixture.awaitLatchWaiters(1);
     for (StoreSession session : network.store().sessions()) {
-      arena.store().endSession(session.id());
+      fixture.store().endSession(session.id());
     }
     latch.countDown();
-    arena.awaitAwaiting(1);
+    fixture.awaitLatchWaiters(1);
     assertThat(awaited).isNotDone();
     other.countDown();
     get(awaited);
@@ -175,7 +175,7 @@ final class LatchFaultContract {
     assertThatThrownBy(latch::getCount).isInstanceOf(StoreUnavailableException.class);
     assertThatThrownBy(() -> latch.await(wait))
         .isInstanceOf(StoreUnavailableException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     assertThatThrownBy(() -> get(latch.awaitAsync(wait)))
         .hasCauseInstanceOf(StoreUnavailableException.class);
     assertThatThrownBy(() -> latch.await(Duration.ZERO))
@@ -185,14 +185,14 @@ final class LatchFaultContract {
   }
 
   @Test
-  void waitThatEndedWithoutAConnection_leavesNothing_onceItIsBack() {
+  void awaitCancelledWhileDisconnected_isRemovedAfterTheReconnect() {
     other.trySetCount(1);
     CompletableFuture<Boolean> awaited = latch.awaitAsync(LONG);
-    arena.awaitAwaiting(1);
+    fixture.awaitLatchWaiters(1);
     network.store().disconnect();
     awaited.cancel(false);
     network.store().reconnect();
-    arena.awaitAwaiting(0);
+    fixture.awaitLatchWaiters(0);
     other.countDown();
   }
 }

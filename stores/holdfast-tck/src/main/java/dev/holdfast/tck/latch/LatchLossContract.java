@@ -7,9 +7,9 @@ import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.LatchLostException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.Waits;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -23,20 +23,22 @@ final class LatchLossContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedCountDownLatch latch;
   private final DistributedCountDownLatch other;
 
-  LatchLossContract(Arena arena) {
-    this.arena = arena;
+  LatchLossContract(ContractFixture fixture) {
+    this.fixture = fixture;
     // Whoever awaits it looks by itself after a third of the TTL.
     this.latch =
-        arena.client(options -> options.sessionTtl(Arena.TTL)).countDownLatch(arena.name());
-    this.other = arena.client().countDownLatch(arena.name());
+        fixture
+            .client(options -> options.sessionTtl(ContractFixture.SHORT_TTL))
+            .countDownLatch(fixture.name());
+    this.other = fixture.client().countDownLatch(fixture.name());
   }
 
   private static void assertLost(CompletableFuture<?> awaited) {
-    assertThatThrownBy(() -> awaited.get(Patience.LIMIT.toSeconds(), TimeUnit.SECONDS))
+    assertThatThrownBy(() -> awaited.get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
         .cause()
         .isInstanceOf(LatchLostException.class)
         .hasMessageContaining("not known to have reached zero");
@@ -44,26 +46,26 @@ final class LatchLossContract {
 
   @Test
   void deleted_awaitThrowsLatchLostException_andTheCountIsZero() throws Exception {
-    DistributedCountDownLatch third = arena.client().countDownLatch(arena.name());
+    DistributedCountDownLatch third = fixture.client().countDownLatch(fixture.name());
     other.trySetCount(2);
-    CompletableFuture<Boolean> blocked = arena.actor().begins(() -> latch.await(LONG));
-    CompletableFuture<Void> async = arena.watch(third.awaitAsync());
+    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG));
+    CompletableFuture<Void> async = fixture.track(third.awaitAsync());
     // Each by a client of its own: the store tells a client once, however many await there.
-    arena.awaitAwaiting(2);
+    fixture.awaitLatchWaiters(2);
     assertThat(other.delete()).isTrue();
     assertLost(blocked);
     assertLost(async);
     assertThat(latch.getCount()).isZero();
     assertThat(other.delete()).isFalse();
     assertThat(other.await(Duration.ZERO)).isTrue();
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
-  void deletedAndSetAgain_whoAwaitedTheOldRound_isNotLetThrough() {
+  void deletedAndSetAgain_failsWaitersOfTheOldRound() {
     other.trySetCount(1);
-    CompletableFuture<Void> async = arena.watch(latch.awaitAsync());
-    arena.awaitAwaiting(1);
+    CompletableFuture<Void> async = fixture.track(latch.awaitAsync());
+    fixture.awaitLatchWaiters(1);
     other.delete();
     assertThat(other.trySetCount(1)).isTrue();
     assertLost(async);
@@ -72,21 +74,21 @@ final class LatchLossContract {
 
   @Test
   @Needs(Capability.FORGET)
-  void vanishedWhileAwaited_throwsLatchLostException_afterTheSlowCheck() {
+  void recordLostWhileAwaited_throwsLatchLostException_atTheNextPoll() {
     other.trySetCount(1);
-    CompletableFuture<Boolean> blocked = arena.actor().begins(() -> latch.await(LONG));
-    arena.awaitAwaiting(1);
-    arena.store().forget(arena.latch());
+    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG));
+    fixture.awaitLatchWaiters(1);
+    fixture.store().forget(fixture.latch());
     assertLost(blocked);
   }
 
   @Test
   @Needs(Capability.FORGET)
-  void vanishedAndSetAgain_whoAwaitedTheOldRound_isNotLetThrough() {
+  void recordLostAndSetAgain_failsWaitersOfTheOldRound() {
     other.trySetCount(1);
-    CompletableFuture<Boolean> blocked = arena.actor().begins(() -> latch.await(LONG));
-    arena.awaitAwaiting(1);
-    arena.store().forget(arena.latch());
+    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG));
+    fixture.awaitLatchWaiters(1);
+    fixture.store().forget(fixture.latch());
     assertThat(other.trySetCount(1)).isTrue();
     assertLost(blocked);
     other.countDown();
@@ -94,9 +96,9 @@ final class LatchLossContract {
 
   @Test
   @Needs(Capability.FORGET)
-  void vanishedBeforeItsSetterAwaits_throwsLatchLostException() {
+  void recordLostBeforeItsSetterAwaits_throwsLatchLostException() {
     latch.trySetCount(1);
-    arena.store().forget(arena.latch());
+    fixture.store().forget(fixture.latch());
     assertThatThrownBy(latch::await).isInstanceOf(LatchLostException.class);
     assertThatThrownBy(() -> latch.await(Duration.ZERO)).isInstanceOf(LatchLostException.class);
     assertLost(latch.awaitAsync());

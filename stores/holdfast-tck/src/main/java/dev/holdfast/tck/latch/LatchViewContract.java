@@ -10,8 +10,8 @@ import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,18 +22,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.LATCHES, Capability.UNITS})
 final class LatchViewContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient operator;
   private final DistributedCountDownLatch latch;
 
-  LatchViewContract(Arena arena) {
-    this.arena = arena;
-    this.operator = arena.client();
-    this.latch = arena.client().countDownLatch(arena.name());
+  LatchViewContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.operator = fixture.client();
+    this.latch = fixture.client().countDownLatch(fixture.name());
   }
 
   private List<LockSummary> listed() {
-    return operator.list(arena.name()).toList();
+    return operator.list(fixture.name()).toList();
   }
 
   @Test
@@ -44,30 +44,30 @@ final class LatchViewContract {
         .matches(found -> found.kind() == LockKind.LATCH && found.capacity() == 2)
         .matches(found -> found.holder().isEmpty() && found.holders() == 0);
     latch.countDown();
-    assertThat(operator.inspect(arena.name()))
-        .containsExactly(new LockView(arena.name(), LockKind.LATCH, 1, List.of(), List.of()));
+    assertThat(operator.inspect(fixture.name()))
+        .containsExactly(new LockView(fixture.name(), LockKind.LATCH, 1, List.of(), List.of()));
     latch.countDown();
     assertThat(listed()).isEmpty();
-    assertThat(operator.inspect(arena.name())).isEmpty();
+    assertThat(operator.inspect(fixture.name())).isEmpty();
     latch.delete();
   }
 
   @Test
   void highestCount_isShownExactly() throws Exception {
     assertThat(latch.trySetCount(DistributedCountDownLatch.COUNT_MAX)).isTrue();
-    assertThat(operator.inspect(arena.name()).get(0).capacity())
+    assertThat(operator.inspect(fixture.name()).get(0).capacity())
         .isEqualTo(DistributedCountDownLatch.COUNT_MAX);
     latch.delete();
   }
 
   @Test
-  void lockAndLatchOfOneName_areShownBesideEachOther() throws Exception {
+  void lockAndLatchWithTheSameName_areBothShown() throws Exception {
     assertThat(latch.trySetCount(1)).isTrue();
-    try (Lease lease = arena.client().lock(arena.name()).acquire(Duration.ofSeconds(10))) {
+    try (Lease lease = fixture.client().lock(fixture.name()).acquire(Duration.ofSeconds(10))) {
       assertThat(listed())
           .extracting(LockSummary::kind)
           .containsExactlyInAnyOrder(LockKind.LOCK, LockKind.LATCH);
-      assertThat(operator.inspect(arena.name())).hasSize(2);
+      assertThat(operator.inspect(fixture.name())).hasSize(2);
       assertThat(lease.isHeld()).isTrue();
     }
     assertThat(listed()).extracting(LockSummary::kind).containsExactly(LockKind.LATCH);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,24 +22,24 @@ final class RoundContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedCountDownLatch latch;
   private final DistributedCountDownLatch other;
 
-  RoundContract(Arena arena) {
-    this.arena = arena;
-    this.latch = arena.client().countDownLatch(arena.name());
-    this.other = arena.client().countDownLatch(arena.name());
+  RoundContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.latch = fixture.client().countDownLatch(fixture.name());
+    this.other = fixture.client().countDownLatch(fixture.name());
   }
 
   @Test
-  void neverSet_countsZero_andNobodyWaits() throws Exception {
+  void neverSet_hasCountZero_andAwaitReturnsImmediately() throws Exception {
     assertThat(latch.getCount()).isZero();
     latch.await();
     assertThat(latch.await(Duration.ZERO)).isTrue();
     latch.countDown();
     assertThat(latch.delete()).isFalse();
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
@@ -56,12 +56,12 @@ final class RoundContract {
   }
 
   @Test
-  void nextRound_isThatOfWhoeverSetsItFirst() throws Exception {
+  void nextRound_isStartedByTheFirstSetter() throws Exception {
     for (int round = 1; round <= 3; round++) {
       assertThat(latch.trySetCount(1)).isTrue();
       assertThat(other.trySetCount(1)).isFalse();
-      CompletableFuture<Boolean> awaited = arena.watch(other.awaitAsync(LONG));
-      arena.awaitAwaiting(1);
+      CompletableFuture<Boolean> awaited = fixture.track(other.awaitAsync(LONG));
+      fixture.awaitLatchWaiters(1);
       latch.countDown();
       assertThat(awaited.get(5, TimeUnit.SECONDS)).isTrue();
       assertThat(latch.await(LONG)).isTrue();
@@ -69,7 +69,7 @@ final class RoundContract {
   }
 
   @Test
-  void setCountToZero_beginsARoundThatIsOver() throws Exception {
+  void setCountToZero_startsAnAlreadyEndedRound() throws Exception {
     assertThat(latch.trySetCount(0)).isTrue();
     assertThat(latch.getCount()).isZero();
     assertThat(latch.await(Duration.ZERO)).isTrue();
@@ -78,17 +78,17 @@ final class RoundContract {
   }
 
   @Test
-  void concurrentSetters_exactlyOneBegins() throws Exception {
+  void concurrentSetters_exactlyOneSucceeds() throws Exception {
     List<CompletableFuture<Boolean>> setters = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      DistributedCountDownLatch mine = i % 2 == 0 ? latch : other;
-      setters.add(arena.actor().begins(() -> mine.trySetCount(1)));
+      DistributedCountDownLatch target = i % 2 == 0 ? latch : other;
+      setters.add(fixture.thread().submit(() -> target.trySetCount(1)));
     }
-    int begun = 0;
+    int succeeded = 0;
     for (CompletableFuture<Boolean> setter : setters) {
-      begun += setter.get(10, TimeUnit.SECONDS) ? 1 : 0;
+      succeeded += setter.get(10, TimeUnit.SECONDS) ? 1 : 0;
     }
-    assertThat(begun).isEqualTo(1);
+    assertThat(succeeded).isEqualTo(1);
     assertThat(latch.getCount()).isEqualTo(1);
     latch.countDown();
   }
@@ -99,11 +99,11 @@ final class RoundContract {
     latch.trySetCount(count);
     List<CompletableFuture<?>> all = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      all.add(arena.watch((i % 2 == 0 ? latch : other).countDownAsync()));
+      all.add(fixture.track((i % 2 == 0 ? latch : other).countDownAsync()));
     }
     assertThat(latch.await(LONG)).isTrue();
-    for (CompletableFuture<?> one : all) {
-      one.get(5, TimeUnit.SECONDS);
+    for (CompletableFuture<?> future : all) {
+      future.get(5, TimeUnit.SECONDS);
     }
     assertThat(latch.getCount()).isZero();
   }
@@ -119,14 +119,14 @@ final class RoundContract {
   }
 
   @Test
-  void latchesOfOtherNames_andTheLockOfTheSameName_areOthers() throws Exception {
+  void otherLatches_andTheLockWithTheSameName_areIndependent() throws Exception {
     latch.trySetCount(1);
-    DistributedCountDownLatch second = arena.client().countDownLatch(arena.name() + "-2");
+    DistributedCountDownLatch second = fixture.client().countDownLatch(fixture.name() + "-2");
     assertThat(second.getCount()).isZero();
     assertThat(second.trySetCount(3)).isTrue();
     latch.countDown();
     assertThat(second.getCount()).isEqualTo(3);
     assertThat(second.delete()).isTrue();
-    assertThat(arena.client().lock(arena.name()).isLocked()).isFalse();
+    assertThat(fixture.client().lock(fixture.name()).isLocked()).isFalse();
   }
 }

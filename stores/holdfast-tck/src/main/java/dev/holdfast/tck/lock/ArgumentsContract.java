@@ -8,8 +8,8 @@ import dev.holdfast.LeaderElection;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.DurationText;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -24,17 +24,17 @@ final class ArgumentsContract {
   private static final Duration NEGATIVE = Duration.ofMillis(-1);
   private static final Duration FOREVER = Duration.ofSeconds(Long.MAX_VALUE);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock lock;
 
-  ArgumentsContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.lock = client.lock(arena.name());
+  ArgumentsContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.lock = client.lock(fixture.name());
   }
 
-  private static void assertRefused(ThrowingCallable... calls) {
+  private static void assertRejected(ThrowingCallable... calls) {
     for (ThrowingCallable call : calls) {
       assertThatThrownBy(call).isInstanceOf(IllegalArgumentException.class);
     }
@@ -42,7 +42,7 @@ final class ArgumentsContract {
 
   @Test
   void negativeWait_asDuration_throwsIllegalArgumentException() {
-    assertRefused(
+    assertRejected(
         () -> lock.tryLock(NEGATIVE),
         () -> lock.tryLock(NEGATIVE, Duration.ofSeconds(1)),
         () -> lock.acquire(NEGATIVE),
@@ -55,7 +55,7 @@ final class ArgumentsContract {
 
   @Test
   void leaseTimeNotPositive_throwsIllegalArgumentException() {
-    assertRefused(
+    assertRejected(
         () -> lock.tryLock(Duration.ZERO, Duration.ZERO),
         () -> lock.tryLock(Duration.ZERO, NEGATIVE),
         () -> lock.tryLock(0, 0, TimeUnit.SECONDS),
@@ -69,11 +69,11 @@ final class ArgumentsContract {
   @Test
   void noteTooLong_throwsIllegalArgumentException() {
     lock.note("n".repeat(256));
-    assertRefused(() -> lock.note("n".repeat(257)));
+    assertRejected(() -> lock.note("n".repeat(257)));
   }
 
   @Test
-  void hugeWaitsAndLeaseTimes_countAsTheLongest() throws Exception {
+  void hugeWaitsAndLeaseTimes_saturate() throws Exception {
     assertThat(lock.tryLock(FOREVER)).isTrue();
     lock.unlock();
     assertThat(lock.tryLock(Duration.ZERO, FOREVER)).isTrue();
@@ -93,7 +93,7 @@ final class ArgumentsContract {
     }
   }
 
-  private static void assertNullRefused(String argument, ThrowingCallable... calls) {
+  private static void assertNullRejected(String argument, ThrowingCallable... calls) {
     for (ThrowingCallable call : calls) {
       assertThatThrownBy(call).isInstanceOf(NullPointerException.class).hasMessage(argument);
     }
@@ -102,7 +102,7 @@ final class ArgumentsContract {
   @Test
   @SuppressWarnings("NullAway")
   void nulls_throwNullPointerException_thatNamesTheArgument() throws Exception {
-    assertNullRefused(
+    assertNullRejected(
         "wait",
         () -> lock.tryLock((Duration) null),
         () -> lock.acquire(null),
@@ -110,35 +110,35 @@ final class ArgumentsContract {
         () -> lock.acquireAsync(null),
         () -> lock.run(null, lease -> {}),
         () -> LockClient.builder("memory:").defaultWait(null));
-    assertNullRefused(
+    assertNullRejected(
         "leaseTime", () -> lock.tryLock(Duration.ZERO, null), () -> lock.leaseTime(null));
-    assertNullRefused("unit", () -> lock.tryLock(1, null), () -> lock.tryLock(1, 1, null));
-    assertNullRefused("note", () -> lock.note(null));
-    assertNullRefused("action", () -> lock.run(Duration.ZERO, null));
-    assertNullRefused("function", () -> lock.call(Duration.ZERO, null));
-    assertNullRefused("uri", () -> LockClient.connect(null), () -> LockClient.builder(null));
-    assertNullRefused(
+    assertNullRejected("unit", () -> lock.tryLock(1, null), () -> lock.tryLock(1, 1, null));
+    assertNullRejected("note", () -> lock.note(null));
+    assertNullRejected("action", () -> lock.run(Duration.ZERO, null));
+    assertNullRejected("function", () -> lock.call(Duration.ZERO, null));
+    assertNullRejected("uri", () -> LockClient.connect(null), () -> LockClient.builder(null));
+    assertNullRejected(
         "name",
         () -> client.lock(null),
         () -> client.fairLock(null),
         () -> client.election(null),
         () -> LockClient.builder("memory:").clientName(null));
-    assertNullRefused("ttl", () -> LockClient.builder("memory:").sessionTtl(null));
-    assertNullRefused("candidate", () -> client.election("n", null));
-    assertNullRefused(
+    assertNullRejected("ttl", () -> LockClient.builder("memory:").sessionTtl(null));
+    assertNullRejected("candidate", () -> client.election("n", null));
+    assertNullRejected(
         "members",
         () -> client.multiLock((DistributedLock[]) null),
         () -> client.multiLock((List<DistributedLock>) null));
-    assertNullRefused("member", () -> client.multiLock(lock, null));
+    assertNullRejected("member", () -> client.multiLock(lock, null));
     assertThat(lock.isLocked()).isFalse();
     try (LeaderElection election = client.election("n")) {
-      assertNullRefused("wait", () -> election.tryCampaign(null));
-      assertNullRefused("interval", () -> election.observe(null, leader -> {}));
-      assertNullRefused("listener", () -> election.observe(null));
+      assertNullRejected("wait", () -> election.tryCampaign(null));
+      assertNullRejected("interval", () -> election.observe(null, leader -> {}));
+      assertNullRejected("listener", () -> election.observe(null));
     }
     try (Lease lease = lock.acquire()) {
-      assertNullRefused("listener", () -> lease.onLost(null));
-      assertNullRefused("atLeast", () -> lease.requireRemaining(null));
+      assertNullRejected("listener", () -> lease.onLost(null));
+      assertNullRejected("atLeast", () -> lease.requireRemaining(null));
     }
   }
 
@@ -146,7 +146,7 @@ final class ArgumentsContract {
   void sessionTtlOutOfRange_throwsIllegalArgumentException_thatNamesTheUnit() {
     for (Duration ttl :
         List.of(Duration.ofMillis(30), Duration.ZERO, NEGATIVE, Duration.ofHours(2))) {
-      assertThatThrownBy(() -> arena.client(options -> options.sessionTtl(ttl)))
+      assertThatThrownBy(() -> fixture.client(options -> options.sessionTtl(ttl)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("500 milliseconds")
           .hasMessageContaining(DurationText.of(ttl));
@@ -155,36 +155,36 @@ final class ArgumentsContract {
 
   @Test
   void malformedAddress_throwsIllegalArgumentException() {
-    assertRefused(
+    assertRejected(
         () -> LockClient.connect(""),
         () -> LockClient.connect("no scheme"),
         () -> LockClient.connect("unheard-of://somewhere"),
-        () -> LockClient.builder(arena.store().uri()).clientName(" "),
-        () -> LockClient.builder(arena.store().uri()).defaultWait(NEGATIVE));
+        () -> LockClient.builder(fixture.store().uri()).clientName(" "),
+        () -> LockClient.builder(fixture.store().uri()).defaultWait(NEGATIVE));
   }
 
   @Test
   void defaultWait_isHowLongAcquireWaits() throws Exception {
-    LockClient hasty = arena.client(options -> options.defaultWait(Duration.ZERO));
+    LockClient noWait = fixture.client(options -> options.defaultWait(Duration.ZERO));
     try (Lease lease = lock.acquire()) {
-      assertThat(hasty.lock(arena.name()).acquireAsync()).failsWithin(Duration.ofSeconds(5));
+      assertThat(noWait.lock(fixture.name()).acquireAsync()).failsWithin(Duration.ofSeconds(5));
       assertThat(lease.isHeld()).isTrue();
     }
   }
 
   @Test
-  void client_tellsWhatItIs() {
+  void client_reportsItsConfiguration() {
     LockClient named =
-        arena.client(options -> options.clientName("Ledger").sessionTtl(Duration.ofSeconds(7)));
+        fixture.client(options -> options.clientName("Ledger").sessionTtl(Duration.ofSeconds(7)));
     assertThat(named.name()).isEqualTo("Ledger");
     assertThat(named.sessionTtl()).isEqualTo(Duration.ofSeconds(7));
-    assertThat(arena.store().uri()).startsWith(named.store().substring(0, 4));
-    assertThat(named.lock(arena.name()).name()).isEqualTo(arena.name());
+    assertThat(fixture.store().uri()).startsWith(named.store().substring(0, 4));
+    assertThat(named.lock(fixture.name()).name()).isEqualTo(fixture.name());
   }
 
   @Test
-  void textForms_tellWhatAndWhere() {
-    LockClient named = arena.client(options -> options.clientName("Ledger"));
+  void toString_showsNameAndStore() {
+    LockClient named = fixture.client(options -> options.clientName("Ledger"));
     String store = named.store();
     assertThat(named).hasToString("LockClient[Ledger at " + store + "]");
     assertThat(named.lock("a b")).hasToString("DistributedLock[a b in " + store + "]");

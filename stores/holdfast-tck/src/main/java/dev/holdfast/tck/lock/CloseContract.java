@@ -9,11 +9,11 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Patience;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
+import dev.holdfast.tck.fixture.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,47 +30,47 @@ final class CloseContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  CloseContract(Arena arena) {
-    this.arena = arena;
+  CloseContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
-  void close_givesEverythingBack_andServesThoseWhoWait() throws Exception {
-    DistributedLock waiting = arena.client().lock(arena.name());
-    LockClient closing = arena.client();
+  void close_releasesAllLeases_andWaitersAcquire() throws Exception {
+    DistributedLock waiting = fixture.client().lock(fixture.name());
+    LockClient closing = fixture.client();
     List<Lease> leases = new ArrayList<>();
-    leases.add(closing.lock(arena.name()).acquire(LONG));
+    leases.add(closing.lock(fixture.name()).acquire(LONG));
     for (int i = 0; i < 20; i++) {
-      leases.add(closing.lock(arena.name() + "-" + i).acquire(LONG));
+      leases.add(closing.lock(fixture.name() + "-" + i).acquire(LONG));
     }
     AtomicInteger lost = new AtomicInteger();
     leases.forEach(lease -> lease.onLost(lost::incrementAndGet));
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.begins(() -> waiting.tryLock(LONG));
-    arena.awaitQueue(1);
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> waiting.tryLock(LONG));
+    fixture.awaitQueue(1);
     closing.close();
-    assertThat(got.get(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertThat(leases).noneMatch(Lease::isHeld);
     leases.forEach(Lease::close);
     assertThat(lost).hasValue(0);
-    waiter.does(waiting::unlock);
-    arena.awaitNothingKept();
+    waiter.run(waiting::unlock);
+    fixture.awaitEmptyStore();
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void close_endsWaitingCalls_byClientClosedException() throws Exception {
-    DistributedLock held = arena.client().lock(arena.name());
+  void close_failsWaitingCalls_withClientClosedException() throws Exception {
+    DistributedLock held = fixture.client().lock(fixture.name());
     held.lock();
-    LockClient closing = arena.client();
-    DistributedLock wanted = closing.lock(arena.name());
-    Actor first = arena.actor();
-    Actor second = arena.actor();
-    CompletableFuture<Boolean> locking = first.starts(wanted::lock);
-    CompletableFuture<Lease> acquiring = second.begins(() -> wanted.acquire(LONG));
-    CompletableFuture<Lease> async = arena.watch(wanted.fair().acquireAsync(LONG));
+    LockClient closing = fixture.client();
+    DistributedLock wanted = closing.lock(fixture.name());
+    TestThread first = fixture.thread();
+    TestThread second = fixture.thread();
+    CompletableFuture<Boolean> locking = first.start(wanted::lock);
+    CompletableFuture<Lease> acquiring = second.submit(() -> wanted.acquire(LONG));
+    CompletableFuture<Lease> async = fixture.track(wanted.fair().acquireAsync(LONG));
     first.awaitBlocked();
     second.awaitBlocked();
     closing.close();
@@ -79,14 +79,14 @@ final class CloseContract {
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(ClientClosedException.class);
     }
-    arena.awaitQueue(0);
+    fixture.awaitQueue(0);
     held.unlock();
   }
 
   @Test
-  void closedClient_refusesEveryCall_byClientClosedException() {
-    LockClient client = arena.client();
-    DistributedLock lock = client.lock(arena.name());
+  void closedClient_throwsClientClosedException() {
+    LockClient client = fixture.client();
+    DistributedLock lock = client.lock(fixture.name());
     client.close();
     client.close();
     assertThatThrownBy(lock::lock).isInstanceOf(ClientClosedException.class);
@@ -100,26 +100,26 @@ final class CloseContract {
   }
 
   @Test
-  void close_whileTheStoreIsOutOfReach_endsInBoundedTime() throws Exception {
-    BadNetwork network = arena.network();
-    LockClient client = arena.client(network);
-    client.lock(arena.name()).acquire(LONG);
+  void close_whileTheStoreIsUnreachable_returnsInBoundedTime() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LockClient client = fixture.client(network);
+    client.lock(fixture.name()).acquire(LONG);
     network.store().disconnect();
-    Actor closing = arena.actor();
-    CompletableFuture<Boolean> closed = closing.starts(client::close);
-    assertThat(closed.get(Patience.LIMIT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
+    TestThread closing = fixture.thread();
+    CompletableFuture<Boolean> closed = closing.start(client::close);
+    assertThat(closed.get(Waits.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
   }
 
   @Test
   void close_whileThreadsLockAndUnlock_endsEveryCall() throws Exception {
-    LockClient client = arena.client();
-    DistributedLock lock = client.lock(arena.name());
+    LockClient client = fixture.client();
+    DistributedLock lock = client.lock(fixture.name());
     List<CompletableFuture<Boolean>> loops = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       loops.add(
-          arena
-              .actor()
-              .starts(
+          fixture
+              .thread()
+              .start(
                   () -> {
                     while (true) {
                       lock.lock();
@@ -127,7 +127,7 @@ final class CloseContract {
                     }
                   }));
     }
-    Patience.await("the threads to be at it").until(lock::isLocked);
+    Waits.await("the threads to be at it").until(lock::isLocked);
     client.close();
     for (CompletableFuture<Boolean> loop : loops) {
       assertThatThrownBy(() -> loop.get(5, TimeUnit.SECONDS))

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,8 +8,8 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -24,14 +24,14 @@ final class CurrentLeaseContract {
 
   private static final Duration LEASE_TIME = Duration.ofSeconds(2);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock lock;
 
-  CurrentLeaseContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client(options -> options.sessionTtl(Arena.STEADY_TTL));
-    this.lock = client.lock(arena.name());
+  CurrentLeaseContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client(options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
+    this.lock = client.lock(fixture.name());
   }
 
   @Test
@@ -41,7 +41,7 @@ final class CurrentLeaseContract {
     Lease lease = lock.currentLease().orElseThrow();
     lock.lock();
     assertThat(lock.currentLease().map(Lease::fencingToken)).contains(lease.fencingToken());
-    assertThat(arena.actor().gets(lock::currentLease)).isEmpty();
+    assertThat(fixture.thread().call(lock::currentLease)).isEmpty();
     assertThatThrownBy(lease::close).hasMessageContaining("unlock()");
     assertThatThrownBy(lease.members().get(0)::close).hasMessageContaining("unlock()");
     lock.unlock();
@@ -71,8 +71,8 @@ final class CurrentLeaseContract {
 
   @Test
   void leaseTimeOfMinusOne_isRenewed_alsoForAMultiLock() throws Exception {
-    DistributedLock second = client.lock(arena.name() + "-b");
-    DistributedLock third = client.lock(arena.name() + "-c");
+    DistributedLock second = client.lock(fixture.name() + "-b");
+    DistributedLock third = client.lock(fixture.name() + "-c");
     DistributedLock all = client.multiLock(lock, second, third);
     lock.lockInterruptibly(-1, TimeUnit.MILLISECONDS);
     assertThat(second.tryLock(20_000, -1, TimeUnit.MILLISECONDS)).isTrue();

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,10 +13,10 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,51 +34,51 @@ final class ElectionContract {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(150);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
-  private final LeaderElection mine;
-  private final LeaderElection theirs;
+  private final LeaderElection local;
+  private final LeaderElection remote;
 
-  ElectionContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.mine = client.election(arena.name(), "mine");
-    this.theirs = arena.client().election(arena.name(), "theirs");
+  ElectionContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.local = client.election(fixture.name(), "local");
+    this.remote = fixture.client().election(fixture.name(), "remote");
   }
 
   @Test
-  void oneLeads_untilItResigns_andTokensRise() throws Exception {
-    Lease first = mine.campaign();
-    assertThat(mine.isLeader()).isTrue();
-    assertThat(mine.term()).contains(first);
-    assertThat(first.name()).isEqualTo(arena.name());
-    assertThat(theirs.tryCampaign(SHORT)).isEmpty();
-    assertThat(theirs.tryCampaign(Duration.ZERO)).isEmpty();
-    assertThat(theirs.isLeader()).isFalse();
-    mine.resign();
-    assertThat(mine.isLeader()).isFalse();
+  void oneCandidateLeads_untilItResigns_andTokensIncrease() throws Exception {
+    Lease first = local.campaign();
+    assertThat(local.isLeader()).isTrue();
+    assertThat(local.term()).contains(first);
+    assertThat(first.name()).isEqualTo(fixture.name());
+    assertThat(remote.tryCampaign(SHORT)).isEmpty();
+    assertThat(remote.tryCampaign(Duration.ZERO)).isEmpty();
+    assertThat(remote.isLeader()).isFalse();
+    local.resign();
+    assertThat(local.isLeader()).isFalse();
     assertThat(first.isHeld()).isFalse();
     first.close();
-    Lease second = theirs.tryCampaign(LONG).orElseThrow();
+    Lease second = remote.tryCampaign(LONG).orElseThrow();
     assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
     second.close();
-    assertThat(theirs.isLeader()).isFalse();
-    theirs.resign();
+    assertThat(remote.isLeader()).isFalse();
+    remote.resign();
   }
 
   @Test
   @Needs(Capability.PLACES)
-  void candidates_areElectedInTheOrderInWhichTheyCame() throws Exception {
-    mine.campaign();
+  void candidates_areElectedInFifoOrder() throws Exception {
+    local.campaign();
     List<LeaderElection> candidates = new ArrayList<>();
     List<CompletableFuture<Lease>> campaigns = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      LeaderElection candidate = i == 1 ? client.election(arena.name()) : another(i);
+      LeaderElection candidate = i == 1 ? client.election(fixture.name()) : newCandidate(i);
       candidates.add(candidate);
-      campaigns.add(arena.watch(candidate.campaignAsync()));
-      arena.awaitQueue(i + 1);
+      campaigns.add(fixture.track(candidate.campaignAsync()));
+      fixture.awaitQueue(i + 1);
     }
-    mine.resign();
+    local.resign();
     for (int i = 0; i < 3; i++) {
       campaigns.get(i).get(5, TimeUnit.SECONDS);
       assertThat(candidates.get(i).isLeader()).isTrue();
@@ -87,129 +87,130 @@ final class ElectionContract {
     }
   }
 
-  private LeaderElection another(int number) {
-    return arena.client().election(arena.name(), "candidate-" + number);
+  private LeaderElection newCandidate(int number) {
+    return fixture.client().election(fixture.name(), "candidate-" + number);
   }
 
   @Test
   @Needs(Capability.SESSIONS)
-  void leader_isWhoeverHoldsTheLockOfThatName() throws Exception {
-    assertThat(theirs.leader()).isEmpty();
-    Lease term = mine.campaign();
-    Leader leader = theirs.leader().orElseThrow();
-    assertThat(leader.candidate()).isEqualTo("mine");
+  void leader_isTheHolderOfTheLockWithThatName() throws Exception {
+    assertThat(remote.leader()).isEmpty();
+    Lease term = local.campaign();
+    Leader leader = remote.leader().orElseThrow();
+    assertThat(leader.candidate()).isEqualTo("local");
     assertThat(leader.fencingToken()).isEqualTo(term.fencingToken());
     assertThat(leader.party().client()).isEqualTo(client.name());
-    assertThat(client.lock(arena.name()).tryLock()).isFalse();
+    assertThat(client.lock(fixture.name()).tryLock()).isFalse();
     term.close();
     client
-        .lock(arena.name())
+        .lock(fixture.name())
         .run(
             LONG,
-            lease -> assertThat(mine.leader().orElseThrow().candidate()).isEqualTo(client.name()));
+            lease -> assertThat(local.leader().orElseThrow().candidate()).isEqualTo(client.name()));
   }
 
   @Test
   void candidate_campaignsOnceAtATime_andNotWhileItLeads() throws Exception {
-    Lease term = mine.campaign();
-    assertThatThrownBy(mine::campaign).isInstanceOf(IllegalStateException.class);
-    assertThatThrownBy(mine::campaignAsync).isInstanceOf(IllegalStateException.class);
-    CompletableFuture<Lease> waiting = arena.watch(theirs.campaignAsync());
-    assertThatThrownBy(() -> theirs.tryCampaign(SHORT))
+    Lease term = local.campaign();
+    assertThatThrownBy(local::campaign).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(local::campaignAsync).isInstanceOf(IllegalStateException.class);
+    CompletableFuture<Lease> waiting = fixture.track(remote.campaignAsync());
+    assertThatThrownBy(() -> remote.tryCampaign(SHORT))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     term.close();
     waiting.get(5, TimeUnit.SECONDS).close();
-    mine.campaign().close();
+    local.campaign().close();
   }
 
   @Test
-  void threadThatOwnsTheLock_isToldThatItWouldWaitForItself() throws Exception {
-    client.lock(arena.name()).lock();
-    assertThatThrownBy(mine::campaign).isInstanceOf(ReentrantWaitException.class);
-    assertThatThrownBy(arena.watch(mine.campaignAsync())::get)
+  void campaign_byTheThreadThatOwnsTheLock_throwsReentrantWaitException() throws Exception {
+    client.lock(fixture.name()).lock();
+    assertThatThrownBy(local::campaign).isInstanceOf(ReentrantWaitException.class);
+    assertThatThrownBy(fixture.track(local.campaignAsync())::get)
         .hasCauseInstanceOf(ReentrantWaitException.class);
-    assertThat(mine.tryCampaign(Duration.ZERO)).isEmpty();
-    client.lock(arena.name()).unlock();
+    assertThat(local.tryCampaign(Duration.ZERO)).isEmpty();
+    client.lock(fixture.name()).unlock();
   }
 
   @Test
   void campaignAsync_cancelled_isWithdrawn() throws Exception {
-    Lease term = mine.campaign();
-    CompletableFuture<Lease> waiting = arena.watch(theirs.campaignAsync());
-    arena.awaitQueue(1);
+    Lease term = local.campaign();
+    CompletableFuture<Lease> waiting = fixture.track(remote.campaignAsync());
+    fixture.awaitQueue(1);
     waiting.cancel(false);
-    arena.awaitQueue(0);
+    fixture.awaitQueue(0);
     term.close();
-    assertThat(theirs.isLeader()).isFalse();
-    theirs.campaign().close();
+    assertThat(remote.isLeader()).isFalse();
+    remote.campaign().close();
   }
 
   @Test
   void interrupt_endsACampaign() throws Exception {
-    Lease term = mine.campaign();
-    Actor candidate = arena.actor();
-    CompletableFuture<Lease> waiting = candidate.begins(theirs::campaign);
-    arena.awaitQueue(1);
+    Lease term = local.campaign();
+    TestThread candidate = fixture.thread();
+    CompletableFuture<Lease> waiting = candidate.submit(remote::campaign);
+    fixture.awaitQueue(1);
     candidate.awaitBlocked();
     candidate.interrupt();
     assertThatThrownBy(() -> waiting.get(5, TimeUnit.SECONDS))
         .hasCauseInstanceOf(InterruptedException.class);
-    arena.awaitQueue(0);
+    fixture.awaitQueue(0);
     term.close();
-    theirs.campaign().close();
+    remote.campaign().close();
   }
 
   @Test
   void close_endsTermAndCampaign_andRefusesFurtherOnes() throws Exception {
-    Lease term = mine.campaign();
-    Actor candidate = arena.actor();
-    CompletableFuture<Lease> waiting = candidate.begins(theirs::campaign);
-    arena.awaitQueue(1);
-    theirs.close();
+    Lease term = local.campaign();
+    TestThread candidate = fixture.thread();
+    CompletableFuture<Lease> waiting = candidate.submit(remote::campaign);
+    fixture.awaitQueue(1);
+    remote.close();
     assertThatThrownBy(() -> waiting.get(5, TimeUnit.SECONDS))
         .isInstanceOf(CancellationException.class);
-    arena.awaitQueue(0);
-    mine.close();
-    mine.close();
+    fixture.awaitQueue(0);
+    local.close();
+    local.close();
     assertThat(term.isHeld()).isFalse();
-    assertThatThrownBy(mine::campaign)
+    assertThatThrownBy(local::campaign)
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("closed");
-    assertThatThrownBy(() -> mine.observe(leader -> {})).isInstanceOf(IllegalStateException.class);
-    client.election(arena.name()).campaign().close();
+    assertThatThrownBy(() -> local.observe(leader -> {})).isInstanceOf(IllegalStateException.class);
+    client.election(fixture.name()).campaign().close();
   }
 
   @Test
   @Needs(Capability.PLACES)
-  void closedClient_endsCampaigns_byClientClosedException() throws Exception {
-    Lease term = mine.campaign();
-    LockClient closing = arena.client();
-    Actor candidate = arena.actor();
+  void closedClient_failsCampaigns_withClientClosedException() throws Exception {
+    Lease term = local.campaign();
+    LockClient closing = fixture.client();
+    TestThread candidate = fixture.thread();
     CompletableFuture<Lease> blocking =
-        candidate.begins(() -> closing.election(arena.name()).campaign());
-    CompletableFuture<Lease> async = arena.watch(closing.election(arena.name()).campaignAsync());
-    arena.awaitQueue(2);
+        candidate.submit(() -> closing.election(fixture.name()).campaign());
+    CompletableFuture<Lease> async =
+        fixture.track(closing.election(fixture.name()).campaignAsync());
+    fixture.awaitQueue(2);
     closing.close();
     for (CompletableFuture<Lease> campaign : List.of(blocking, async)) {
       assertThatThrownBy(() -> campaign.get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(ClientClosedException.class);
     }
-    assertThatThrownBy(() -> closing.election(arena.name()).campaign())
+    assertThatThrownBy(() -> closing.election(fixture.name()).campaign())
         .isInstanceOf(ClientClosedException.class);
     term.close();
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void lostTerm_isTold_andTheCandidateMayStandAgain() throws Exception {
-    BadNetwork network = arena.network();
-    LeaderElection candidate = arena.client(network).election(arena.name());
+  void lostTerm_isReported_andTheCandidateCanCampaignAgain() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LeaderElection candidate = fixture.client(network).election(fixture.name());
     Lease term = candidate.campaign();
-    AtomicInteger told = new AtomicInteger();
-    term.onLost(told::incrementAndGet);
-    arena.endSessions(network);
-    await("the loss").until(() -> told.get() == 1);
+    AtomicInteger notifications = new AtomicInteger();
+    term.onLost(notifications::incrementAndGet);
+    fixture.endSessions(network);
+    await("the loss").until(() -> notifications.get() == 1);
     assertThat(candidate.isLeader()).isFalse();
     assertThat(candidate.term()).isEmpty();
     assertThatThrownBy(candidate::resign).isInstanceOf(LockLostException.class);
@@ -219,68 +220,68 @@ final class ElectionContract {
   }
 
   @Test
-  void leaderThatIsCutOff_leadsNoMore_beforeAnybodyElseDoes() throws Exception {
-    BadNetwork network = arena.network();
-    LeaderElection candidate = arena.client(network).election(arena.name());
+  void partitionedLeader_stepsDownBeforeTheNextIsElected() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LeaderElection candidate = fixture.client(network).election(fixture.name());
     Lease term = candidate.campaign();
     network.store().disconnect();
-    Lease next = mine.tryCampaign(LONG).orElseThrow();
+    Lease next = local.tryCampaign(LONG).orElseThrow();
     assertThat(candidate.isLeader()).isFalse();
     assertThat(next.fencingToken()).isGreaterThan(term.fencingToken());
     network.store().reconnect();
     assertThatThrownBy(candidate::resign).isInstanceOf(LockLostException.class);
-    assertThat(mine.isLeader()).isTrue();
-    mine.resign();
+    assertThat(local.isLeader()).isTrue();
+    local.resign();
   }
 
   @Test
   @Needs(Capability.SESSIONS)
-  void observation_tellsOfTheLeaderAtOnce_andOfEachChange_untilItEnds() throws Exception {
-    SeenLeaders seen = new SeenLeaders();
-    LeaderElection.Observation observation = theirs.observe(Duration.ofMillis(20), seen);
+  void observation_reportsTheLeaderAndEachChange_untilClosed() throws Exception {
+    RecordingLeaderListener seen = new RecordingLeaderListener();
+    LeaderElection.Observation observation = remote.observe(Duration.ofMillis(20), seen);
     seen.awaitLast("nobody");
-    mine.campaign();
-    seen.awaitLast("mine");
-    LeaderElection.Observation late = mine.observe(new SeenLeaders());
-    mine.resign();
-    theirs.campaign();
-    seen.awaitLast("theirs");
-    theirs.resign();
+    local.campaign();
+    seen.awaitLast("local");
+    LeaderElection.Observation late = local.observe(new RecordingLeaderListener());
+    local.resign();
+    remote.campaign();
+    seen.awaitLast("remote");
+    remote.resign();
     seen.awaitLast("nobody");
     int before = seen.size();
     observation.close();
     late.close();
-    mine.campaign().close();
+    local.campaign().close();
     assertThat(seen.size()).isEqualTo(before);
-    assertThatThrownBy(() -> mine.observe(Duration.ZERO, seen))
+    assertThatThrownBy(() -> local.observe(Duration.ZERO, seen))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
   @Needs(Capability.SESSIONS)
-  void observation_tellsWhenTheStoreIsOutOfReach_andGoesOnAfterwards() throws Exception {
-    BadNetwork network = arena.network();
-    SeenLeaders seen = new SeenLeaders();
-    LeaderElection far = arena.client(network).election(arena.name());
-    far.observe(Duration.ofMillis(20), seen);
-    Lease term = mine.campaign();
-    seen.awaitLast("mine");
+  void observation_reportsAnOutage_andResumesAfterwards() throws Exception {
+    FaultyNetwork network = fixture.network();
+    RecordingLeaderListener seen = new RecordingLeaderListener();
+    LeaderElection observer = fixture.client(network).election(fixture.name());
+    observer.observe(Duration.ofMillis(20), seen);
+    Lease term = local.campaign();
+    seen.awaitLast("local");
     network.store().disconnect();
     seen.awaitLast("unknown");
     network.store().reconnect();
-    seen.awaitLast("mine");
+    seen.awaitLast("local");
     term.close();
     seen.awaitLast("nobody");
-    far.close();
+    observer.close();
   }
 
   @Test
   void tryCampaign_withANegativeWait_throwsIllegalArgumentException() {
-    assertThatThrownBy(() -> mine.tryCampaign(Duration.ofNanos(-1)))
+    assertThatThrownBy(() -> local.tryCampaign(Duration.ofNanos(-1)))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> client.election(arena.name(), ""))
+    assertThatThrownBy(() -> client.election(fixture.name(), ""))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> client.election(arena.name(), "x".repeat(257)))
+    assertThatThrownBy(() -> client.election(fixture.name(), "x".repeat(257)))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> client.election("")).isInstanceOf(IllegalArgumentException.class);
   }

@@ -9,9 +9,9 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockView;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,7 +28,7 @@ final class FairLockContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock fair;
   private final DistributedLock other;
@@ -36,35 +36,35 @@ final class FairLockContract {
   /** Who was served, in order. */
   private final List<String> served = Collections.synchronizedList(new ArrayList<>());
 
-  FairLockContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.fair = client.fairLock(arena.name());
-    this.other = arena.client().fairLock(arena.name());
+  FairLockContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.fair = client.fairLock(fixture.name());
+    this.other = fixture.client().fairLock(fixture.name());
   }
 
-  private CompletableFuture<Boolean> lines(Actor actor, DistributedLock lock, String who)
+  private CompletableFuture<Boolean> enqueue(TestThread thread, DistributedLock lock, String label)
       throws Exception {
-    int before = arena.queueSize();
+    int before = fixture.queueSize();
     CompletableFuture<Boolean> done =
-        actor.starts(
+        thread.start(
             () -> {
               lock.lock();
-              served.add(who);
+              served.add(label);
               lock.unlock();
             });
-    arena.awaitQueue(before + 1);
+    fixture.awaitQueue(before + 1);
     return done;
   }
 
   @Test
-  void fairLock_isTheLockOfThatName() throws Exception {
-    DistributedLock plain = client.lock(arena.name());
+  void fairAndPlainLockWithTheSameName_areOneLock() throws Exception {
+    DistributedLock plain = client.lock(fixture.name());
     assertThat(fair.name()).isEqualTo(plain.name());
     fair.lock();
     plain.lock();
     assertThat(fair.getHoldCount()).isEqualTo(2);
-    assertThat(arena.actor().gets(() -> plain.tryLock())).isFalse();
+    assertThat(fixture.thread().call(() -> plain.tryLock())).isFalse();
     plain.unlock();
     fair.unlock();
     assertThat(plain.isHeldByCurrentThread()).isFalse();
@@ -72,19 +72,19 @@ final class FairLockContract {
 
   @Test
   @Needs(Capability.PLACES)
-  void eachFairWaiter_hasItsOwnPlace_alsoThoseOfOneClient() throws Exception {
+  void eachFairWaiter_hasItsOwnQueueEntry_evenWithinOneClient() throws Exception {
     try (Lease held = other.acquire()) {
       List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
-      for (String who : List.of("first", "second", "third")) {
-        waiting.add(lines(arena.actor(), fair.note(who), who));
+      for (String label : List.of("first", "second", "third")) {
+        waiting.add(enqueue(fixture.thread(), fair.note(label), label));
       }
       assertThat(fair.inspect().queue())
           .extracting(LockView.Waiter::party)
           .extracting(LockView.Party::note)
           .containsExactly("first", "second", "third");
       held.close();
-      for (CompletableFuture<Boolean> one : waiting) {
-        one.get(10, TimeUnit.SECONDS);
+      for (CompletableFuture<Boolean> future : waiting) {
+        future.get(10, TimeUnit.SECONDS);
       }
     }
     assertThat(served).containsExactly("first", "second", "third");
@@ -92,26 +92,26 @@ final class FairLockContract {
 
   @Test
   @Needs(Capability.PLACES)
-  void waitersThatGiveUp_leaveNoPlace_andTheOrderOfTheOthersStays() throws Exception {
-    Actor interrupted = arena.actor();
-    Actor timedOut = arena.actor();
+  void cancelledWaiters_leaveTheQueue_andTheOthersKeepTheirOrder() throws Exception {
+    TestThread interrupted = fixture.thread();
+    TestThread timedOut = fixture.thread();
     CompletableFuture<Boolean> first;
     CompletableFuture<Boolean> last;
     try (Lease held = other.acquire()) {
-      first = lines(arena.actor(), fair, "first");
-      CompletableFuture<Boolean> stopped = interrupted.starts(fair::lockInterruptibly);
-      CompletableFuture<Lease> cancelled = arena.watch(fair.acquireAsync(LONG));
-      arena.awaitQueue(3);
-      last = lines(arena.actor(), other, "last");
+      first = enqueue(fixture.thread(), fair, "first");
+      CompletableFuture<Boolean> stopped = interrupted.start(fair::lockInterruptibly);
+      CompletableFuture<Lease> cancelled = fixture.track(fair.acquireAsync(LONG));
+      fixture.awaitQueue(3);
+      last = enqueue(fixture.thread(), other, "last");
       // After them, since nobody knows how long the others take to line up.
-      CompletableFuture<Boolean> late = timedOut.begins(() -> fair.tryLock(Duration.ofMillis(300)));
+      CompletableFuture<Boolean> late = timedOut.submit(() -> fair.tryLock(Duration.ofMillis(300)));
 
       interrupted.interrupt();
       cancelled.cancel(true);
       assertThat(late.get(10, TimeUnit.SECONDS)).isFalse();
       assertThatThrownBy(() -> stopped.get(10, TimeUnit.SECONDS))
           .hasCauseInstanceOf(InterruptedException.class);
-      arena.awaitQueue(2);
+      fixture.awaitQueue(2);
       held.close();
     }
     first.get(10, TimeUnit.SECONDS);
@@ -121,12 +121,12 @@ final class FairLockContract {
 
   @Test
   @Needs(Capability.PLACES)
-  void handlesAndThreads_standInOneLine() throws Exception {
+  void handlesAndThreads_shareOneQueue() throws Exception {
     CompletableFuture<Boolean> handle;
     CompletableFuture<Boolean> thread;
     try (Lease held = other.acquire()) {
       handle =
-          arena.watch(
+          fixture.track(
               fair.acquireAsync(LONG)
                   .thenApply(
                       lease -> {
@@ -134,8 +134,8 @@ final class FairLockContract {
                         lease.close();
                         return true;
                       }));
-      arena.awaitQueue(1);
-      thread = lines(arena.actor(), other, "thread");
+      fixture.awaitQueue(1);
+      thread = enqueue(fixture.thread(), other, "thread");
       held.close();
     }
     handle.get(10, TimeUnit.SECONDS);
@@ -144,11 +144,11 @@ final class FairLockContract {
   }
 
   @Test
-  void tryLock_withoutWait_overtakesNobody() throws Exception {
+  void tryLock_withoutWait_doesNotOvertakeWaiters() throws Exception {
     CompletableFuture<Boolean> waiting;
     try (Lease held = other.acquire()) {
-      waiting = lines(arena.actor(), fair, "waiting");
-      assertThat(client.fairLock(arena.name()).tryLock()).isFalse();
+      waiting = enqueue(fixture.thread(), fair, "waiting");
+      assertThat(client.fairLock(fixture.name()).tryLock()).isFalse();
       held.close();
     }
     waiting.get(10, TimeUnit.SECONDS);

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.ClientStatus.Waiting;
@@ -8,8 +8,8 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,59 +28,59 @@ final class FairnessContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  FairnessContract(Arena arena) {
-    this.arena = arena;
+  FairnessContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
-  private CompletableFuture<Boolean> noteWhenServed(
-      DistributedLock lock, List<Integer> order, int place) {
-    return arena
-        .actor()
-        .starts(
+  private CompletableFuture<Boolean> recordWhenAcquired(
+      DistributedLock lock, List<Integer> order, int position) {
+    return fixture
+        .thread()
+        .start(
             () -> {
               lock.lock();
-              order.add(place);
+              order.add(position);
               lock.unlock();
             });
   }
 
   @Test
   @Needs(Capability.PLACES)
-  void fairRequests_areServedInTheOrderInWhichTheyCame_overAllClients() throws Exception {
-    List<LockClient> clients = List.of(arena.client(), arena.client(), arena.client());
-    DistributedLock held = clients.get(0).fairLock(arena.name());
+  void fairRequests_areServedInFifoOrder_acrossClients() throws Exception {
+    List<LockClient> clients = List.of(fixture.client(), fixture.client(), fixture.client());
+    DistributedLock held = clients.get(0).fairLock(fixture.name());
     held.lock();
     List<Integer> order = Collections.synchronizedList(new ArrayList<>());
     List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
     for (int i = 0; i < 9; i++) {
-      DistributedLock lock = clients.get(i % clients.size()).fairLock(arena.name());
-      waiting.add(noteWhenServed(lock, order, i));
-      arena.awaitQueue(i + 1);
+      DistributedLock lock = clients.get(i % clients.size()).fairLock(fixture.name());
+      waiting.add(recordWhenAcquired(lock, order, i));
+      fixture.awaitQueue(i + 1);
     }
     held.unlock();
-    for (CompletableFuture<Boolean> one : waiting) {
-      one.get(10, TimeUnit.SECONDS);
+    for (CompletableFuture<Boolean> future : waiting) {
+      future.get(10, TimeUnit.SECONDS);
     }
     assertThat(order).containsExactlyElementsOf(IntStream.range(0, 9).boxed().toList());
   }
 
   @Test
-  void threadsOfOneClient_areServedInTheOrderInWhichTheyCame() throws Exception {
-    LockClient client = arena.client();
-    DistributedLock lock = client.lock(arena.name());
+  void threadsOfOneClient_areServedInFifoOrder() throws Exception {
+    LockClient client = fixture.client();
+    DistributedLock lock = client.lock(fixture.name());
     lock.lock();
     List<Integer> order = Collections.synchronizedList(new ArrayList<>());
     List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       int count = i + 1;
-      waiting.add(noteWhenServed(lock, order, i));
+      waiting.add(recordWhenAcquired(lock, order, i));
       await(count + " to wait").until(() -> waiters(client) == count);
     }
     lock.unlock();
-    for (CompletableFuture<Boolean> one : waiting) {
-      one.get(10, TimeUnit.SECONDS);
+    for (CompletableFuture<Boolean> future : waiting) {
+      future.get(10, TimeUnit.SECONDS);
     }
     assertThat(order).containsExactly(0, 1, 2, 3, 4);
   }
@@ -90,9 +90,9 @@ final class FairnessContract {
   }
 
   @Test
-  void fairAndOtherRequests_excludeEachOther() throws Exception {
-    DistributedLock plain = arena.client().lock(arena.name());
-    DistributedLock fair = arena.client().fairLock(arena.name());
+  void fairAndPlainRequests_excludeEachOther() throws Exception {
+    DistributedLock plain = fixture.client().lock(fixture.name());
+    DistributedLock fair = fixture.client().fairLock(fixture.name());
     plain.lock();
     assertThat(fair.tryLock()).isFalse();
     assertThat(fair.tryLock(Duration.ofMillis(50))).isFalse();
@@ -104,26 +104,26 @@ final class FairnessContract {
 
   @Test
   void busyThreadsOfOneClient_doNotStarveAnother() throws Exception {
-    DistributedLock busy = arena.client().lock(arena.name());
-    assertServedBeside(4, busy, arena.client().lock(arena.name()), 20);
+    DistributedLock busy = fixture.client().lock(fixture.name());
+    assertNotStarved(4, busy, fixture.client().lock(fixture.name()), 20);
   }
 
   @Test
   void fairWaiterOfTheSameClient_isNotStarvedByItsOtherThreads() throws Exception {
-    DistributedLock busy = arena.client().lock(arena.name());
-    assertServedBeside(3, busy, busy.fair(), 10);
+    DistributedLock busy = fixture.client().lock(fixture.name());
+    assertNotStarved(3, busy, busy.fair(), 10);
   }
 
   /** While threads lock and unlock without a pause, somebody else gets its turn every time. */
-  private void assertServedBeside(
-      int threads, DistributedLock busy, DistributedLock patient, int rounds) throws Exception {
+  private void assertNotStarved(
+      int threads, DistributedLock busy, DistributedLock contender, int rounds) throws Exception {
     AtomicBoolean stop = new AtomicBoolean();
     List<CompletableFuture<Boolean>> loops = new ArrayList<>();
     for (int i = 0; i < threads; i++) {
       loops.add(
-          arena
-              .actor()
-              .starts(
+          fixture
+              .thread()
+              .start(
                   () -> {
                     while (!stop.get()) {
                       busy.lock();
@@ -133,8 +133,8 @@ final class FairnessContract {
     }
     try {
       for (int round = 0; round < rounds; round++) {
-        assertThat(patient.tryLock(LONG)).isTrue();
-        patient.unlock();
+        assertThat(contender.tryLock(LONG)).isTrue();
+        contender.unlock();
       }
     } finally {
       stop.set(true);

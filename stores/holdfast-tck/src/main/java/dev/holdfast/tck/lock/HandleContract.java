@@ -10,9 +10,9 @@ import dev.holdfast.LockView;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,22 +28,22 @@ final class HandleContract {
   private static final Duration SHORT = Duration.ofMillis(100);
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedLock lock;
   private final DistributedLock other;
 
-  HandleContract(Arena arena) {
-    this.arena = arena;
-    this.lock = arena.client().lock(arena.name());
-    this.other = arena.client().lock(arena.name());
+  HandleContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.lock = fixture.client().lock(fixture.name());
+    this.other = fixture.client().lock(fixture.name());
   }
 
   @Test
-  void lease_tellsWhatItIs_untilItIsClosed() throws Exception {
+  void lease_reportsItsState_beforeAndAfterClose() throws Exception {
     Lease lease = lock.acquire();
-    assertThat(lease.name()).isEqualTo(arena.name());
+    assertThat(lease.name()).isEqualTo(fixture.name());
     assertThat(lease.isHeld()).isTrue();
-    assertThat(lease.remaining()).isPositive().isLessThanOrEqualTo(Arena.STEADY_TTL);
+    assertThat(lease.remaining()).isPositive().isLessThanOrEqualTo(ContractFixture.DEFAULT_TTL);
     assertThat(lease.lossReason()).isEmpty();
     lease.requireRemaining(Duration.ofMillis(1));
     lease.close();
@@ -55,9 +55,9 @@ final class HandleContract {
   }
 
   @Test
-  void close_byAnotherThread_works_andOnlyTheFirstCallDoesSomething() throws Exception {
+  void close_worksFromAnotherThread_andIsIdempotent() throws Exception {
     Lease first = lock.acquire(LONG);
-    arena.actor().does(first::close);
+    fixture.thread().run(first::close);
     Lease second = other.acquire(LONG);
     first.close();
     assertThat(second.isHeld()).isTrue();
@@ -66,7 +66,7 @@ final class HandleContract {
   }
 
   @Test
-  void closeAfter_givesTheLockToTheNext_withoutItsHolder() throws Exception {
+  void closeAfter_releasesAutomatically() throws Exception {
     Lease first = lock.acquire(LONG);
     assertThat(first.closeAfter(SHORT)).isTrue();
     try (Lease second = other.acquire(LONG)) {
@@ -79,21 +79,21 @@ final class HandleContract {
 
   @Test
   @Needs(Capability.SESSIONS)
-  void acquire_notInTime_throwsLockNotAcquiredException_namingTheHolder() throws Exception {
+  void acquire_onTimeout_throwsLockNotAcquiredException_namingTheHolder() throws Exception {
     try (Lease lease = lock.note("nightly report").acquire(LONG)) {
       assertThatThrownBy(() -> other.acquire(SHORT))
           .isInstanceOf(LockNotAcquiredException.class)
-          .hasMessageContaining(arena.name())
+          .hasMessageContaining(fixture.name())
           .hasMessageContaining("client-1")
           .hasMessageContaining("nightly report")
-          .satisfies(failure -> assertNamed((LockNotAcquiredException) failure, lease));
+          .satisfies(failure -> assertNamesHolder((LockNotAcquiredException) failure, lease));
       assertThat(other.tryAcquire(SHORT)).isEmpty();
       assertThat(other.tryAcquire(Duration.ZERO)).isEmpty();
     }
   }
 
-  private void assertNamed(LockNotAcquiredException failure, Lease lease) {
-    assertThat(failure.lockName()).isEqualTo(arena.name());
+  private void assertNamesHolder(LockNotAcquiredException failure, Lease lease) {
+    assertThat(failure.lockName()).isEqualTo(fixture.name());
     assertThat(failure.view()).isPresent();
     assertThat(failure.view().orElseThrow().holders())
         .singleElement()
@@ -104,8 +104,8 @@ final class HandleContract {
   @Test
   void acquireAsync_completesWhenItIsGranted() throws Exception {
     Lease first = lock.acquire(LONG);
-    CompletableFuture<Lease> second = arena.watch(other.acquireAsync(LONG));
-    arena.awaitQueue(1);
+    CompletableFuture<Lease> second = fixture.track(other.acquireAsync(LONG));
+    fixture.awaitQueue(1);
     assertThat(second).isNotDone();
     first.close();
     try (Lease lease = second.get(5, TimeUnit.SECONDS)) {
@@ -114,9 +114,9 @@ final class HandleContract {
   }
 
   @Test
-  void acquireAsync_notInTime_failsWithLockNotAcquiredException() throws Exception {
+  void acquireAsync_onTimeout_failsWithLockNotAcquiredException() throws Exception {
     try (Lease lease = lock.acquire(LONG)) {
-      CompletableFuture<Lease> late = arena.watch(other.acquireAsync(SHORT));
+      CompletableFuture<Lease> late = fixture.track(other.acquireAsync(SHORT));
       assertThatThrownBy(() -> late.get(5, TimeUnit.SECONDS))
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(LockNotAcquiredException.class);
@@ -127,10 +127,10 @@ final class HandleContract {
   @Test
   void acquireAsync_cancelled_isWithdrawn() throws Exception {
     try (Lease lease = lock.acquire(LONG)) {
-      CompletableFuture<Lease> given = arena.watch(other.acquireAsync(LONG));
-      arena.awaitQueue(1);
-      assertThat(given.cancel(false)).isTrue();
-      arena.awaitQueue(0);
+      CompletableFuture<Lease> pending = fixture.track(other.acquireAsync(LONG));
+      fixture.awaitQueue(1);
+      assertThat(pending.cancel(false)).isTrue();
+      fixture.awaitQueue(0);
       assertThat(lease.isHeld()).isTrue();
     }
     assertThat(lock.tryLock(LONG)).isTrue();
@@ -138,33 +138,34 @@ final class HandleContract {
   }
 
   @Test
-  void handle_isNotReentrant_aThreadThatOwnsTheLockIsToldAtOnce() throws Exception {
+  void acquire_byTheThreadThatOwnsTheLock_failsImmediately() throws Exception {
     lock.lock();
     assertThatThrownBy(() -> lock.acquire(LONG))
         .isInstanceOf(ReentrantWaitException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     assertThatThrownBy(() -> lock.tryAcquire(LONG)).isInstanceOf(ReentrantWaitException.class);
     assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
     lock.unlock();
   }
 
   @Test
-  void acquireAsync_byAThreadThatOwnsTheLock_isToldAtOnce() throws Exception {
+  void acquireAsync_byTheThreadThatOwnsTheLock_failsImmediately() throws Exception {
     lock.lock();
-    CompletableFuture<Lease> refused = arena.watch(lock.acquireAsync(LONG));
+    CompletableFuture<Lease> refused = fixture.track(lock.acquireAsync(LONG));
     assertThat(refused).isCompletedExceptionally();
     assertThatThrownBy(refused::get)
         .hasCauseInstanceOf(ReentrantWaitException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
 
-    CompletableFuture<Lease> later = arena.watch(arena.actor().gets(() -> lock.acquireAsync(LONG)));
+    CompletableFuture<Lease> later =
+        fixture.track(fixture.thread().call(() -> lock.acquireAsync(LONG)));
     assertThat(later).as("asked by a thread that owns nothing").isNotDone();
     lock.unlock();
     later.get(5, TimeUnit.SECONDS).close();
   }
 
   @Test
-  void run_releasesWhenItEnds_normallyOrNot() throws Exception {
+  void run_releasesOnReturnAndOnException() throws Exception {
     lock.run(LONG, lease -> assertThat(lease.isHeld()).isTrue());
     assertThat(other.tryLock()).isTrue();
     other.unlock();
@@ -181,10 +182,10 @@ final class HandleContract {
   }
 
   @Test
-  void handles_areHandedOnInsideTheClient_withRisingTokens() throws Exception {
+  void localHandoff_increasesTheToken() throws Exception {
     Lease first = lock.acquire(LONG);
-    Actor waiter = arena.actor();
-    CompletableFuture<Lease> next = waiter.begins(() -> lock.acquire(LONG));
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Lease> next = waiter.submit(() -> lock.acquire(LONG));
     waiter.awaitBlocked();
     first.close();
     try (Lease second = next.get(5, TimeUnit.SECONDS)) {

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -22,14 +22,14 @@ final class InterruptContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedLock lock;
   private final DistributedLock other;
 
-  InterruptContract(Arena arena) {
-    this.arena = arena;
-    this.lock = arena.client().lock(arena.name());
-    this.other = arena.client().lock(arena.name());
+  InterruptContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.lock = fixture.client().lock(fixture.name());
+    this.other = fixture.client().lock(fixture.name());
   }
 
   private List<Callable<Object>> interruptibleCalls() {
@@ -48,18 +48,18 @@ final class InterruptContract {
   }
 
   @Test
-  void interruptedBefore_throwsInterruptedException_andTakesNothing() throws Exception {
-    Actor actor = arena.actor();
+  void interruptedBefore_throwsInterruptedException_andAcquiresNothing() throws Exception {
+    TestThread thread = fixture.thread();
     for (Callable<Object> call : interruptibleCalls()) {
       assertThatThrownBy(
               () ->
-                  actor.gets(
+                  thread.call(
                       () -> {
                         Thread.currentThread().interrupt();
                         return call.call();
                       }))
           .isInstanceOf(InterruptedException.class);
-      assertThat(actor.gets(Thread::interrupted)).isFalse();
+      assertThat(thread.call(Thread::interrupted)).isFalse();
     }
     assertThat(other.tryLock()).isTrue();
     other.unlock();
@@ -68,15 +68,15 @@ final class InterruptContract {
   @Test
   void interruptedWhileWaiting_throwsInterruptedException_andLeavesNothing() throws Exception {
     other.lock();
-    Actor actor = arena.actor();
+    TestThread thread = fixture.thread();
     for (Callable<Object> call : interruptibleCalls()) {
-      CompletableFuture<Object> waiting = actor.begins(call);
-      arena.awaitQueue(1);
-      actor.awaitBlocked();
-      actor.interrupt();
+      CompletableFuture<Object> waiting = thread.submit(call);
+      fixture.awaitQueue(1);
+      thread.awaitBlocked();
+      thread.interrupt();
       assertThatThrownBy(() -> waiting.get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(InterruptedException.class);
-      arena.awaitQueue(0);
+      fixture.awaitQueue(0);
     }
     other.unlock();
     assertThat(lock.tryLock()).isTrue();
@@ -84,44 +84,44 @@ final class InterruptContract {
   }
 
   @Test
-  void lock_waitsOn_andKeepsTheInterruptPending() throws Exception {
+  void lock_keepsWaiting_andKeepsTheInterruptPending() throws Exception {
     other.lock();
-    Actor actor = arena.actor();
+    TestThread thread = fixture.thread();
     CompletableFuture<Boolean> interrupted =
-        actor.begins(
+        thread.submit(
             () -> {
               lock.lock();
               return Thread.interrupted();
             });
-    actor.awaitBlocked();
-    actor.interrupt();
-    actor.awaitBlocked();
+    thread.awaitBlocked();
+    thread.interrupt();
+    thread.awaitBlocked();
     assertThat(interrupted).isNotDone();
     other.unlock();
     assertThat(interrupted.get(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(actor.gets(lock::isHeldByCurrentThread)).isTrue();
-    actor.does(lock::unlock);
+    assertThat(thread.call(lock::isHeldByCurrentThread)).isTrue();
+    thread.run(lock::unlock);
   }
 
   @Test
   void tryLockWithoutWait_ignoresTheInterrupt_andKeepsItPending() throws Exception {
-    Actor actor = arena.actor();
+    TestThread thread = fixture.thread();
     boolean lockedAndPending =
-        actor.gets(
+        thread.call(
             () -> {
               Thread.currentThread().interrupt();
               boolean locked = lock.tryLock();
               return Thread.interrupted() && locked;
             });
     assertThat(lockedAndPending).isTrue();
-    actor.does(lock::unlock);
+    thread.run(lock::unlock);
   }
 
   @Test
   void unlockAndClose_workForAnInterruptedThread() throws Exception {
-    Actor actor = arena.actor();
+    TestThread thread = fixture.thread();
     boolean pendingAfterUnlock =
-        actor.gets(
+        thread.call(
             () -> {
               lock.lock();
               Thread.currentThread().interrupt();
@@ -132,7 +132,7 @@ final class InterruptContract {
     assertThat(other.tryLock()).isTrue();
     other.unlock();
     boolean pendingAfterClose =
-        actor.gets(
+        thread.call(
             () -> {
               Lease lease = lock.acquire(LONG);
               Thread.currentThread().interrupt();
@@ -147,18 +147,18 @@ final class InterruptContract {
   @Test
   void localWaiterThatIsInterrupted_leavesTheOthersWaiting() throws Exception {
     other.lock();
-    Actor first = arena.actor();
-    Actor second = arena.actor();
-    CompletableFuture<Boolean> interrupted = first.starts(lock::lockInterruptibly);
+    TestThread first = fixture.thread();
+    TestThread second = fixture.thread();
+    CompletableFuture<Boolean> interrupted = first.start(lock::lockInterruptibly);
     first.awaitBlocked();
-    CompletableFuture<Boolean> patient = second.starts(lock::lock);
+    CompletableFuture<Boolean> stillWaiting = second.start(lock::lock);
     second.awaitBlocked();
     first.interrupt();
     assertThatThrownBy(() -> interrupted.get(5, TimeUnit.SECONDS))
         .hasCauseInstanceOf(InterruptedException.class);
-    arena.awaitQueue(1);
+    fixture.awaitQueue(1);
     other.unlock();
-    assertThat(patient.get(5, TimeUnit.SECONDS)).isTrue();
-    second.does(lock::unlock);
+    assertThat(stillWaiting.get(5, TimeUnit.SECONDS)).isTrue();
+    second.run(lock::unlock);
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,9 +11,9 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,23 +29,23 @@ final class LeaseTimeContract {
   private static final Duration MOST_OF_SHORT = Duration.ofMillis(950);
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock lock;
   private final DistributedLock other;
 
-  LeaseTimeContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.lock = client.lock(arena.name());
-    this.other = arena.client().lock(arena.name());
+  LeaseTimeContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.lock = client.lock(fixture.name());
+    this.other = fixture.client().lock(fixture.name());
   }
 
   @Test
-  void withoutLeaseTime_theSessionKeepsItBeyondItsTtl() throws Exception {
+  void withoutLeaseTime_theLeaseIsRenewedBeyondTheTtl() throws Exception {
     Duration ttl = Duration.ofSeconds(4);
-    LockClient client = arena.client(options -> options.sessionTtl(ttl));
-    try (Lease lease = client.lock(arena.name()).acquire(LONG)) {
+    LockClient client = fixture.client(options -> options.sessionTtl(ttl));
+    try (Lease lease = client.lock(fixture.name()).acquire(LONG)) {
       long endNanos = System.nanoTime() + ttl.plusSeconds(2).toNanos();
       await("more than the time to live to pass")
           .until(
@@ -59,7 +59,7 @@ final class LeaseTimeContract {
   }
 
   @Test
-  void withLeaseTime_itEndsThen_thoughTheSessionLives() throws Exception {
+  void withLeaseTime_theLeaseExpires_althoughTheSessionLives() throws Exception {
     long startNanos = System.nanoTime();
     assertThat(lock.tryLock(LONG, SHORT)).isTrue();
     assertThat(lock.remaining()).isLessThanOrEqualTo(SHORT);
@@ -77,11 +77,11 @@ final class LeaseTimeContract {
   }
 
   @Test
-  void leaseTimeThatEnds_isALoss_toldOnce() throws Exception {
-    AtomicInteger told = new AtomicInteger();
+  void expiredLeaseTime_isReportedOnceAsALoss() throws Exception {
+    AtomicInteger notifications = new AtomicInteger();
     Lease lease = lock.leaseTime(SHORT).acquire(LONG);
-    lease.onLost(told::incrementAndGet);
-    await("the end").until(() -> told.get() == 1);
+    lease.onLost(notifications::incrementAndGet);
+    await("the end").until(() -> notifications.get() == 1);
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     assertThatThrownBy(lease::close)
@@ -92,23 +92,23 @@ final class LeaseTimeContract {
     AtomicInteger late = new AtomicInteger();
     lease.onLost(late::incrementAndGet);
     await("a late listener").until(() -> late.get() == 1);
-    assertThat(told).hasValue(1);
+    assertThat(notifications).hasValue(1);
   }
 
   @Test
   @Needs(Capability.QUEUE)
   void leaseTime_ofARequestThatWaited_countsFromTheGrant() throws Exception {
     other.lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.begins(() -> lock.tryLock(LONG, SHORT));
-    arena.awaitQueue(1);
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> lock.tryLock(LONG, SHORT));
+    fixture.awaitQueue(1);
     long startNanos = System.nanoTime();
     await("more than the lease time to pass")
         .until(() -> System.nanoTime() - startNanos > SHORT.multipliedBy(2).toNanos());
     other.unlock();
-    assertThat(got.get(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertThat(other.tryLock(LONG)).isTrue();
-    assertThatThrownBy(() -> waiter.does(lock::unlock)).isInstanceOf(LockLostException.class);
+    assertThatThrownBy(() -> waiter.run(lock::unlock)).isInstanceOf(LockLostException.class);
     other.unlock();
   }
 
@@ -128,7 +128,7 @@ final class LeaseTimeContract {
       lease.requireRemaining(Duration.ofMillis(10));
       assertThatThrownBy(() -> lease.requireRemaining(Duration.ofMinutes(1)))
           .isInstanceOf(LockLostException.class)
-          .hasMessageContaining(arena.name());
+          .hasMessageContaining(fixture.name());
       assertThatThrownBy(() -> lease.requireRemaining(Duration.ofMillis(-1)))
           .isInstanceOf(IllegalArgumentException.class);
       assertThat(lease.isHeld()).isTrue();
@@ -136,7 +136,7 @@ final class LeaseTimeContract {
   }
 
   @Test
-  void leaseTimeLongerThanTheSession_isKeptByTheSession() throws Exception {
+  void leaseTimeLongerThanTheTtl_stillDependsOnTheSession() throws Exception {
     try (Lease lease = lock.leaseTime(Duration.ofDays(40_000)).acquire(LONG)) {
       assertThat(lease.isHeld()).isTrue();
       assertThat(lease.remaining()).isLessThanOrEqualTo(client.sessionTtl());

@@ -11,9 +11,9 @@ import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,14 +30,14 @@ final class ListContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final LockClient operator;
 
-  ListContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.operator = arena.client();
+  ListContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.operator = fixture.client();
   }
 
   private List<String> names(String pattern) {
@@ -45,16 +45,16 @@ final class ListContract {
   }
 
   @Test
-  void nothingInUse_isAnEmptyList() {
-    assertThat(operator.list(arena.name() + "*")).isEmpty();
-    assertThat(operator.inspect(arena.name())).isEmpty();
+  void noLockInUse_listIsEmpty() {
+    assertThat(operator.list(fixture.name() + "*")).isEmpty();
+    assertThat(operator.inspect(fixture.name())).isEmpty();
   }
 
   @Test
   void heldLock_isListedWithItsHolder() throws Exception {
-    try (Lease lease = client.lock(arena.name()).note("nightly import").acquire(LONG)) {
-      LockSummary found = operator.list(arena.name()).findFirst().orElseThrow();
-      assertThat(found.name()).isEqualTo(arena.name());
+    try (Lease lease = client.lock(fixture.name()).note("nightly import").acquire(LONG)) {
+      LockSummary found = operator.list(fixture.name()).findFirst().orElseThrow();
+      assertThat(found.name()).isEqualTo(fixture.name());
       assertThat(found.kind()).isEqualTo(LockKind.LOCK);
       assertThat(found.holders()).isEqualTo(1);
       assertThat(found.waiting()).isZero();
@@ -63,22 +63,22 @@ final class ListContract {
       assertThat(holder.party().client()).isEqualTo(client.name());
       assertThat(holder.party().note()).isEqualTo("nightly import");
       assertThat(holder.remaining()).isPositive();
-      assertThat(operator.inspect(arena.name()))
+      assertThat(operator.inspect(fixture.name()))
           .singleElement()
           .satisfies(view -> assertThat(view.holders()).hasSize(1));
     }
-    assertThat(operator.list(arena.name())).isEmpty();
+    assertThat(operator.list(fixture.name())).isEmpty();
   }
 
   @Test
   @Needs(Capability.QUEUE)
   void waiters_areCounted() throws Exception {
-    Lease lease = client.lock(arena.name()).acquire(LONG);
-    CompletableFuture<Lease> one = operator.lock(arena.name()).acquireAsync(LONG);
-    arena.awaitQueue(1);
-    CompletableFuture<Lease> two = arena.client().lock(arena.name()).acquireAsync(LONG);
-    arena.awaitQueue(2);
-    assertThat(operator.list(arena.name()))
+    Lease lease = client.lock(fixture.name()).acquire(LONG);
+    CompletableFuture<Lease> one = operator.lock(fixture.name()).acquireAsync(LONG);
+    fixture.awaitQueue(1);
+    CompletableFuture<Lease> two = fixture.client().lock(fixture.name()).acquireAsync(LONG);
+    fixture.awaitQueue(2);
+    assertThat(operator.list(fixture.name()))
         .singleElement()
         .satisfies(found -> assertThat(found.waiting()).isEqualTo(2));
     lease.close();
@@ -88,13 +88,13 @@ final class ListContract {
 
   @Test
   @Tag("any-name")
-  void pattern_choosesNames_ofAnyCharacters() throws Exception {
+  void pattern_matchesNamesWithAnyCharacters() throws Exception {
     List<Lease> leases = new ArrayList<>();
-    for (String end :
+    for (String suffix :
         List.of("/a", "/b*", "/b?", "/größe", "/\uD83D\uDD12", "/a b", "/[x]", "/\\")) {
-      leases.add(client.lock(arena.name() + end).acquire(LONG));
+      leases.add(client.lock(fixture.name() + suffix).acquire(LONG));
     }
-    String name = arena.name();
+    String name = fixture.name();
     assertThat(names(name + "/*")).hasSize(8);
     assertThat(names(name + "/?"))
         .containsExactlyInAnyOrder(name + "/a", name + "/\uD83D\uDD12", name + "/\\");
@@ -114,14 +114,14 @@ final class ListContract {
 
   @Test
   @Tag("slow")
-  void manyNames_areListedOnceEach_andMayBeCutShort() throws Exception {
+  void manyNames_areListedOnceEach_andTheStreamCanBeLimited() throws Exception {
     // So many at once may hold up the renewals of a busy machine for a while.
-    LockClient patient = arena.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
+    LockClient holder = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
     List<CompletableFuture<Lease>> leases = new ArrayList<>();
     List<String> expected = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
-      expected.add(arena.name() + "/" + i);
-      leases.add(patient.lock(arena.name() + "/" + i).acquireAsync(LONG));
+      expected.add(fixture.name() + "/" + i);
+      leases.add(holder.lock(fixture.name() + "/" + i).acquireAsync(LONG));
       if (i >= 50) {
         // A burst of all of them can queue in a busy server for longer than the command timeout.
         leases.get(i - 50).get(20, TimeUnit.SECONDS);
@@ -130,27 +130,27 @@ final class ListContract {
     for (CompletableFuture<Lease> lease : leases) {
       lease.get(20, TimeUnit.SECONDS);
     }
-    assertThat(names(arena.name() + "/*")).containsExactlyInAnyOrderElementsOf(expected);
-    assertThat(operator.list(arena.name() + "/*").limit(7)).hasSize(7);
+    assertThat(names(fixture.name() + "/*")).containsExactlyInAnyOrderElementsOf(expected);
+    assertThat(operator.list(fixture.name() + "/*").limit(7)).hasSize(7);
     for (CompletableFuture<Lease> lease : leases) {
       lease.join().close();
     }
-    assertThat(names(arena.name() + "/*")).isEmpty();
+    assertThat(names(fixture.name() + "/*")).isEmpty();
   }
 
   @Test
   @Needs(Capability.END_SESSION)
   void deadHolder_isNotListed() {
-    Visitor dead = arena.visitor();
-    dead.ask().granted();
-    assertThat(names(arena.name())).hasSize(1);
-    arena.store().endSession(dead.session().id());
-    assertThat(names(arena.name())).isEmpty();
+    TestSession dead = fixture.session();
+    dead.request().assertGranted();
+    assertThat(names(fixture.name())).hasSize(1);
+    fixture.store().endSession(dead.storeSession().id());
+    assertThat(names(fixture.name())).isEmpty();
   }
 
   @Test
   void closedClient_throwsClientClosedException() {
-    LockClient closed = arena.client();
+    LockClient closed = fixture.client();
     closed.close();
     assertThatThrownBy(() -> closed.list("*")).isInstanceOf(ClientClosedException.class);
     assertThatThrownBy(() -> closed.inspect("n")).isInstanceOf(ClientClosedException.class);

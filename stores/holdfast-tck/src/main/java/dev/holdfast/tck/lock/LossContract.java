@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,10 +12,10 @@ import dev.holdfast.LossReason;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,47 +29,47 @@ final class LossContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedLock other;
 
-  LossContract(Arena arena) {
-    this.arena = arena;
-    this.other = arena.client().lock(arena.name());
+  LossContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.other = fixture.client().lock(fixture.name());
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void endedSession_isALossOfAllItsLeases_toldOnce() throws Exception {
-    BadNetwork network = arena.network();
-    LockClient client = arena.client(network);
-    AtomicInteger told = new AtomicInteger();
-    Lease first = client.lock(arena.name()).acquire(LONG);
-    Lease second = client.lock(arena.name() + "-second").acquire(LONG);
-    first.onLost(told::incrementAndGet);
-    second.onLost(told::incrementAndGet);
-    arena.endSessions(network);
-    await("both losses").until(() -> told.get() == 2);
+  void endedSession_reportsEachLeaseLostOnce() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LockClient client = fixture.client(network);
+    AtomicInteger notifications = new AtomicInteger();
+    Lease first = client.lock(fixture.name()).acquire(LONG);
+    Lease second = client.lock(fixture.name() + "-second").acquire(LONG);
+    first.onLost(notifications::incrementAndGet);
+    second.onLost(notifications::incrementAndGet);
+    fixture.endSessions(network);
+    await("both losses").until(() -> notifications.get() == 2);
     assertThat(first.isHeld()).isFalse();
     assertThat(first.lossReason()).contains(LossReason.STORE_SAID);
     assertThatThrownBy(first::close).isInstanceOf(LockLostException.class);
     assertThatThrownBy(second::close).isInstanceOf(LockLostException.class);
-    assertThat(told).hasValue(2);
+    assertThat(notifications).hasValue(2);
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void lostHold_isCountedDownByUnlocks_thatThrowLockLostException() throws Exception {
-    BadNetwork network = arena.network();
-    DistributedLock lock = arena.client(network).lock(arena.name());
+  void lostHold_eachUnlockThrows_andDecrementsTheHoldCount() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedLock lock = fixture.client(network).lock(fixture.name());
     lock.lock();
     lock.lock();
-    arena.endSessions(network);
+    fixture.endSessions(network);
     await("the loss").until(() -> !lock.isHeldByCurrentThread());
     assertThat(lock.getHoldCount()).isEqualTo(2);
     assertThatThrownBy(lock::unlock)
         .isInstanceOf(LockLostException.class)
         .isInstanceOf(IllegalMonitorStateException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     assertThat(lock.getHoldCount()).isEqualTo(1);
     assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
     assertThatThrownBy(lock::unlock).isInstanceOf(NotHeldException.class);
@@ -80,73 +80,73 @@ final class LossContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void waiterWhoseSessionEnds_waitsOnWithAFreshOne() throws Exception {
-    BadNetwork network = arena.network();
-    DistributedLock lock = arena.client(network).lock(arena.name());
+  void waiterWhoseSessionEnds_requeuesInANewSession() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedLock lock = fixture.client(network).lock(fixture.name());
     other.lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.starts(lock::lock);
-    arena.awaitQueue(1);
-    arena.endSessions(network);
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.start(lock::lock);
+    fixture.awaitQueue(1);
+    fixture.endSessions(network);
     await("a fresh place in the queue")
-        .until(() -> network.store().sessions().size() == 1 && arena.queueSize() == 1);
+        .until(() -> network.store().sessions().size() == 1 && fixture.queueSize() == 1);
     other.unlock();
-    assertThat(got.get(10, TimeUnit.SECONDS)).isTrue();
-    waiter.does(lock::unlock);
+    assertThat(acquired.get(10, TimeUnit.SECONDS)).isTrue();
+    waiter.run(lock::unlock);
   }
 
   @Test
   void shortDisconnection_isSurvived() throws Exception {
-    BadNetwork network = arena.network();
-    Lease lease = arena.client(network).lock(arena.name()).acquire(LONG);
-    network.store().disconnect(Arena.TTL.dividedBy(4));
+    FaultyNetwork network = fixture.network();
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
+    network.store().disconnect(ContractFixture.SHORT_TTL.dividedBy(4));
     long startNanos = System.nanoTime();
     await("a time to live to pass")
         .until(
             () -> {
               assertThat(lease.isHeld()).isTrue();
-              return System.nanoTime() - startNanos > Arena.TTL.toNanos();
+              return System.nanoTime() - startNanos > ContractFixture.SHORT_TTL.toNanos();
             });
     lease.close();
   }
 
   @Test
-  void longDisconnection_isALoss_beforeAnyoneElseGetsTheLock() throws Exception {
-    BadNetwork network = arena.network();
-    Lease lease = arena.client(network).lock(arena.name()).acquire(LONG);
-    AtomicInteger told = new AtomicInteger();
-    lease.onLost(told::incrementAndGet);
+  void longDisconnection_losesTheLease_beforeAnotherClientAcquires() throws Exception {
+    FaultyNetwork network = fixture.network();
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
+    AtomicInteger notifications = new AtomicInteger();
+    lease.onLost(notifications::incrementAndGet);
     network.store().disconnect();
     assertThat(other.tryLock(LONG)).isTrue();
     assertThat(lease.isHeld()).isFalse();
-    await("the loss to be told").until(() -> told.get() == 1);
+    await("the loss to be told").until(() -> notifications.get() == 1);
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     network.store().reconnect();
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
     assertThat(other.isHeldByCurrentThread()).isTrue();
     assertThat(other.remaining()).isPositive();
     other.unlock();
-    assertThat(told).hasValue(1);
+    assertThat(notifications).hasValue(1);
   }
 
   @Test
-  void storeThatLostItsData_saysWhatIsMissing() throws Exception {
-    BadNetwork network = arena.network();
-    LockClient client = arena.client(network);
-    Lease lease = client.lock(arena.name()).acquire(LONG);
+  void storeThatLostItsData_reportsTheLeaseLost() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LockClient client = fixture.client(network);
+    Lease lease = client.lock(fixture.name()).acquire(LONG);
     network.store().loseData(1);
     await("the loss").until(() -> !lease.isHeld());
     assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
-    try (Lease again = client.lock(arena.name()).acquire(LONG)) {
-      assertThat(again.fencingToken()).isGreaterThan(lease.fencingToken());
+    try (Lease next = client.lock(fixture.name()).acquire(LONG)) {
+      assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
     }
   }
 
   @Test
   void storeThatKeptItsData_keepsTheLease() throws Exception {
-    BadNetwork network = arena.network();
-    Lease lease = arena.client(network).lock(arena.name()).acquire(LONG);
+    FaultyNetwork network = fixture.network();
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
     network.store().loseData(0);
     assertThat(other.tryLock(Duration.ofSeconds(1))).isFalse();
     assertThat(lease.isHeld()).isTrue();
@@ -156,14 +156,14 @@ final class LossContract {
   @Test
   @Needs(Capability.END_SESSION)
   void run_whoseLeaseIsLost_throwsLockLostException() {
-    BadNetwork network = arena.network();
-    DistributedLock lock = arena.client(network).lock(arena.name());
+    FaultyNetwork network = fixture.network();
+    DistributedLock lock = fixture.client(network).lock(fixture.name());
     assertThatThrownBy(
             () ->
                 lock.run(
                     LONG,
                     lease -> {
-                      arena.endSessions(network);
+                      fixture.endSessions(network);
                       await("the loss").until(() -> !lease.isHeld());
                     }))
         .isInstanceOf(LockLostException.class);
@@ -172,17 +172,19 @@ final class LossContract {
   @Test
   @Needs(Capability.END_SESSION)
   void interruptOnLoss_interruptsTheOwner() throws Exception {
-    BadNetwork network = arena.network();
+    FaultyNetwork network = fixture.network();
     DistributedLock lock =
-        arena.client(network.uri(), options -> options.interruptOnLoss(true)).lock(arena.name());
-    Actor owner = arena.actor();
-    owner.does(lock::lock);
+        fixture
+            .client(network.uri(), options -> options.interruptOnLoss(true))
+            .lock(fixture.name());
+    TestThread owner = fixture.thread();
+    owner.run(lock::lock);
     CompletableFuture<Boolean> work =
-        owner.starts(() -> new java.util.concurrent.Semaphore(0).acquire());
+        owner.start(() -> new java.util.concurrent.Semaphore(0).acquire());
     owner.awaitBlocked();
-    arena.endSessions(network);
+    fixture.endSessions(network);
     assertThatThrownBy(() -> work.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(InterruptedException.class);
-    assertThatThrownBy(() -> owner.does(lock::unlock)).isInstanceOf(LockLostException.class);
+    assertThatThrownBy(() -> owner.run(lock::unlock)).isInstanceOf(LockLostException.class);
   }
 }

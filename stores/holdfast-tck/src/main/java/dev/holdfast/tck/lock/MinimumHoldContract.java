@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -15,10 +15,10 @@ import dev.holdfast.RevokeOutcome;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,34 +34,35 @@ final class MinimumHoldContract {
   private static final Duration WAIT = Duration.ofSeconds(20);
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final String name;
   private final LockClient operator;
   private final LockClient client;
   private final DistributedLock lock;
   private final DistributedLock other;
 
-  MinimumHoldContract(Arena arena) {
-    this.arena = arena;
-    this.name = arena.name();
+  MinimumHoldContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.name = fixture.name();
     // With this TTL, a waiter that depended on its periodic check would time out.
-    this.operator = arena.client(options -> options.sessionTtl(ttl(arena)));
-    this.client = arena.client(options -> options.sessionTtl(ttl(arena)));
+    this.operator = fixture.client(options -> options.sessionTtl(ttl(fixture)));
+    this.client = fixture.client(options -> options.sessionTtl(ttl(fixture)));
     this.lock = client.lock(name);
     this.other = operator.lock(name);
   }
 
-  private static Duration ttl(Arena arena) {
-    return arena.store().capabilities().contains(Capability.QUEUE)
-        ? Arena.VISITOR_TTL
-        : Arena.STEADY_TTL;
+  private static Duration ttl(ContractFixture fixture) {
+    return fixture.store().capabilities().contains(Capability.QUEUE)
+        ? ContractFixture.LONG_TTL
+        : ContractFixture.DEFAULT_TTL;
   }
 
   @BeforeEach
   void requireSupport() {
-    Visitor visitor = arena.visitor();
+    TestSession session = fixture.session();
     HoldAnswer answer =
-        Visitor.await(visitor.session().holdAtLeast(arena.resource(), visitor.freshId(), HOUR));
+        TestSession.await(
+            session.storeSession().holdAtLeast(fixture.resource(), session.newId(), HOUR));
     assumeTrue(answer != HoldAnswer.UNSUPPORTED, "The store lacks minimum holds");
     assertThat(answer).isEqualTo(HoldAnswer.NOT_HOLDING);
   }
@@ -78,7 +79,7 @@ final class MinimumHoldContract {
   }
 
   /** A lower bound, which a slow machine cannot break. */
-  private static void assertPassed(Duration minimum, long sinceNanos) {
+  private static void assertElapsed(Duration minimum, long sinceNanos) {
     assertThat(Duration.ofNanos(System.nanoTime() - sinceNanos)).isGreaterThanOrEqualTo(minimum);
   }
 
@@ -90,7 +91,7 @@ final class MinimumHoldContract {
     assertThat(lease.isHeld()).isFalse();
     client.close();
     try (Lease next = other.acquire(WAIT)) {
-      assertPassed(SHORT, start);
+      assertElapsed(SHORT, start);
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
     }
   }
@@ -104,28 +105,29 @@ final class MinimumHoldContract {
     first.close();
     job.get().close();
     next.get().close();
-    assertPassed(SHORT, start);
+    assertElapsed(SHORT, start);
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void waiterThatQueuedEarlier_isServedWhenItEnds() throws Exception {
-    Lease first = arena.client().lock(name).acquire(WAIT);
+  void queuedWaiter_acquiresWhenTheMinimumEnds() throws Exception {
+    Lease first = fixture.client().lock(name).acquire(WAIT);
     CompletableFuture<Lease> job = lock.fair().atLeast(SHORT).acquireAsync(WAIT);
-    arena.awaitQueue(1);
+    fixture.awaitQueue(1);
     CompletableFuture<Lease> next = other.fair().acquireAsync(WAIT);
-    arena.awaitQueue(2);
+    fixture.awaitQueue(2);
     long start = System.nanoTime();
     first.close();
     job.get().close();
     next.get().close();
-    assertPassed(SHORT, start);
+    assertElapsed(SHORT, start);
   }
 
   @Test
   void longerWork_continuesUnderTheRenewedLease() throws Exception {
-    Duration minimum = Arena.TTL.plus(SHORT);
-    try (Lease lease = arena.client(arena.network()).lock(name).atLeast(minimum).acquire(WAIT)) {
+    Duration minimum = ContractFixture.SHORT_TTL.plus(SHORT);
+    try (Lease lease =
+        fixture.client(fixture.network()).lock(name).atLeast(minimum).acquire(WAIT)) {
       assertThat(other.tryAcquire(minimum.plus(SHORT))).isEmpty();
       assertThat(lease.isHeld()).isTrue();
       assertThat(holder().minimumHoldUntil()).isEmpty();
@@ -136,14 +138,14 @@ final class MinimumHoldContract {
 
   @Test
   void outlivesASessionThatExpiresInMidJob() throws Exception {
-    Duration minimum = Arena.TTL.plus(SHORT).plus(SHORT);
-    BadNetwork network = arena.network();
-    DistributedLock job = arena.client(network).lock(name).atLeast(minimum);
+    Duration minimum = ContractFixture.SHORT_TTL.plus(SHORT).plus(SHORT);
+    FaultyNetwork network = fixture.network();
+    DistributedLock job = fixture.client(network).lock(name).atLeast(minimum);
     long start = System.nanoTime();
     Lease lease = job.acquire(WAIT);
     network.store().disconnect();
     other.acquire(WAIT).close();
-    assertPassed(minimum, start);
+    assertElapsed(minimum, start);
     assertThat(lease.isHeld()).isFalse();
     network.store().reconnect();
   }
@@ -156,13 +158,13 @@ final class MinimumHoldContract {
         .hasMessageContaining("longer than the lease time");
     assertThatThrownBy(() -> client.multiLock(lock).atLeast(HOUR).tryLock(WAIT, SHORT))
         .hasMessageContaining("longer than the lease time");
-    Lease lease = lock.atLeast(SHORT).leaseTime(Arena.TTL).acquire(WAIT);
+    Lease lease = lock.atLeast(SHORT).leaseTime(ContractFixture.SHORT_TTL).acquire(WAIT);
     other.acquire(WAIT).close();
     assertThat(lease.isHeld()).isFalse();
   }
 
   @Test
-  void reentry_ignoresIt() throws Exception {
+  void reentry_ignoresTheMinimum() throws Exception {
     lock.lock();
     assertThat(lock.atLeast(HOUR).tryLock()).isTrue();
     lock.unlock();
@@ -178,18 +180,18 @@ final class MinimumHoldContract {
     lease.close();
     assertThat(lease.holdAtLeast(HOUR)).isFalse();
     other.acquire(WAIT).close();
-    assertPassed(SHORT, start);
+    assertElapsed(SHORT, start);
   }
 
   @Test
   void cancelledAfterItWasStored_leavesNoHold() throws Exception {
     CompletableFuture<Runnable> delivery = new CompletableFuture<>();
-    LockClient paused = arena.client(options -> options.callbackExecutor(delivery::complete));
+    LockClient paused = fixture.client(options -> options.callbackExecutor(delivery::complete));
     CompletableFuture<Lease> job = paused.lock(name).atLeast(HOUR).acquireAsync(WAIT);
     assertThat(delivery).succeedsWithin(WAIT);
     assertThat(holder().remaining()).isGreaterThan(HOUR.dividedBy(2));
     assertThat(job.cancel(false)).isTrue();
-    arena.actor().does(delivery.get()::run);
+    fixture.thread().run(delivery.get()::run);
     other.acquire(WAIT).close();
   }
 
@@ -220,7 +222,7 @@ final class MinimumHoldContract {
   @Test
   void cannotBeImitatedByANoteOrAName() throws Exception {
     String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
-    DistributedLock own = arena.client(options -> options.clientName(forged)).lock(name);
+    DistributedLock own = fixture.client(options -> options.clientName(forged)).lock(name);
 
     try (Lease lease = own.note(forged).acquire(WAIT)) {
       Holder shown = own.inspect().holders().get(0);
@@ -245,7 +247,7 @@ final class MinimumHoldContract {
     assertThat(other.inspect().queue()).isEmpty();
     client.close();
     CompletableFuture<Lease> next = other.acquireAsync(WAIT);
-    arena.awaitQueue(1);
+    fixture.awaitQueue(1);
 
     Holder listed = operator.list(name).toList().get(0).holder().orElseThrow();
     for (Holder shown : List.of(holder(), listed)) {
@@ -262,9 +264,9 @@ final class MinimumHoldContract {
   @Test
   @Needs({Capability.OPERATOR, Capability.END_SESSION})
   void revoke_endsItWhenTheSessionIsGone() throws Exception {
-    BadNetwork network = arena.network();
-    Lease lease = arena.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
-    arena.endSessions(network);
+    FaultyNetwork network = fixture.network();
+    Lease lease = fixture.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
+    fixture.endSessions(network);
     await("the loss").until(() -> !lease.isHeld());
     assertThat(holder().minimumHoldOnly()).isTrue();
     endHold(name, lease.fencingToken());
@@ -291,8 +293,8 @@ final class MinimumHoldContract {
   @Test
   @Needs(Capability.OPERATOR)
   void revokeByForce_endsItWithoutTheHolder() throws Exception {
-    BadNetwork network = arena.network();
-    Lease lease = arena.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
+    FaultyNetwork network = fixture.network();
+    Lease lease = fixture.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
     network.store().disconnect();
     assertThat(operator.revoke(name, lease.fencingToken(), RevokeMode.FORCE, WAIT))
         .isEqualTo(RevokeOutcome.RELEASED);
@@ -302,7 +304,7 @@ final class MinimumHoldContract {
 
   @Test
   @Needs({Capability.OPERATOR, Capability.UNITS})
-  void ofAReader_excludesOnlyWriters() throws Exception {
+  void readersMinimumHold_excludesOnlyWriters() throws Exception {
     Lease lease = client.readWriteLock(name).readLock().atLeast(HOUR).acquire(WAIT);
     assertThat(holder().minimumHoldOnly()).isFalse();
     lease.close();
@@ -311,7 +313,7 @@ final class MinimumHoldContract {
 
   @Test
   @Needs({Capability.OPERATOR, Capability.UNITS})
-  void ofAWriter_isDowngradedWithIt() throws Exception {
+  void writersMinimumHold_isDowngradedWithTheLock() throws Exception {
     DistributedReadWriteLock both = client.readWriteLock(name);
     both.writeLock().atLeast(HOUR).lock();
     both.readLock().lock();

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,9 +13,9 @@ import dev.holdfast.LossReason;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,24 +32,24 @@ final class MultiHandleContract {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(150);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock otherB;
   private final String a;
   private final String b;
   private final DistributedLock ab;
 
-  MultiHandleContract(Arena arena) {
-    this.arena = arena;
-    this.a = arena.name() + "-a";
-    this.b = arena.name() + "-b";
-    this.client = arena.client();
-    this.otherB = arena.client().lock(b);
+  MultiHandleContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.a = fixture.name() + "-a";
+    this.b = fixture.name() + "-b";
+    this.client = fixture.client();
+    this.otherB = fixture.client().lock(b);
     this.ab = client.multiLock(client.lock(b), client.lock(a));
   }
 
   private void awaitQueue(int count) {
-    arena.awaitQueue(otherB, count);
+    fixture.awaitQueue(otherB, count);
   }
 
   @Test
@@ -64,13 +64,13 @@ final class MultiHandleContract {
     assertThat(members).extracting(Lease::name).containsExactly(a, b);
     assertThat(lease.fencingToken(a)).isEqualTo(members.get(0).fencingToken()).isPositive();
     assertThat(lease.fencingToken(b)).isEqualTo(members.get(1).fencingToken()).isPositive();
-    assertThatThrownBy(() -> lease.fencingToken(arena.name()))
+    assertThatThrownBy(() -> lease.fencingToken(fixture.name()))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThat(lease.remaining()).isPositive().isLessThanOrEqualTo(Arena.STEADY_TTL);
+    assertThat(lease.remaining()).isPositive().isLessThanOrEqualTo(ContractFixture.DEFAULT_TTL);
     lease.requireRemaining(Duration.ofMillis(1));
     assertThatThrownBy(() -> lease.requireRemaining(LONG))
         .isInstanceOf(LockLostException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     assertThatThrownBy(members.get(0)::close).isInstanceOf(UnsupportedOperationException.class);
     assertThat(otherB.tryLock()).isFalse();
     long firstToken = lease.fencingToken(b);
@@ -87,8 +87,8 @@ final class MultiHandleContract {
   }
 
   @Test
-  void busyMember_isNamed_andTheOthersAreFree() throws Exception {
-    try (Lease theirs = otherB.acquire(LONG)) {
+  void busyMember_isNamedInTheException_andTheOthersAreReleased() throws Exception {
+    try (Lease otherLease = otherB.acquire(LONG)) {
       assertThatThrownBy(() -> ab.acquire(SHORT))
           .isInstanceOfSatisfying(
               LockNotAcquiredException.class,
@@ -102,47 +102,47 @@ final class MultiHandleContract {
       try (Lease free = client.lock(a).acquire(LONG)) {
         assertThat(free.isHeld()).isTrue();
       }
-      assertThat(theirs.isHeld()).isTrue();
+      assertThat(otherLease.isHeld()).isTrue();
     }
   }
 
   @Test
   void acquireAsync_completesWhenAllAreHeld() throws Exception {
-    Lease theirs = otherB.acquire(LONG);
-    CompletableFuture<Lease> mine = arena.watch(ab.acquireAsync(LONG));
+    Lease otherLease = otherB.acquire(LONG);
+    CompletableFuture<Lease> pending = fixture.track(ab.acquireAsync(LONG));
     awaitQueue(1);
-    assertThat(mine).isNotDone();
-    theirs.close();
-    try (Lease lease = mine.get(5, TimeUnit.SECONDS)) {
+    assertThat(pending).isNotDone();
+    otherLease.close();
+    try (Lease lease = pending.get(5, TimeUnit.SECONDS)) {
       assertThat(lease.isHeld()).isTrue();
     }
   }
 
   @Test
-  void acquireAsync_notInTime_failsWithLockNotAcquiredException() throws Exception {
-    try (Lease theirs = otherB.acquire(LONG)) {
-      CompletableFuture<Lease> late = arena.watch(ab.acquireAsync(SHORT));
+  void acquireAsync_onTimeout_failsWithLockNotAcquiredException() throws Exception {
+    try (Lease otherLease = otherB.acquire(LONG)) {
+      CompletableFuture<Lease> late = fixture.track(ab.acquireAsync(SHORT));
       assertThatThrownBy(() -> late.get(5, TimeUnit.SECONDS))
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(LockNotAcquiredException.class);
-      assertThat(theirs.isHeld()).isTrue();
+      assertThat(otherLease.isHeld()).isTrue();
     }
   }
 
   @Test
   void acquireAsync_cancelled_leavesNothing() throws Exception {
-    try (Lease theirs = otherB.acquire(LONG)) {
-      CompletableFuture<Lease> given = arena.watch(ab.acquireAsync(LONG));
+    try (Lease otherLease = otherB.acquire(LONG)) {
+      CompletableFuture<Lease> pending = fixture.track(ab.acquireAsync(LONG));
       awaitQueue(1);
-      assertThat(given.cancel(false)).isTrue();
+      assertThat(pending.cancel(false)).isTrue();
       awaitQueue(0);
       client.lock(a).acquire(LONG).close();
-      assertThat(theirs.isHeld()).isTrue();
+      assertThat(otherLease.isHeld()).isTrue();
     }
   }
 
   @Test
-  void threadThatOwnsAMember_isToldThatItWouldWaitForItself() throws Exception {
+  void acquire_byAThreadThatOwnsAMember_throwsReentrantWaitException() throws Exception {
     client.lock(b).lock();
     assertThatThrownBy(() -> ab.acquire(LONG))
         .isInstanceOf(ReentrantWaitException.class)
@@ -162,15 +162,15 @@ final class MultiHandleContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void loss_isToldOnce_andCloseGivesTheOthersBack() throws Exception {
-    BadNetwork network = arena.network();
-    LockClient losing = arena.client(network);
-    DistributedLock both = client.multiLock(losing.lock(b), client.lock(a));
-    AtomicInteger told = new AtomicInteger();
+  void lostMember_isReportedOnce_andCloseReleasesTheOthers() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LockClient faultyClient = fixture.client(network);
+    DistributedLock both = client.multiLock(faultyClient.lock(b), client.lock(a));
+    AtomicInteger notifications = new AtomicInteger();
     Lease lease = both.acquire(LONG);
-    lease.onLost(told::incrementAndGet);
-    arena.endSessions(network);
-    await("the loss").until(() -> told.get() == 1);
+    lease.onLost(notifications::incrementAndGet);
+    fixture.endSessions(network);
+    await("the loss").until(() -> notifications.get() == 1);
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.remaining()).isZero();
     assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
@@ -180,6 +180,6 @@ final class MultiHandleContract {
             LockLostException.class, lost -> assertThat(lost.lockName()).isEqualTo(b));
     assertThat(client.lock(a).tryLock()).isTrue();
     client.lock(a).unlock();
-    assertThat(told).hasValue(1);
+    assertThat(notifications).hasValue(1);
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,12 +15,12 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
-import dev.holdfast.tck.fault.Call;
-import dev.holdfast.tck.fault.Fate;
+import dev.holdfast.tck.fault.CallType;
+import dev.holdfast.tck.fault.DeliveryFault;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,109 +37,109 @@ final class MultiLockContract {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(150);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final LockClient other;
   private final DistributedLock abc;
 
-  MultiLockContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.other = arena.client();
-    this.abc = client.multiLock(of(client, "c"), of(client, "a"), of(client, "b"));
+  MultiLockContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.other = fixture.client();
+    this.abc = client.multiLock(member(client, "c"), member(client, "a"), member(client, "b"));
   }
 
-  private DistributedLock of(LockClient holder, String part) {
-    return holder.lock(arena.name() + "-" + part);
+  private DistributedLock member(LockClient holder, String suffix) {
+    return holder.lock(fixture.name() + "-" + suffix);
   }
 
-  private void awaitQueue(String part, int count) {
-    arena.awaitQueue(of(other, part), count);
+  private void awaitQueue(String suffix, int count) {
+    fixture.awaitQueue(member(other, suffix), count);
   }
 
-  private void assertFree(String... parts) throws Exception {
-    for (String part : parts) {
+  private void assertFree(String... suffixes) throws Exception {
+    for (String suffix : suffixes) {
       // What is given back in the background needs a moment.
-      assertThat(of(other, part).tryLock(LONG)).as(part).isTrue();
-      of(other, part).unlock();
+      assertThat(member(other, suffix).tryLock(LONG)).as(suffix).isTrue();
+      member(other, suffix).unlock();
     }
   }
 
   @Test
-  void freeMembers_areTakenAtOnce_andReleasedTogether() {
+  void freeMembers_areAcquiredAndReleasedTogether() {
     assertThat(abc.tryLock()).isTrue();
     assertThat(abc.isHeldByCurrentThread()).isTrue();
     assertThat(abc.getHoldCount()).isEqualTo(1);
     assertThat(abc.isLocked()).isTrue();
     assertThat(abc.remaining()).isPositive();
-    for (String part : List.of("a", "b", "c")) {
-      assertThat(of(client, part).isHeldByCurrentThread()).as(part).isTrue();
-      assertThat(of(other, part).tryLock()).as(part).isFalse();
+    for (String suffix : List.of("a", "b", "c")) {
+      assertThat(member(client, suffix).isHeldByCurrentThread()).as(suffix).isTrue();
+      assertThat(member(other, suffix).tryLock()).as(suffix).isFalse();
     }
     abc.unlock();
-    for (String part : List.of("a", "b", "c")) {
-      assertThat(of(other, part).tryLock()).as(part).isTrue();
-      of(other, part).unlock();
+    for (String suffix : List.of("a", "b", "c")) {
+      assertThat(member(other, suffix).tryLock()).as(suffix).isTrue();
+      member(other, suffix).unlock();
     }
     assertThat(abc.isLocked()).isFalse();
     assertThat(abc.remaining()).isZero();
   }
 
   @Test
-  void busyMember_letsTheOthersBeFree() throws Exception {
-    of(other, "b").lock();
+  void busyMember_leavesTheOthersFree() throws Exception {
+    member(other, "b").lock();
     assertThat(abc.tryLock()).isFalse();
     assertThat(abc.tryLock(SHORT)).isFalse();
     assertThat(abc.isHeldByCurrentThread()).isFalse();
     assertThat(abc.isLocked()).isTrue();
     assertFree("a", "c");
-    of(other, "b").unlock();
+    member(other, "b").unlock();
     assertThat(abc.tryLock(LONG)).isTrue();
     abc.unlock();
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void waitIsSpentInTheQueueOfTheFirstBusyMember_whileThoseBeforeAreHeld() throws Exception {
-    of(other, "b").lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.begins(() -> abc.tryLock(LONG));
+  void waiter_queuesForTheFirstBusyMember_andHoldsTheEarlierOnes() throws Exception {
+    member(other, "b").lock();
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> abc.tryLock(LONG));
     awaitQueue("b", 1);
-    assertThat(of(other, "a").inspect().holders())
+    assertThat(member(other, "a").inspect().holders())
         .singleElement()
         .satisfies(
             holder ->
                 assertThat(holder.party().note())
-                    .contains("together with", arena.name() + "-b", arena.name() + "-c"));
-    assertThat(of(other, "c").isLocked()).isFalse();
-    assertThat(got).isNotDone();
-    of(other, "b").unlock();
-    assertThat(got.get(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(of(other, "c").isLocked()).isTrue();
-    waiter.does(abc::unlock);
+                    .contains("together with", fixture.name() + "-b", fixture.name() + "-c"));
+    assertThat(member(other, "c").isLocked()).isFalse();
+    assertThat(acquired).isNotDone();
+    member(other, "b").unlock();
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(member(other, "c").isLocked()).isTrue();
+    waiter.run(abc::unlock);
   }
 
   @Test
   void interrupt_whileWaiting_leavesNothing() throws Exception {
-    of(other, "b").lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.starts(abc::lockInterruptibly);
+    member(other, "b").lock();
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.start(abc::lockInterruptibly);
     awaitQueue("b", 1);
     waiter.awaitBlocked();
     waiter.interrupt();
-    assertThatThrownBy(() -> got.get(5, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> acquired.get(5, TimeUnit.SECONDS))
         .hasCauseInstanceOf(InterruptedException.class);
     awaitQueue("b", 0);
     assertFree("a", "c");
-    of(other, "b").unlock();
+    member(other, "b").unlock();
   }
 
   @Test
   void interrupt_doesNotEndLock_andStaysPending() throws Exception {
-    of(other, "b").lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got =
-        waiter.begins(
+    member(other, "b").lock();
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired =
+        waiter.submit(
             () -> {
               abc.lock();
               return Thread.interrupted();
@@ -147,14 +147,14 @@ final class MultiLockContract {
     awaitQueue("b", 1);
     waiter.awaitBlocked();
     waiter.interrupt();
-    of(other, "b").unlock();
-    assertThat(got.get(5, TimeUnit.SECONDS)).isTrue();
-    waiter.does(abc::unlock);
+    member(other, "b").unlock();
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
+    waiter.run(abc::unlock);
   }
 
   @Test
-  void memberThatIsOwnedAlready_isLockedOnceMore() throws Exception {
-    DistributedLock b = of(client, "b");
+  void alreadyOwnedMember_isReentered() throws Exception {
+    DistributedLock b = member(client, "b");
     b.lock();
     assertThat(abc.tryLock()).isTrue();
     abc.lock();
@@ -164,27 +164,27 @@ final class MultiLockContract {
     abc.unlock();
     assertThat(b.getHoldCount()).isEqualTo(1);
     assertThat(abc.isHeldByCurrentThread()).isFalse();
-    of(other, "c").lock();
+    member(other, "c").lock();
     assertThat(abc.tryLock(SHORT)).isFalse();
     assertThat(b.getHoldCount()).isEqualTo(1);
-    of(other, "c").unlock();
+    member(other, "c").unlock();
     b.unlock();
     assertFree("a", "b", "c");
   }
 
   @Test
-  void unlock_ofWhatIsNotOwned_throwsNotHeldException_andTouchesNothing() throws Exception {
+  void unlock_withoutOwningAllMembers_throwsNotHeldException_andReleasesNothing() throws Exception {
     assertThatThrownBy(abc::unlock).isInstanceOf(NotHeldException.class);
-    DistributedLock a = of(client, "a");
+    DistributedLock a = member(client, "a");
     a.lock();
     assertThatThrownBy(abc::unlock)
         .isInstanceOf(NotHeldException.class)
-        .hasMessageContaining(arena.name() + "-b");
+        .hasMessageContaining(fixture.name() + "-b");
     assertThat(a.isHeldByCurrentThread()).isTrue();
     a.unlock();
     abc.lock();
-    Actor stranger = arena.actor();
-    assertThatThrownBy(() -> stranger.does(abc::unlock)).isInstanceOf(NotHeldException.class);
+    TestThread otherThread = fixture.thread();
+    assertThatThrownBy(() -> otherThread.run(abc::unlock)).isInstanceOf(NotHeldException.class);
     assertThat(abc.isHeldByCurrentThread()).isTrue();
     abc.unlock();
   }
@@ -192,31 +192,31 @@ final class MultiLockContract {
   @Test
   void leaseTime_endsAllMembers_countedFromWhenAllAreHeld() throws Exception {
     Duration leaseTime = Duration.ofMillis(800);
-    of(other, "b").lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.begins(() -> abc.tryLock(LONG, leaseTime));
+    member(other, "b").lock();
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> abc.tryLock(LONG, leaseTime));
     awaitQueue("b", 1);
     long startNanos = System.nanoTime();
     await("the lease time to pass while it waits")
         .until(() -> System.nanoTime() - startNanos > leaseTime.toNanos());
     long releasedNanos = System.nanoTime();
-    of(other, "b").unlock();
-    assertThat(got.get(5, TimeUnit.SECONDS)).isTrue();
+    member(other, "b").unlock();
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertFree("a", "b", "c");
     // Given back by their own client up to one percent early.
     assertThat(Duration.ofNanos(System.nanoTime() - releasedNanos))
         .isGreaterThan(leaseTime.minusMillis(50));
-    assertThatThrownBy(() -> waiter.does(abc::unlock)).isInstanceOf(LockLostException.class);
+    assertThatThrownBy(() -> waiter.run(abc::unlock)).isInstanceOf(LockLostException.class);
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void lostMembers_areToldByUnlockAndLock_andEveryCountGoesDown() throws Exception {
-    BadNetwork network = arena.network();
-    LockClient client = arena.client(network);
-    DistributedLock ab = client.multiLock(of(client, "a"), of(client, "b"));
+  void lostMembers_failLockAndUnlock_andUnlockDecrementsAllHoldCounts() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LockClient client = fixture.client(network);
+    DistributedLock ab = client.multiLock(member(client, "a"), member(client, "b"));
     ab.lock();
-    arena.endSessions(network);
+    fixture.endSessions(network);
     await("the loss").until(() -> client.status().held().isEmpty());
     assertThatThrownBy(ab::lock).isInstanceOf(LockLostException.class);
     assertThat(ab.getHoldCount()).isEqualTo(1);
@@ -229,88 +229,93 @@ final class MultiLockContract {
   }
 
   @Test
-  void closedClient_endsTheWait_byClientClosedException() throws Exception {
-    of(other, "b").lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.begins(() -> abc.tryLock(LONG));
+  void closedClient_failsTheWait_withClientClosedException() throws Exception {
+    member(other, "b").lock();
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> abc.tryLock(LONG));
     awaitQueue("b", 1);
     client.close();
-    assertThatThrownBy(() -> got.get(5, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> acquired.get(5, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(ClientClosedException.class);
     assertThatThrownBy(abc::lock).isInstanceOf(ClientClosedException.class);
     assertFree("a", "c");
-    of(other, "b").unlock();
+    member(other, "b").unlock();
   }
 
   @Test
   @Needs(Capability.TOGETHER)
-  void freeMembers_costOneCallToTake_andNothingIsLeftWhenItsAnswerIsLost() throws Exception {
-    BadNetwork network = arena.network();
-    LockClient far = arena.client(network);
-    String[] parts = ofOneShard(network.store());
-    DistributedLock locks = far.multiLock(of(far, parts[0]), of(far, parts[1]), of(far, parts[2]));
+  void freeMembers_areAcquiredInOneCall_andALostResponseLeavesNothing() throws Exception {
+    FaultyNetwork network = fixture.network();
+    LockClient faultyClient = fixture.client(network);
+    String[] suffixes = suffixesInOneShard(network.store());
+    DistributedLock locks =
+        faultyClient.multiLock(
+            member(faultyClient, suffixes[0]),
+            member(faultyClient, suffixes[1]),
+            member(faultyClient, suffixes[2]));
     locks.lock();
     locks.unlock();
-    assertThat(network.faults().count(Call.TOGETHER)).isEqualTo(1);
-    assertThat(network.faults().count(Call.REQUEST)).isZero();
-    assertThat(network.faults().count(Call.RELEASE)).isEqualTo(3);
-    network.faults().next(Call.TOGETHER, Fate.ANSWER_LOST);
+    assertThat(network.faults().count(CallType.TOGETHER)).isEqualTo(1);
+    assertThat(network.faults().count(CallType.REQUEST)).isZero();
+    assertThat(network.faults().count(CallType.RELEASE)).isEqualTo(3);
+    network.faults().injectNext(CallType.TOGETHER, DeliveryFault.RESPONSE_LOST);
     assertThatThrownBy(locks::tryLock).isInstanceOf(StoreUnavailableException.class);
-    assertFree(parts);
-    network.faults().next(Call.TOGETHER, Fate.ANSWER_LOST);
+    assertFree(suffixes);
+    network.faults().injectNext(CallType.TOGETHER, DeliveryFault.RESPONSE_LOST);
     assertThat(locks.tryLock(LONG)).isTrue();
     locks.unlock();
-    network.faults().next(Call.TOGETHER, Fate.LOST);
+    network.faults().injectNext(CallType.TOGETHER, DeliveryFault.REQUEST_LOST);
     assertThat(locks.tryLock(LONG)).isTrue();
     locks.unlock();
-    assertThat(network.store().complaints()).isEmpty();
+    assertThat(network.store().violations()).isEmpty();
   }
 
-  private String[] ofOneShard(LockStore store) {
+  private String[] suffixesInOneShard(LockStore store) {
     int shard = shardOf(store, "0");
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(Integer::toString)
-        .filter(part -> shardOf(store, part) == shard)
+        .filter(suffix -> shardOf(store, suffix) == shard)
         .limit(3)
         .toArray(String[]::new);
   }
 
-  private int shardOf(LockStore store, String part) {
-    return store.shardOf(new ResourceId(ResourceKind.LOCK, arena.name() + "-" + part));
+  private int shardOf(LockStore store, String suffix) {
+    return store.shardOf(new ResourceId(ResourceKind.LOCK, fixture.name() + "-" + suffix));
   }
 
   @Test
-  void members_areTakenOnceEach_inTheOrderOfTheirNames() throws Exception {
-    DistributedLock again =
-        client.multiLock(of(client, "b"), abc, of(client, "a").fair(), client.multiLock(abc));
-    assertThat(again.name()).isEqualTo(abc.name());
+  void members_areDeduplicated_andSortedByName() throws Exception {
+    DistributedLock withDuplicates =
+        client.multiLock(
+            member(client, "b"), abc, member(client, "a").fair(), client.multiLock(abc));
+    assertThat(withDuplicates.name()).isEqualTo(abc.name());
     assertThat(abc.name())
-        .containsSubsequence(arena.name() + "-a", arena.name() + "-b", arena.name() + "-c");
-    again.lock();
-    assertThat(of(client, "b").getHoldCount()).isEqualTo(1);
-    again.unlock();
+        .containsSubsequence(fixture.name() + "-a", fixture.name() + "-b", fixture.name() + "-c");
+    withDuplicates.lock();
+    assertThat(member(client, "b").getHoldCount()).isEqualTo(1);
+    withDuplicates.unlock();
     assertFree("a", "b", "c");
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void options_areThoseOfAllMembers() throws Exception {
-    DistributedLock optional = abc.fair().note("moving").leaseTime(LONG);
-    assertThat(optional.tryLock()).isTrue();
-    for (String part : List.of("a", "b", "c")) {
-      assertThat(of(other, part).inspect().holders())
+  void options_applyToAllMembers() throws Exception {
+    DistributedLock configured = abc.fair().note("moving").leaseTime(LONG);
+    assertThat(configured.tryLock()).isTrue();
+    for (String suffix : List.of("a", "b", "c")) {
+      assertThat(member(other, suffix).inspect().holders())
           .singleElement()
           .satisfies(holder -> assertThat(holder.party().note()).isEqualTo("moving"));
     }
-    optional.unlock();
+    configured.unlock();
   }
 
   @Test
-  void whatCanNotBe_isRefused() {
+  void invalidArgumentsAndUnsupportedOperations_throw() {
     assertThatThrownBy(() -> client.multiLock()).isInstanceOf(IllegalArgumentException.class);
     List<DistributedLock> many =
-        IntStream.range(0, 129).mapToObj(i -> of(client, "many" + i)).toList();
+        IntStream.range(0, 129).mapToObj(i -> member(client, "many" + i)).toList();
     assertThatThrownBy(() -> client.multiLock(many))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("128");

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,10 +23,10 @@ final class MutexContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  MutexContract(Arena arena) {
-    this.arena = arena;
+  MutexContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   /** Loses an update when two are inside at once. */
@@ -46,16 +46,16 @@ final class MutexContract {
     Counter counter = new Counter();
     List<CompletableFuture<Boolean>> runs = new ArrayList<>();
     for (int client = 0; client < 3; client++) {
-      DistributedLock lock = arena.client().lock(arena.name());
+      DistributedLock lock = fixture.client().lock(fixture.name());
       for (int thread = 0; thread < 4; thread++) {
-        runs.add(arena.actor().starts(() -> incrementOften(lock, counter, perThread)));
+        runs.add(fixture.thread().start(() -> incrementRepeatedly(lock, counter, perThread)));
       }
     }
     CompletableFuture.allOf(runs.toArray(CompletableFuture[]::new)).join();
     assertThat(counter.value).isEqualTo(perThread * runs.size());
   }
 
-  private static void incrementOften(DistributedLock lock, Counter counter, int times) {
+  private static void incrementRepeatedly(DistributedLock lock, Counter counter, int times) {
     for (int round = 0; round < times; round++) {
       lock.lock();
       try {
@@ -67,8 +67,8 @@ final class MutexContract {
   }
 
   @Test
-  void freeLock_isTakenAtOnce() throws Exception {
-    DistributedLock lock = arena.client().lock(arena.name());
+  void freeLock_isAcquiredImmediately() throws Exception {
+    DistributedLock lock = fixture.client().lock(fixture.name());
     assertThat(lock.tryLock()).isTrue();
     assertThat(lock.isLocked()).isTrue();
     lock.unlock();
@@ -79,8 +79,8 @@ final class MutexContract {
 
   @Test
   void heldLock_isRefusedToOtherClients() throws Exception {
-    DistributedLock held = arena.client().lock(arena.name());
-    DistributedLock wanted = arena.client().lock(arena.name());
+    DistributedLock held = fixture.client().lock(fixture.name());
+    DistributedLock wanted = fixture.client().lock(fixture.name());
     held.lock();
     assertThat(wanted.tryLock()).isFalse();
     assertThat(wanted.tryLock(Duration.ZERO)).isFalse();
@@ -95,49 +95,49 @@ final class MutexContract {
 
   @Test
   void heldLock_isRefusedToOtherThreadsOfTheSameClient() throws Exception {
-    DistributedLock lock = arena.client().lock(arena.name());
+    DistributedLock lock = fixture.client().lock(fixture.name());
     lock.lock();
-    Actor other = arena.actor();
-    assertThat(other.gets(() -> lock.tryLock())).isFalse();
-    assertThat(other.gets(() -> lock.tryLock(Duration.ofMillis(100)))).isFalse();
-    assertThat(other.gets(() -> lock.tryAcquire(Duration.ZERO))).isEmpty();
+    TestThread other = fixture.thread();
+    assertThat(other.call(() -> lock.tryLock())).isFalse();
+    assertThat(other.call(() -> lock.tryLock(Duration.ofMillis(100)))).isFalse();
+    assertThat(other.call(() -> lock.tryAcquire(Duration.ZERO))).isEmpty();
     lock.unlock();
-    assertThat(other.gets(() -> lock.tryLock())).isTrue();
-    other.does(lock::unlock);
+    assertThat(other.call(() -> lock.tryLock())).isTrue();
+    other.run(lock::unlock);
   }
 
   @Test
   void waiter_getsTheLockWhenAnotherClientReleases() throws Exception {
-    DistributedLock held = arena.client().lock(arena.name());
-    DistributedLock wanted = arena.client().lock(arena.name());
+    DistributedLock held = fixture.client().lock(fixture.name());
+    DistributedLock wanted = fixture.client().lock(fixture.name());
     held.lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.begins(() -> wanted.tryLock(LONG));
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> wanted.tryLock(LONG));
     waiter.awaitBlocked();
     held.unlock();
-    assertThat(got.get(5, TimeUnit.SECONDS)).isTrue();
-    waiter.does(wanted::unlock);
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
+    waiter.run(wanted::unlock);
   }
 
   @Test
   void waiter_getsTheLockWhenAThreadOfTheSameClientReleases() throws Exception {
-    DistributedLock lock = arena.client().lock(arena.name());
+    DistributedLock lock = fixture.client().lock(fixture.name());
     lock.lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.starts(lock::lock);
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.start(lock::lock);
     waiter.awaitBlocked();
     lock.unlock();
-    assertThat(got.get(5, TimeUnit.SECONDS)).isTrue();
-    waiter.does(lock::unlock);
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
+    waiter.run(lock::unlock);
   }
 
   @Test
-  void waiterWhoseTimeIsOver_leavesNothing_andIsPassedOver() throws Exception {
-    DistributedLock held = arena.client().lock(arena.name());
-    DistributedLock wanted = arena.client().lock(arena.name());
+  void timedOutWaiter_leavesTheQueue_andIsNotGranted() throws Exception {
+    DistributedLock held = fixture.client().lock(fixture.name());
+    DistributedLock wanted = fixture.client().lock(fixture.name());
     held.lock();
     assertThat(wanted.tryLock(Duration.ofMillis(50))).isFalse();
-    arena.awaitQueue(0);
+    fixture.awaitQueue(0);
     held.unlock();
     assertThat(held.tryLock()).isTrue();
     held.unlock();
@@ -145,17 +145,17 @@ final class MutexContract {
 
   @Test
   @Needs(Capability.QUEUE)
-  void tryLock_overtakesNobodyWhoWaits() throws Exception {
-    DistributedLock held = arena.client().lock(arena.name());
-    DistributedLock wanted = arena.client().lock(arena.name());
-    DistributedLock hasty = arena.client().lock(arena.name());
+  void tryLock_doesNotOvertakeWaiters() throws Exception {
+    DistributedLock held = fixture.client().lock(fixture.name());
+    DistributedLock wanted = fixture.client().lock(fixture.name());
+    DistributedLock noWait = fixture.client().lock(fixture.name());
     held.lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.starts(wanted::lock);
-    arena.awaitQueue(1);
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.start(wanted::lock);
+    fixture.awaitQueue(1);
     held.unlock();
-    assertThat(hasty.tryLock()).isFalse();
-    got.get(5, TimeUnit.SECONDS);
-    waiter.does(wanted::unlock);
+    assertThat(noWait.tryLock()).isFalse();
+    acquired.get(5, TimeUnit.SECONDS);
+    waiter.run(wanted::unlock);
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,13 +22,13 @@ final class NamesContract {
   private final LockClient other;
   private final String prefix;
 
-  NamesContract(Arena arena) {
-    this.client = arena.client();
-    this.other = arena.client();
-    this.prefix = arena.name();
+  NamesContract(ContractFixture fixture) {
+    this.client = fixture.client();
+    this.other = fixture.client();
+    this.prefix = fixture.name();
   }
 
-  private List<String> strangeNames() {
+  private List<String> unusualNames() {
     return List.of(
         "file:///a/b",
         "/",
@@ -59,9 +59,9 @@ final class NamesContract {
 
   @Test
   @Tag("any-name")
-  void strangeNames_work_andNoTwoShareALock() {
+  void unusualNames_identifyDistinctLocks() {
     List<DistributedLock> locks =
-        strangeNames().stream().map(name -> client.lock(prefix + name)).toList();
+        unusualNames().stream().map(name -> client.lock(prefix + name)).toList();
     for (DistributedLock lock : locks) {
       assertThat(lock.tryLock()).as("free: %s", lock.name()).isTrue();
     }
@@ -76,7 +76,7 @@ final class NamesContract {
 
   @Test
   @Tag("any-name")
-  void nameOfOneByteAndOfTheMost_work() {
+  void shortestAndLongestNames_work() {
     // Bare on purpose: what other tests prefix must not be needed.
     String longest = "n".repeat(NAME_BYTES_MAX - prefix.length()) + prefix;
     for (String name : List.of("\u0001", longest)) {

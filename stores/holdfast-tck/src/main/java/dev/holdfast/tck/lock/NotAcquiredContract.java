@@ -8,11 +8,11 @@ import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
-import dev.holdfast.tck.fault.Call;
-import dev.holdfast.tck.fault.Fate;
+import dev.holdfast.tck.fault.CallType;
+import dev.holdfast.tck.fault.DeliveryFault;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,29 +27,32 @@ final class NotAcquiredContract {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(100);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient other;
-  private final BadNetwork network;
+  private final FaultyNetwork network;
   private final LockClient client;
   private final String name;
 
-  NotAcquiredContract(Arena arena) {
-    this.arena = arena;
-    this.other = arena.client();
-    this.network = arena.network();
-    this.client = arena.client(network.uri(), options -> options.sessionTtl(Arena.STEADY_TTL));
-    this.name = arena.name();
+  NotAcquiredContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.other = fixture.client();
+    this.network = fixture.network();
+    this.client =
+        fixture.client(network.uri(), options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
+    this.name = fixture.name();
   }
 
   private void delayNextRelease() {
-    network.faults().next(Call.RELEASE, Fate.late(Duration.ofMillis(200)));
+    network
+        .faults()
+        .injectNext(CallType.RELEASE, DeliveryFault.delayRequest(Duration.ofMillis(200)));
   }
 
   @Test
   void multiLock_hasReleasedItsFreeMembers() throws Exception {
     DistributedLock free = client.lock(name + "-a");
     try (Lease busy = other.lock(name + "-b").acquire(LONG)) {
-      for (LockClient second : List.of(client, arena.client())) {
+      for (LockClient second : List.of(client, fixture.client())) {
         DistributedLock both = client.multiLock(free, second.lock(busy.name()));
         for (Duration wait : List.of(Duration.ZERO, SHORT)) {
           delayNextRelease();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.NotHeldException;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -17,14 +17,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class OwnershipContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedLock lock;
   private final DistributedLock other;
 
-  OwnershipContract(Arena arena) {
-    this.arena = arena;
-    this.lock = arena.client().lock(arena.name());
-    this.other = arena.client().lock(arena.name());
+  OwnershipContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.lock = fixture.client().lock(fixture.name());
+    this.other = fixture.client().lock(fixture.name());
   }
 
   private void assertState(int count, boolean held) {
@@ -41,9 +41,9 @@ final class OwnershipContract {
     assertThat(lock.tryLock(Duration.ofSeconds(1))).isTrue();
     lock.lockInterruptibly();
     assertState(4, true);
-    for (int left = 3; left > 0; left--) {
+    for (int remaining = 3; remaining > 0; remaining--) {
       lock.unlock();
-      assertState(left, true);
+      assertState(remaining, true);
       assertThat(other.tryLock()).isFalse();
     }
     lock.unlock();
@@ -70,17 +70,17 @@ final class OwnershipContract {
     assertThatThrownBy(lock::unlock)
         .isInstanceOf(NotHeldException.class)
         .isInstanceOf(IllegalMonitorStateException.class)
-        .hasMessageContaining(arena.name())
+        .hasMessageContaining(fixture.name())
         .hasMessageContaining(Thread.currentThread().getName());
   }
 
   @Test
   void unlock_byAnotherThread_throwsNotHeldException_andChangesNothing() throws Exception {
     lock.lock();
-    Actor thief = arena.actor();
-    assertThatThrownBy(() -> thief.does(lock::unlock)).isInstanceOf(NotHeldException.class);
-    assertThat(thief.gets(lock::isHeldByCurrentThread)).isFalse();
-    assertThat(thief.gets(lock::getHoldCount)).isZero();
+    TestThread otherThread = fixture.thread();
+    assertThatThrownBy(() -> otherThread.run(lock::unlock)).isInstanceOf(NotHeldException.class);
+    assertThat(otherThread.call(lock::isHeldByCurrentThread)).isFalse();
+    assertThat(otherThread.call(lock::getHoldCount)).isZero();
     assertState(1, true);
     lock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(NotHeldException.class);
@@ -114,7 +114,7 @@ final class OwnershipContract {
 
   @Test
   void thread_mayHoldManyLocks() {
-    DistributedLock second = arena.client().lock(arena.name() + "-second");
+    DistributedLock second = fixture.client().lock(fixture.name() + "-second");
     lock.lock();
     second.lock();
     lock.unlock();

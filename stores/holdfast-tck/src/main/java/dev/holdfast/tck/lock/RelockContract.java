@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,9 +10,9 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,16 +24,17 @@ final class RelockContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
-  private final BadNetwork network;
+  private final ContractFixture fixture;
+  private final FaultyNetwork network;
   private final LockClient client;
   private final DistributedLock lock;
 
-  RelockContract(Arena arena) {
-    this.arena = arena;
-    this.network = arena.network();
-    this.client = arena.client(network.uri(), options -> options.sessionTtl(Arena.STEADY_TTL));
-    this.lock = client.lock(arena.name());
+  RelockContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.network = fixture.network();
+    this.client =
+        fixture.client(network.uri(), options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
+    this.lock = client.lock(fixture.name());
   }
 
   private void loseUnnoticed() {
@@ -66,7 +67,7 @@ final class RelockContract {
 
   @Test
   void unnoticedLoss_failsOnlyTheFirstNestedLock() throws Exception {
-    DistributedLock both = client.multiLock(lock, client.lock(arena.name() + "-b"));
+    DistributedLock both = client.multiLock(lock, client.lock(fixture.name() + "-b"));
     for (DistributedLock each : List.of(lock, both)) {
       each.lock();
       loseUnnoticed();
@@ -89,7 +90,7 @@ final class RelockContract {
   @Test
   @Needs(Capability.UNITS)
   void lossObservedInOneMode_allowsBothModes() throws Exception {
-    DistributedLock reading = client.readWriteLock(arena.name()).readLock();
+    DistributedLock reading = client.readWriteLock(fixture.name()).readLock();
     lock.lock();
     reading.lock();
     loseUnnoticed();
@@ -101,9 +102,9 @@ final class RelockContract {
 
   @Test
   void multiLockObservedLost_releasesItsOtherMembers_butNoOuterHold() throws Exception {
-    LockClient healthy = arena.client();
-    DistributedLock survivor = healthy.lock(arena.name() + "-survivor");
-    DistributedLock outer = healthy.lock(arena.name() + "-outer");
+    LockClient healthy = fixture.client();
+    DistributedLock survivor = healthy.lock(fixture.name() + "-survivor");
+    DistributedLock outer = healthy.lock(fixture.name() + "-outer");
     DistributedLock all = client.multiLock(lock, survivor, outer);
     outer.lock();
     all.lock();

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,10 +14,10 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,36 +36,36 @@ final class RevocationContract {
   /** A lease is handed on inside of a client for a third of it, if nobody else is known to wait. */
   private static final Duration LONG_TTL = Duration.ofMinutes(1);
 
-  private final Arena arena;
-  private final LockClient holding;
+  private final ContractFixture fixture;
+  private final LockClient holderClient;
   private final LockClient operator;
   private final DistributedLock lock;
 
-  RevocationContract(Arena arena) {
-    this.arena = arena;
-    this.holding = arena.client();
-    this.operator = arena.client();
-    this.lock = holding.lock(arena.name());
+  RevocationContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.holderClient = fixture.client();
+    this.operator = fixture.client();
+    this.lock = holderClient.lock(fixture.name());
   }
 
   private RevokeOutcome revoke(long token, RevokeMode mode) throws InterruptedException {
-    return operator.revoke(arena.name(), token, mode, LONG);
+    return operator.revoke(fixture.name(), token, mode, LONG);
   }
 
-  private DistributedLock handedOnForLong() {
-    return arena.client(options -> options.sessionTtl(LONG_TTL)).lock(arena.name());
+  private DistributedLock lockWithLongHandoffWindow() {
+    return fixture.client(options -> options.sessionTtl(LONG_TTL)).lock(fixture.name());
   }
 
   @Test
-  void lease_isLostAtItsHolder_andTheLockIsFree() throws Exception {
+  void revokedLease_isReportedLost_andTheLockIsFree() throws Exception {
     Lease lease = lock.acquire(LONG);
-    AtomicInteger told = new AtomicInteger();
-    lease.onLost(told::incrementAndGet);
-    LockView.Holder shown = operator.lock(arena.name()).inspect().holders().get(0);
+    AtomicInteger notifications = new AtomicInteger();
+    lease.onLost(notifications::incrementAndGet);
+    LockView.Holder shown = operator.lock(fixture.name()).inspect().holders().get(0);
     assertThat(revoke(shown.fencingToken(), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.RELEASED);
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.lossReason()).contains(LossReason.REVOKED);
-    await("the listener").untilAsserted(() -> assertThat(told).hasValue(1));
+    await("the listener").untilAsserted(() -> assertThat(notifications).hasValue(1));
     assertThatThrownBy(lease::close)
         .isInstanceOfSatisfying(
             LockLostException.class,
@@ -78,8 +78,8 @@ final class RevocationContract {
   void waiter_isServed_withAHigherToken() throws Exception {
     Lease lease = lock.acquire(LONG);
     CompletableFuture<Lease> waiting =
-        arena.watch(arena.client().lock(arena.name()).acquireAsync(LONG));
-    arena.awaitQueue(1);
+        fixture.track(fixture.client().lock(fixture.name()).acquireAsync(LONG));
+    fixture.awaitQueue(1);
     assertThat(revoke(lease.fencingToken(), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.RELEASED);
     try (Lease next = waiting.get(10, TimeUnit.SECONDS)) {
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
@@ -88,13 +88,13 @@ final class RevocationContract {
   }
 
   @Test
-  void ownedByAThread_isToldByItsUnlock_byLockLostException() throws Exception {
-    Actor owner = arena.actor();
-    owner.does(lock::lock);
+  void revokedThreadHold_unlockThrowsLockLostException() throws Exception {
+    TestThread owner = fixture.thread();
+    owner.run(lock::lock);
     LockView.Holder shown = lock.inspect().holders().get(0);
     assertThat(revoke(shown.fencingToken(), RevokeMode.HOLDER)).isEqualTo(RevokeOutcome.RELEASED);
-    assertThat(owner.gets(lock::isHeldByCurrentThread)).isFalse();
-    assertThatThrownBy(() -> owner.does(lock::unlock))
+    assertThat(owner.call(lock::isHeldByCurrentThread)).isFalse();
+    assertThatThrownBy(() -> owner.run(lock::unlock))
         .isInstanceOfSatisfying(
             LockLostException.class,
             lost -> assertThat(lost.reason()).isEqualTo(LossReason.REVOKED));
@@ -103,7 +103,7 @@ final class RevocationContract {
   @Test
   void waiterOfTheSameClient_isServedByTheStore() throws Exception {
     Lease lease = lock.acquire(LONG);
-    CompletableFuture<Lease> waiting = arena.watch(lock.acquireAsync(LONG));
+    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG));
     assertThat(revoke(lease.fencingToken(), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.RELEASED);
     try (Lease next = waiting.get(10, TimeUnit.SECONDS)) {
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
@@ -113,10 +113,10 @@ final class RevocationContract {
 
   @Test
   @Needs(Capability.PLACES)
-  void leaseThatWasHandedOn_isOver_andItsHolderIsAnother() throws Exception {
-    DistributedLock lock = handedOnForLong();
+  void afterLocalHandoff_leaseModeMisses_andHolderModeRevokesTheSuccessor() throws Exception {
+    DistributedLock lock = lockWithLongHandoffWindow();
     Lease first = lock.acquire(LONG);
-    CompletableFuture<Lease> waiting = arena.watch(lock.acquireAsync(LONG));
+    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG));
     first.close();
     Lease second = waiting.get(10, TimeUnit.SECONDS);
     long token = first.fencingToken();
@@ -127,7 +127,7 @@ final class RevocationContract {
   }
 
   @Test
-  void tokenOfNobody_isNotHeld() throws Exception {
+  void unknownToken_isNotHeld() throws Exception {
     Lease lease = lock.acquire(LONG);
     long token = lease.fencingToken();
     assertThat(revoke(token - (1 << 10), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.NOT_HELD);
@@ -144,16 +144,16 @@ final class RevocationContract {
     assertThatThrownBy(() -> operator.revoke("", 1, RevokeMode.LEASE, LONG))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(
-            () -> operator.revoke(arena.name(), 1, RevokeMode.LEASE, Duration.ofSeconds(-1)))
+            () -> operator.revoke(fixture.name(), 1, RevokeMode.LEASE, Duration.ofSeconds(-1)))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
   void interruptedOperator_throwsInterruptedException() throws Exception {
-    Actor actor = arena.actor();
+    TestThread thread = fixture.thread();
     assertThatThrownBy(
             () ->
-                actor.does(
+                thread.run(
                     () -> {
                       Thread.currentThread().interrupt();
                       revoke(1, RevokeMode.LEASE);
@@ -162,30 +162,31 @@ final class RevocationContract {
   }
 
   @Test
-  void lostMessage_comesAgainWithTheNextRenewal() throws Exception {
-    BadNetwork network = arena.network();
-    Lease lease = arena.client(network).lock(arena.name()).acquire(LONG);
-    network.faults().spoilMessages(1, 0);
-    assertThat(operator.revoke(arena.name(), lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
+  void lostNotification_isRedeliveredWithTheNextRenewal() throws Exception {
+    FaultyNetwork network = fixture.network();
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
+    network.faults().loseOrDuplicateMessages(1, 0);
+    assertThat(
+            operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
         .isEqualTo(RevokeOutcome.PENDING);
     assertThat(lease.isHeld()).isTrue();
-    network.faults().calm();
+    network.faults().clear();
     await("the renewal").until(() -> !lease.isHeld());
     assertThat(lease.lossReason()).contains(LossReason.REVOKED);
     await("the release").until(() -> !lock.isLocked());
   }
 
   @Test
-  void holderOutOfReach_keepsTheLock_butNotByForce() throws Exception {
-    BadNetwork network = arena.network();
+  void unreachableHolder_keepsTheLock_unlessForced() throws Exception {
+    FaultyNetwork network = fixture.network();
     LockClient client =
-        arena.client(network.uri(), options -> options.sessionTtl(Duration.ofMinutes(1)));
-    Lease lease = client.lock(arena.name()).acquire(LONG);
+        fixture.client(network.uri(), options -> options.sessionTtl(Duration.ofMinutes(1)));
+    Lease lease = client.lock(fixture.name()).acquire(LONG);
     long token = lease.fencingToken();
     network.store().disconnect();
-    assertThat(operator.revoke(arena.name(), token, RevokeMode.HOLDER, Duration.ofMillis(100)))
+    assertThat(operator.revoke(fixture.name(), token, RevokeMode.HOLDER, Duration.ofMillis(100)))
         .isEqualTo(RevokeOutcome.PENDING);
-    assertThat(operator.lock(arena.name()).tryLock()).isFalse();
+    assertThat(operator.lock(fixture.name()).tryLock()).isFalse();
     assertThat(revoke(token, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
     assertThat(lock.tryLock()).isTrue();
     network.store().reconnect();
@@ -196,30 +197,31 @@ final class RevocationContract {
   }
 
   @Test
-  void askedFirst_thenByForce_isSeenWhileTheActionOnTheLossStillRuns() throws Exception {
+  void forceAfterAPendingRevocation_isSeenWhileTheLossCallbackRuns() throws Exception {
     LockClient client =
-        arena.client(arena.network().uri(), options -> options.sessionTtl(Duration.ofMinutes(1)));
-    Lease lease = client.lock(arena.name()).acquire(LONG);
+        fixture.client(
+            fixture.network().uri(), options -> options.sessionTtl(Duration.ofMinutes(1)));
+    Lease lease = client.lock(fixture.name()).acquire(LONG);
     long token = lease.fencingToken();
-    CompletableFuture<Void> end = new CompletableFuture<>();
-    lease.onLost(end::join);
-    assertThat(operator.revoke(arena.name(), token, RevokeMode.LEASE, Duration.ofMillis(100)))
+    CompletableFuture<Void> callbackDone = new CompletableFuture<>();
+    lease.onLost(callbackDone::join);
+    assertThat(operator.revoke(fixture.name(), token, RevokeMode.LEASE, Duration.ofMillis(100)))
         .isEqualTo(RevokeOutcome.PENDING);
     await("the loss").until(() -> lease.lossReason().isPresent());
     assertThat(lease.lossReason()).contains(LossReason.REVOKED);
-    assertThat(operator.lock(arena.name()).tryLock()).isFalse();
+    assertThat(operator.lock(fixture.name()).tryLock()).isFalse();
     assertThat(revoke(token, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
     await("the holder to be told")
         .until(() -> lease.lossReason().equals(Optional.of(LossReason.REVOKED_BY_FORCE)));
-    end.complete(null);
+    callbackDone.complete(null);
   }
 
   @Test
   @Needs(Capability.PLACES)
-  void handedOnMeanwhile_forceTakesWhateverTheHolderHas() throws Exception {
-    DistributedLock lock = handedOnForLong();
+  void afterLocalHandoff_forceRevokesTheSuccessor() throws Exception {
+    DistributedLock lock = lockWithLongHandoffWindow();
     Lease first = lock.acquire(LONG);
-    CompletableFuture<Lease> waiting = arena.watch(lock.acquireAsync(LONG));
+    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG));
     first.close();
     Lease second = waiting.get(10, TimeUnit.SECONDS);
     assertThat(revoke(first.fencingToken(), RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);

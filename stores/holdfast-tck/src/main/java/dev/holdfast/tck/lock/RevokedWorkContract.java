@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,8 +12,8 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -30,101 +30,102 @@ final class RevokedWorkContract {
   private static final Duration LONG = Duration.ofSeconds(10);
   private static final Duration TTL = Duration.ofMinutes(1);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient operator;
-  private final CountDownLatch told = new CountDownLatch(1);
-  private final CountDownLatch worked = new CountDownLatch(1);
+  private final CountDownLatch callbackStarted = new CountDownLatch(1);
+  private final CountDownLatch callbackMayFinish = new CountDownLatch(1);
 
-  RevokedWorkContract(Arena arena) {
-    this.arena = arena;
-    this.operator = arena.client();
+  RevokedWorkContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.operator = fixture.client();
   }
 
   @AfterEach
-  void endTheWork() {
-    worked.countDown();
+  void unblockCallback() {
+    callbackMayFinish.countDown();
   }
 
   /** A lease whose holder has work to end when it is lost. */
   private Lease acquire(Duration ttl) throws InterruptedException {
-    return acquire(arena.client(options -> options.sessionTtl(ttl)));
+    return acquire(fixture.client(options -> options.sessionTtl(ttl)));
   }
 
   private Lease acquire(LockClient client) throws InterruptedException {
-    Lease lease = client.lock(arena.name()).acquire(LONG);
+    Lease lease = client.lock(fixture.name()).acquire(LONG);
     lease.onLost(
         () -> {
-          told.countDown();
-          endWork();
+          callbackStarted.countDown();
+          blockCallback();
         });
     return lease;
   }
 
-  private void endWork() {
+  private void blockCallback() {
     try {
-      worked.await();
+      callbackMayFinish.await();
     } catch (InterruptedException e) {
       throw new AssertionError("Nobody interrupts a callback", e);
     }
   }
 
   private RevokeOutcome revoke(Lease lease, Duration wait) throws InterruptedException {
-    return operator.revoke(arena.name(), lease.fencingToken(), RevokeMode.LEASE, wait);
+    return operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.LEASE, wait);
   }
 
-  private void revokeWhileItWorks(Lease lease) throws InterruptedException {
+  private void revokeAndAwaitCallback(Lease lease) throws InterruptedException {
     assertThat(revoke(lease, Duration.ZERO)).isEqualTo(RevokeOutcome.PENDING);
-    assertThat(told.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(callbackStarted.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.lossReason()).contains(LossReason.REVOKED);
   }
 
   @Test
-  void lossActions_endBeforeTheLockPassesOn() throws Exception {
+  void lossCallbacks_finishBeforeTheLockIsReleased() throws Exception {
     Lease lease = acquire(TTL);
     CompletableFuture<Lease> waiting =
-        arena.watch(arena.client().lock(arena.name()).acquireAsync(LONG));
-    arena.awaitQueue(1);
-    revokeWhileItWorks(lease);
+        fixture.track(fixture.client().lock(fixture.name()).acquireAsync(LONG));
+    fixture.awaitQueue(1);
+    revokeAndAwaitCallback(lease);
     // To be told again is no reason to hurry.
     assertThat(revoke(lease, Duration.ofMillis(50))).isEqualTo(RevokeOutcome.PENDING);
     assertThat(waiting).isNotDone();
-    worked.countDown();
+    callbackMayFinish.countDown();
     waiting.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test
-  void lossActionThatHangs_holdsTheLockUp_forHalfOfTheTtlAtMost() throws Exception {
-    Lease lease = acquire(Arena.TTL);
+  void hangingLossCallback_delaysTheRelease_byAtMostHalfTheTtl() throws Exception {
+    Lease lease = acquire(ContractFixture.SHORT_TTL);
     assertThat(revoke(lease, LONG)).isEqualTo(RevokeOutcome.RELEASED);
-    assertThat(worked.getCount()).isEqualTo(1);
+    assertThat(callbackMayFinish.getCount()).isEqualTo(1);
   }
 
   @Test
-  void close_passesTheLockOn_whateverTheLossActionsDo() throws Exception {
+  void close_releasesWithoutWaitingForLossCallbacks() throws Exception {
     Lease lease = acquire(TTL);
-    revokeWhileItWorks(lease);
+    revokeAndAwaitCallback(lease);
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
-    await("the release").until(() -> !operator.lock(arena.name()).isLocked());
+    await("the release").until(() -> !operator.lock(fixture.name()).isLocked());
   }
 
   @Test
-  void force_passesTheLockOn_whateverTheLossActionsDo() throws Exception {
+  void force_releasesWithoutWaitingForLossCallbacks() throws Exception {
     Lease lease = acquire(TTL);
-    revokeWhileItWorks(lease);
-    assertThat(operator.revoke(arena.name(), lease.fencingToken(), RevokeMode.FORCE, LONG))
+    revokeAndAwaitCallback(lease);
+    assertThat(operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.FORCE, LONG))
         .isEqualTo(RevokeOutcome.RELEASED);
-    assertThat(operator.lock(arena.name()).isLocked()).isFalse();
+    assertThat(operator.lock(fixture.name()).isLocked()).isFalse();
   }
 
   @Test
-  void waiterOfTheSameClient_isServedAfterTheLossActions() throws Exception {
-    LockClient client = arena.client(options -> options.sessionTtl(TTL));
+  void waiterOfTheSameClient_acquiresAfterTheLossCallbacks() throws Exception {
+    LockClient client = fixture.client(options -> options.sessionTtl(TTL));
     Lease lease = acquire(client);
-    CompletableFuture<Lease> waiting = arena.watch(client.lock(arena.name()).acquireAsync(LONG));
-    revokeWhileItWorks(lease);
+    CompletableFuture<Lease> waiting =
+        fixture.track(client.lock(fixture.name()).acquireAsync(LONG));
+    revokeAndAwaitCallback(lease);
     assertThat(waiting).isNotDone();
-    worked.countDown();
+    callbackMayFinish.countDown();
     waiting.get(10, TimeUnit.SECONDS).close();
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,10 +13,10 @@ import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -30,23 +30,24 @@ final class ShutdownContract {
 
   private static final Duration GRACE = Duration.ofHours(1);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient other;
   private final LockClient client;
   private final String name;
 
-  ShutdownContract(Arena arena) {
-    this.arena = arena;
-    this.other = arena.client();
-    this.client = arena.client();
-    this.name = arena.name();
+  ShutdownContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.other = fixture.client();
+    this.client = fixture.client();
+    this.name = fixture.name();
   }
 
   private CompletableFuture<Boolean> beginShutdown(LockClient stopping) {
-    Actor stopper = arena.actor();
-    CompletableFuture<Boolean> done = stopper.starts(() -> stopping.shutdown(GRACE));
+    TestThread stopper = fixture.thread();
+    CompletableFuture<Boolean> done = stopper.start(() -> stopping.shutdown(GRACE));
     await("the shutdown to wait")
-        .until(() -> done.isDone() || stopper.thread().getState() == Thread.State.TIMED_WAITING);
+        .until(
+            () -> done.isDone() || stopper.javaThread().getState() == Thread.State.TIMED_WAITING);
     return done;
   }
 
@@ -91,8 +92,8 @@ final class ShutdownContract {
   @Test
   void holder_getsNestedLocks_andOtherThreadsAreRejected() throws Exception {
     client.lock(name).lock();
-    Actor newcomer = arena.actor();
-    CompletableFuture<Boolean> waiting = newcomer.starts(client.lock(name)::lock);
+    TestThread newcomer = fixture.thread();
+    CompletableFuture<Boolean> waiting = newcomer.start(client.lock(name)::lock);
     newcomer.awaitBlocked();
     CompletableFuture<Boolean> done = beginShutdown(client);
 
@@ -101,7 +102,7 @@ final class ShutdownContract {
         .withThrowableThat()
         .withCauseInstanceOf(ClientClosedException.class);
     DistributedLock nested = client.lock(name + "-nested");
-    assertThatThrownBy(() -> newcomer.does(nested::lock)).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(() -> newcomer.run(nested::lock)).isInstanceOf(ClientClosedException.class);
     nested.acquire(LONG).close();
     client.lock(name).unlock();
     assertThat(done).succeedsWithin(LONG);
@@ -112,7 +113,7 @@ final class ShutdownContract {
     Lease outer = client.lock(name).acquire(LONG);
     CompletableFuture<Boolean> done = beginShutdown(client);
 
-    arena.actor().does(() -> client.lock(name + "-nested").acquire(LONG).close());
+    fixture.thread().run(() -> client.lock(name + "-nested").acquire(LONG).close());
     outer.close();
     assertThat(done).succeedsWithin(LONG);
   }
@@ -121,9 +122,9 @@ final class ShutdownContract {
   void longLivedHandle_stopsAdmittingOtherThreadsBeforeTheDeadline() throws Exception {
     Lease term = client.lock(name).acquire(LONG);
     try (Lease busy = other.lock(name + "-busy").acquire(LONG)) {
-      CompletableFuture<Boolean> waiting = arena.actor().starts(client.lock(busy.name())::lock);
+      CompletableFuture<Boolean> waiting = fixture.thread().start(client.lock(busy.name())::lock);
       CompletableFuture<Boolean> done =
-          arena.actor().starts(() -> client.shutdown(Duration.ofSeconds(8)));
+          fixture.thread().start(() -> client.shutdown(Duration.ofSeconds(8)));
 
       assertThat(waiting)
           .failsWithin(LONG)
@@ -141,7 +142,7 @@ final class ShutdownContract {
     busy.lock();
     CompletableFuture<Lease> both =
         client.multiLock(client.lock(name + "-a"), client.lock(busy.name())).acquireAsync(GRACE);
-    arena.awaitQueue(busy, 1);
+    fixture.awaitQueue(busy, 1);
 
     assertThat(beginShutdown(client)).succeedsWithin(LONG);
     assertThat(both)
@@ -154,8 +155,8 @@ final class ShutdownContract {
 
   @Test
   void leaseInUseAfterTheGracePeriod_isReportedLost_andLeftToExpire() throws Exception {
-    BadNetwork network = arena.network();
-    LockClient stopping = arena.client(network);
+    FaultyNetwork network = fixture.network();
+    LockClient stopping = fixture.client(network);
     Lease lease = stopping.lock(name).acquire(LONG);
     CompletableFuture<Boolean> notified = new CompletableFuture<>();
     lease.onLost(() -> notified.complete(true));
@@ -174,7 +175,7 @@ final class ShutdownContract {
   }
 
   @Test
-  void close_endsAShutdown_andReleasesAtOnce() throws Exception {
+  void close_endsAShutdown_andReleasesImmediately() throws Exception {
     client.lock(name).lock();
     CompletableFuture<Boolean> done = beginShutdown(client);
     assertKeptUntil(client, name);

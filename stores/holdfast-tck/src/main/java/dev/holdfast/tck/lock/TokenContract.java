@@ -6,8 +6,8 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,23 +22,23 @@ final class TokenContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  TokenContract(Arena arena) {
-    this.arena = arena;
+  TokenContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
-  void tokens_riseOverClientsAndThreads_handedOnOrNot() {
+  void tokens_increaseAcrossClientsThreadsAndHandoffs() {
     List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
     List<CompletableFuture<Boolean>> runs = new ArrayList<>();
     for (int client = 0; client < 2; client++) {
-      DistributedLock lock = arena.client().lock(arena.name());
+      DistributedLock lock = fixture.client().lock(fixture.name());
       for (int thread = 0; thread < 3; thread++) {
         runs.add(
-            arena
-                .actor()
-                .starts(
+            fixture
+                .thread()
+                .start(
                     () -> {
                       for (int round = 0; round < 40; round++) {
                         lock.run(LONG, lease -> tokens.add(lease.fencingToken()));
@@ -54,23 +54,23 @@ final class TokenContract {
   }
 
   @Test
-  void tokens_arePositive_andRiseOverAFreshClient() throws Exception {
+  void tokens_arePositive_andIncreaseWithANewClient() throws Exception {
     long first;
-    try (Lease lease = arena.client().lock(arena.name()).acquire(LONG)) {
+    try (Lease lease = fixture.client().lock(fixture.name()).acquire(LONG)) {
       first = lease.fencingToken();
       assertThat(first).isPositive();
     }
-    try (Lease lease = arena.client().lock(arena.name()).acquire(LONG)) {
+    try (Lease lease = fixture.client().lock(fixture.name()).acquire(LONG)) {
       assertThat(lease.fencingToken()).isGreaterThan(first);
     }
   }
 
   @Test
   @Needs(Capability.FORGET)
-  void tokens_riseOverALostRecord() throws Exception {
-    Lease lease = arena.client().lock(arena.name()).acquire(LONG);
-    arena.store().forget(arena.resource());
-    try (Lease next = arena.client().lock(arena.name()).acquire(LONG)) {
+  void tokens_increaseAfterALostRecord() throws Exception {
+    Lease lease = fixture.client().lock(fixture.name()).acquire(LONG);
+    fixture.store().forget(fixture.resource());
+    try (Lease next = fixture.client().lock(fixture.name()).acquire(LONG)) {
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
     }
   }

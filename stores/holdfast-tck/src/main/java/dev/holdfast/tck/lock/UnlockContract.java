@@ -1,6 +1,6 @@
 package dev.holdfast.tck.lock;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,12 +10,12 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.ReleaseUnknownException;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
-import dev.holdfast.tck.fault.Call;
-import dev.holdfast.tck.fault.Fate;
+import dev.holdfast.tck.fault.CallType;
+import dev.holdfast.tck.fault.DeliveryFault;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,19 +31,19 @@ final class UnlockContract {
   /** Of a lease. Who asks for it may wait, since it can be over before the answer comes. */
   private static final Duration SHORT = Duration.ofMillis(200);
 
-  private final Arena arena;
-  private final BadNetwork network;
+  private final ContractFixture fixture;
+  private final FaultyNetwork network;
   private final DistributedLock lock;
   private final DistributedLock other;
 
-  UnlockContract(Arena arena) {
-    this.arena = arena;
-    this.network = arena.network();
-    this.other = arena.client().lock(arena.name());
+  UnlockContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.network = fixture.network();
+    this.other = fixture.client().lock(fixture.name());
     this.lock =
-        arena
+        fixture
             .client(network.uri(), options -> options.sessionTtl(Duration.ofSeconds(30)))
-            .lock(arena.name());
+            .lock(fixture.name());
   }
 
   @Test
@@ -57,7 +57,7 @@ final class UnlockContract {
   }
 
   @Test
-  void expired_andNobodyHasIt_throwsLockLostException() throws Exception {
+  void expired_withoutANewHolder_throwsLockLostException() throws Exception {
     assertThat(lock.tryLock(LONG, SHORT)).isTrue();
     await("the end of the lease").until(() -> !lock.isHeldByCurrentThread());
     assertThatThrownBy(lock::unlock)
@@ -68,7 +68,7 @@ final class UnlockContract {
   }
 
   @Test
-  void takenByAnother_throwsLockLostException_thatSaysSo() throws Exception {
+  void acquiredByAnotherClient_throwsLockLostException_withReasonTaken() throws Exception {
     assertThat(lock.tryLock(LONG, SHORT)).isTrue();
     assertThat(other.tryLock(LONG)).isTrue();
     assertThatThrownBy(lock::unlock)
@@ -83,12 +83,12 @@ final class UnlockContract {
   }
 
   @Test
-  void storeOutOfReach_throwsReleaseUnknownException_andTheBackgroundGoesOn() {
+  void unreachableStore_throwsReleaseUnknownException_andRetriesInTheBackground() {
     lock.lock();
     network.store().disconnect();
     assertThatThrownBy(lock::unlock)
         .isInstanceOf(ReleaseUnknownException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     assertThat(lock.isHeldByCurrentThread()).isFalse();
     network.store().reconnect();
     await("the background release").until(other::tryLock);
@@ -108,8 +108,8 @@ final class UnlockContract {
   }
 
   @Test
-  void lostAnswerToTheRelease_isReleasedAllTheSame() {
-    network.faults().next(Call.RELEASE, Fate.ANSWER_LOST);
+  void lostReleaseResponse_stillReleases() {
+    network.faults().injectNext(CallType.RELEASE, DeliveryFault.RESPONSE_LOST);
     lock.lock();
     lock.unlock();
     assertThat(other.tryLock()).isTrue();
@@ -119,18 +119,18 @@ final class UnlockContract {
   @Test
   void retriedRelease_neverFreesALaterLease() throws Exception {
     lock.lock();
-    network.faults().next(Call.RELEASE, Fate.ANSWER_LOST);
-    Actor releasing = arena.actor();
-    CompletableFuture<Boolean> taken = releasing.begins(() -> other.tryLock(LONG));
+    network.faults().injectNext(CallType.RELEASE, DeliveryFault.RESPONSE_LOST);
+    TestThread nextOwner = fixture.thread();
+    CompletableFuture<Boolean> acquired = nextOwner.submit(() -> other.tryLock(LONG));
     lock.unlock();
-    assertThat(taken.get(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(releasing.gets(other::isHeldByCurrentThread)).isTrue();
+    assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(nextOwner.call(other::isHeldByCurrentThread)).isTrue();
     assertThat(lock.tryLock()).isFalse();
-    releasing.does(other::unlock);
+    nextOwner.run(other::unlock);
   }
 
   @Test
-  void closedLease_reportsOnce() throws Exception {
+  void close_reportsAnUnknownReleaseOnlyOnce() throws Exception {
     Lease lease = lock.acquire(LONG);
     network.store().disconnect();
     assertThatThrownBy(lease::close).isInstanceOf(ReleaseUnknownException.class);

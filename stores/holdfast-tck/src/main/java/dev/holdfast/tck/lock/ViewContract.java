@@ -7,9 +7,9 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockView;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,21 +23,21 @@ final class ViewContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedLock lock;
   private final DistributedLock other;
 
-  ViewContract(Arena arena) {
-    this.arena = arena;
-    this.lock = arena.client().lock(arena.name());
-    this.other = arena.client().lock(arena.name());
+  ViewContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.lock = fixture.client().lock(fixture.name());
+    this.other = fixture.client().lock(fixture.name());
   }
 
   @Test
   void freeLock_isNotLocked() {
     assertThat(lock.isLocked()).isFalse();
     assertThat(lock.remaining()).isZero();
-    assertThat(lock.inspect()).isEqualTo(new LockView(arena.name(), List.of(), List.of()));
+    assertThat(lock.inspect()).isEqualTo(new LockView(fixture.name(), List.of(), List.of()));
   }
 
   @Test
@@ -46,7 +46,7 @@ final class ViewContract {
     Lease lease = lock.note("a note").acquire(LONG);
     for (DistributedLock view : List.of(lock, other)) {
       assertThat(view.isLocked()).isTrue();
-      assertThat(view.remaining()).isPositive().isLessThanOrEqualTo(Arena.STEADY_TTL);
+      assertThat(view.remaining()).isPositive().isLessThanOrEqualTo(ContractFixture.DEFAULT_TTL);
       assertThat(view.isHeldByCurrentThread()).isFalse();
       assertThat(view.inspect().holders())
           .singleElement()
@@ -66,19 +66,19 @@ final class ViewContract {
   @Needs(Capability.QUEUE)
   void waiter_isSeenInTheQueue() throws Exception {
     lock.lock();
-    Actor waiter = arena.actor();
-    CompletableFuture<Boolean> got = waiter.starts(other.note("in a hurry")::lock);
-    arena.awaitQueue(1);
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> acquired = waiter.start(other.note("in a hurry")::lock);
+    fixture.awaitQueue(1);
     assertThat(lock.inspect().queue())
         .singleElement()
         .satisfies(
             waiting -> {
               assertThat(waiting.party().client()).isEqualTo("client-2");
               assertThat(waiting.party().note()).isEqualTo("in a hurry");
-              assertThat(waiting.party().thread()).isEqualTo(waiter.thread().getName());
+              assertThat(waiting.party().thread()).isEqualTo(waiter.javaThread().getName());
             });
     lock.unlock();
-    got.get(5, TimeUnit.SECONDS);
-    waiter.does(other::unlock);
+    acquired.get(5, TimeUnit.SECONDS);
+    waiter.run(other::unlock);
   }
 }

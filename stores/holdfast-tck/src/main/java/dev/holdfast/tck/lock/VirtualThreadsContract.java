@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,10 +25,10 @@ final class VirtualThreadsContract {
   private static final int THREADS = 500;
   private static final int NAMES = 10;
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  VirtualThreadsContract(Arena arena) {
-    this.arena = arena;
+  VirtualThreadsContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   /** By reflection, since the library is built for older JVMs. */
@@ -40,19 +40,19 @@ final class VirtualThreadsContract {
 
   @Test
   void manyVirtualThreads_excludeEachOther_andUnlockWhatTheyLocked() throws Exception {
-    LockClient client = arena.client();
+    LockClient client = fixture.client();
     ThreadFactory factory = virtualThreads();
-    AtomicInteger[] inside = new AtomicInteger[NAMES];
+    AtomicInteger[] holders = new AtomicInteger[NAMES];
     List<CompletableFuture<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < NAMES; i++) {
-      inside[i] = new AtomicInteger();
+      holders[i] = new AtomicInteger();
     }
     for (int i = 0; i < THREADS; i++) {
       int name = i % NAMES;
-      DistributedLock lock = client.lock(arena.name() + name);
-      CompletableFuture<Integer> done = arena.watch(new CompletableFuture<>());
+      DistributedLock lock = client.lock(fixture.name() + name);
+      CompletableFuture<Integer> done = fixture.track(new CompletableFuture<>());
       runs.add(done);
-      factory.newThread(() -> lockOnce(lock, inside[name], done)).start();
+      factory.newThread(() -> lockOnce(lock, holders[name], done)).start();
     }
     for (CompletableFuture<Integer> run : runs) {
       assertThat(run.get(30, TimeUnit.SECONDS)).isEqualTo(1);
@@ -60,36 +60,36 @@ final class VirtualThreadsContract {
   }
 
   private static void lockOnce(
-      DistributedLock lock, AtomicInteger inside, CompletableFuture<Integer> done) {
+      DistributedLock lock, AtomicInteger holders, CompletableFuture<Integer> done) {
     lock.lock();
     try {
-      done.complete(inside.incrementAndGet());
-      inside.decrementAndGet();
+      done.complete(holders.incrementAndGet());
+      holders.decrementAndGet();
     } finally {
       lock.unlock();
     }
   }
 
   @Test
-  void endedThreadsHold_isInheritedByNobody() throws Exception {
-    LockClient client = arena.client();
-    DistributedLock lock = client.lock(arena.name()).leaseTime(Duration.ofSeconds(3));
+  void holdOfATerminatedThread_isNotInherited() throws Exception {
+    LockClient client = fixture.client();
+    DistributedLock lock = client.lock(fixture.name()).leaseTime(Duration.ofSeconds(3));
     ThreadFactory factory = virtualThreads();
     Thread ending = factory.newThread(lock::lock);
     ending.start();
     ending.join();
-    AtomicInteger got = new AtomicInteger();
+    AtomicInteger inherited = new AtomicInteger();
     for (int i = 0; i < 200; i++) {
       Thread next =
           factory.newThread(
               () -> {
                 if (lock.isHeldByCurrentThread() || lock.getHoldCount() > 0) {
-                  got.incrementAndGet();
+                  inherited.incrementAndGet();
                 }
               });
       next.start();
       next.join();
     }
-    assertThat(got).hasValue(0);
+    assertThat(inherited).hasValue(0);
   }
 }

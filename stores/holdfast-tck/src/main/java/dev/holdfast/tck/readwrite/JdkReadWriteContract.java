@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.Lease;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Actor.Work;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
+import dev.holdfast.tck.fixture.TestThread.ThrowingRunnable;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,65 +31,65 @@ final class JdkReadWriteContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final ReadWriteLock lock;
   private final List<Lock> both;
 
-  JdkReadWriteContract(Arena arena) {
-    this.arena = arena;
-    this.lock = arena.client().readWriteLock(arena.name());
+  JdkReadWriteContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.lock = fixture.client().readWriteLock(fixture.name());
     this.both = List.of(lock.readLock(), lock.writeLock());
   }
 
   /** Somebody else writes, so that nobody gets in. */
-  private Lease writer() throws InterruptedException {
-    return arena.client().readWriteLock(arena.name()).writeLock().acquire(LONG);
+  private Lease acquireRemoteWriter() throws InterruptedException {
+    return fixture.client().readWriteLock(fixture.name()).writeLock().acquire(LONG);
   }
 
   @Test
-  void freeLock_isTakenByEveryMethod_andReentrant() throws Exception {
-    for (Lock one : both) {
-      one.lock();
-      one.lockInterruptibly();
-      assertThat(one.tryLock()).isTrue();
-      assertThat(one.tryLock(1, TimeUnit.SECONDS)).isTrue();
-      assertThat(one.tryLock(0, TimeUnit.SECONDS)).isTrue();
-      assertThat(one.tryLock(-1, TimeUnit.SECONDS)).isTrue();
+  void freeLock_isAcquiredByEveryMethod_andIsReentrant() throws Exception {
+    for (Lock each : both) {
+      each.lock();
+      each.lockInterruptibly();
+      assertThat(each.tryLock()).isTrue();
+      assertThat(each.tryLock(1, TimeUnit.SECONDS)).isTrue();
+      assertThat(each.tryLock(0, TimeUnit.SECONDS)).isTrue();
+      assertThat(each.tryLock(-1, TimeUnit.SECONDS)).isTrue();
       for (int i = 0; i < 6; i++) {
-        one.unlock();
+        each.unlock();
       }
-      assertThatThrownBy(one::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      assertThatThrownBy(each::unlock).isInstanceOf(IllegalMonitorStateException.class);
     }
   }
 
   @Test
   void unlock_byAThreadThatDoesNotOwnIt_throwsIllegalMonitorStateException() throws Exception {
-    Actor stranger = arena.actor();
-    for (Lock one : both) {
-      assertThatThrownBy(one::unlock).isInstanceOf(IllegalMonitorStateException.class);
-      one.lock();
-      assertThatThrownBy(() -> stranger.does(one::unlock))
+    TestThread otherThread = fixture.thread();
+    for (Lock each : both) {
+      assertThatThrownBy(each::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      each.lock();
+      assertThatThrownBy(() -> otherThread.run(each::unlock))
           .isInstanceOf(IllegalMonitorStateException.class);
-      one.unlock();
+      each.unlock();
     }
   }
 
   @Test
   void newCondition_isRefused() {
-    for (Lock one : both) {
-      assertThatThrownBy(one::newCondition).isInstanceOf(UnsupportedOperationException.class);
+    for (Lock each : both) {
+      assertThatThrownBy(each::newCondition).isInstanceOf(UnsupportedOperationException.class);
     }
   }
 
   @Test
-  void takenLock_tryLockIsFalse_withoutAWait_andAfterAShortOne() throws Exception {
-    try (Lease writing = writer()) {
-      for (Lock one : both) {
-        assertThat(one.tryLock()).isFalse();
-        assertThat(one.tryLock(0, TimeUnit.SECONDS)).isFalse();
-        assertThat(one.tryLock(-5, TimeUnit.SECONDS)).isFalse();
+  void heldLock_tryLockReturnsFalse_withAndWithoutAWait() throws Exception {
+    try (Lease writing = acquireRemoteWriter()) {
+      for (Lock each : both) {
+        assertThat(each.tryLock()).isFalse();
+        assertThat(each.tryLock(0, TimeUnit.SECONDS)).isFalse();
+        assertThat(each.tryLock(-5, TimeUnit.SECONDS)).isFalse();
         long before = System.nanoTime();
-        assertThat(one.tryLock(60, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(each.tryLock(60, TimeUnit.MILLISECONDS)).isFalse();
         assertThat(Duration.ofNanos(System.nanoTime() - before))
             .isGreaterThanOrEqualTo(Duration.ofMillis(60));
       }
@@ -98,43 +98,45 @@ final class JdkReadWriteContract {
   }
 
   @Test
-  void interruptBefore_endsWhatIsInterruptible_alsoOfAFreeLock() throws Exception {
-    for (Lock one : both) {
-      List<Work> calls = List.of(one::lockInterruptibly, () -> one.tryLock(1, TimeUnit.SECONDS));
-      for (Work call : calls) {
+  void interruptBefore_failsInterruptibleMethods_evenOnAFreeLock() throws Exception {
+    for (Lock each : both) {
+      List<ThrowingRunnable> calls =
+          List.of(each::lockInterruptibly, () -> each.tryLock(1, TimeUnit.SECONDS));
+      for (ThrowingRunnable call : calls) {
         Thread.currentThread().interrupt();
         assertThatThrownBy(call::run).isInstanceOf(InterruptedException.class);
         assertThat(Thread.currentThread().isInterrupted()).isFalse();
       }
-      assertThatThrownBy(one::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      assertThatThrownBy(each::unlock).isInstanceOf(IllegalMonitorStateException.class);
     }
   }
 
   @Test
   void interruptBefore_staysPending_withTryLockAndLock() {
-    for (Lock one : both) {
+    for (Lock each : both) {
       Thread.currentThread().interrupt();
-      assertThat(one.tryLock()).isTrue();
-      one.lock();
+      assertThat(each.tryLock()).isTrue();
+      each.lock();
       assertThat(Thread.interrupted()).isTrue();
-      one.unlock();
-      one.unlock();
+      each.unlock();
+      each.unlock();
     }
   }
 
   @Test
   void interruptDuringAWait_endsIt_andLeavesNothing() throws Exception {
-    Actor waiter = arena.actor();
-    try (Lease writing = writer()) {
-      for (Lock one : both) {
-        List<Work> calls = List.of(one::lockInterruptibly, () -> one.tryLock(1, TimeUnit.MINUTES));
-        for (Work call : calls) {
-          CompletableFuture<Boolean> waiting = waiter.starts(call);
-          arena.awaitQueue(1);
+    TestThread waiter = fixture.thread();
+    try (Lease writing = acquireRemoteWriter()) {
+      for (Lock each : both) {
+        List<ThrowingRunnable> calls =
+            List.of(each::lockInterruptibly, () -> each.tryLock(1, TimeUnit.MINUTES));
+        for (ThrowingRunnable call : calls) {
+          CompletableFuture<Boolean> waiting = waiter.start(call);
+          fixture.awaitQueue(1);
           waiter.interrupt();
           assertThatThrownBy(() -> waiting.get(5, TimeUnit.SECONDS))
               .hasCauseInstanceOf(InterruptedException.class);
-          arena.awaitQueue(0);
+          fixture.awaitQueue(0);
         }
       }
       assertThat(writing.isHeld()).isTrue();
@@ -142,18 +144,18 @@ final class JdkReadWriteContract {
   }
 
   @Test
-  void interruptDuringLock_staysPending_andTheLockIsTakenAllTheSame() throws Exception {
-    Actor waiter = arena.actor();
-    for (Lock one : both) {
-      Lease writing = writer();
+  void interruptDuringLock_staysPending_andTheLockIsStillAcquired() throws Exception {
+    TestThread waiter = fixture.thread();
+    for (Lock each : both) {
+      Lease writing = acquireRemoteWriter();
       CompletableFuture<Boolean> pending =
-          waiter.begins(
+          waiter.submit(
               () -> {
-                one.lock();
-                one.unlock();
+                each.lock();
+                each.unlock();
                 return Thread.interrupted();
               });
-      arena.awaitQueue(1);
+      fixture.awaitQueue(1);
       waiter.interrupt();
       assertThat(pending.isDone()).isFalse();
       writing.close();
@@ -162,28 +164,28 @@ final class JdkReadWriteContract {
   }
 
   @Test
-  void wait_endsWithTheLock_whenItBecomesFree() throws Exception {
-    Actor waiter = arena.actor();
-    for (Lock one : both) {
-      Lease writing = writer();
-      CompletableFuture<Boolean> waiting = waiter.begins(() -> one.tryLock(1, TimeUnit.MINUTES));
-      arena.awaitQueue(1);
+  void waiter_acquiresWhenTheLockIsReleased() throws Exception {
+    TestThread waiter = fixture.thread();
+    for (Lock each : both) {
+      Lease writing = acquireRemoteWriter();
+      CompletableFuture<Boolean> waiting = waiter.submit(() -> each.tryLock(1, TimeUnit.MINUTES));
+      fixture.awaitQueue(1);
       writing.close();
       assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();
-      waiter.does(one::unlock);
+      waiter.run(each::unlock);
     }
   }
 
   @Test
-  void pair_isOnePair_whereverItIsAskedFor() throws Exception {
-    Actor neighbour = arena.actor();
+  void readLockAndWriteLock_returnTheSameLocksInEveryThread() throws Exception {
+    TestThread otherThread = fixture.thread();
     lock.readLock().lock();
-    assertThat(neighbour.gets(() -> lock.readLock().tryLock())).isTrue();
-    assertThat(neighbour.gets(() -> lock.writeLock().tryLock())).isFalse();
-    neighbour.does(() -> lock.readLock().unlock());
+    assertThat(otherThread.call(() -> lock.readLock().tryLock())).isTrue();
+    assertThat(otherThread.call(() -> lock.writeLock().tryLock())).isFalse();
+    otherThread.run(() -> lock.readLock().unlock());
     lock.readLock().unlock();
     lock.writeLock().lock();
-    assertThat(neighbour.gets(() -> lock.readLock().tryLock())).isFalse();
+    assertThat(otherThread.call(() -> lock.readLock().tryLock())).isFalse();
     lock.writeLock().unlock();
   }
 }

@@ -10,8 +10,8 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.spi.Token;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -25,18 +25,18 @@ final class OverlappingReadersContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedLock read;
   private final DistributedLock write;
 
-  OverlappingReadersContract(Arena arena) {
-    this.arena = arena;
+  OverlappingReadersContract(ContractFixture fixture) {
+    this.fixture = fixture;
     this.read =
-        arena
+        fixture
             .client(options -> options.sessionTtl(Duration.ofMinutes(1)))
-            .readWriteLock(arena.name())
+            .readWriteLock(fixture.name())
             .readLock();
-    this.write = arena.client().lock(arena.name());
+    this.write = fixture.client().lock(fixture.name());
   }
 
   @Test
@@ -81,10 +81,10 @@ final class OverlappingReadersContract {
           notified.complete(true);
           stopped.join();
         });
-    LockClient operator = arena.client();
+    LockClient operator = fixture.client();
 
     try {
-      operator.revoke(arena.name(), second.fencingToken(), RevokeMode.LEASE, Duration.ZERO);
+      operator.revoke(fixture.name(), second.fencingToken(), RevokeMode.LEASE, Duration.ZERO);
       notified.get(30, TimeUnit.SECONDS);
       if (Token.sequence(first.fencingToken()) == Token.sequence(second.fencingToken())) {
         assertThatThrownBy(first::close).hasMessageContaining("revoked");

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.readwrite;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,9 +12,9 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,25 +28,25 @@ final class ReadWriteContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedReadWriteLock lock;
   private final DistributedReadWriteLock other;
 
-  ReadWriteContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.lock = client.readWriteLock(arena.name());
-    this.other = arena.client().readWriteLock(arena.name());
+  ReadWriteContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.lock = client.readWriteLock(fixture.name());
+    this.other = fixture.client().readWriteLock(fixture.name());
   }
 
   @Test
   void readersOfAllClientsAndThreads_holdItTogether() throws Exception {
-    Actor neighbour = arena.actor();
+    TestThread otherThread = fixture.thread();
     lock.readLock().lock();
-    assertThat(neighbour.gets(() -> lock.readLock().tryLock())).isTrue();
+    assertThat(otherThread.call(() -> lock.readLock().tryLock())).isTrue();
     assertThat(other.readLock().tryLock()).isTrue();
-    try (Lease handle = neighbour.gets(() -> other.readLock().acquire(LONG))) {
+    try (Lease handle = otherThread.call(() -> other.readLock().acquire(LONG))) {
       assertThat(handle.isHeld()).isTrue();
       assertThat(lock.readLock().isHeldByCurrentThread()).isTrue();
       assertThat(other.readLock().isHeldByCurrentThread()).isTrue();
@@ -55,22 +55,22 @@ final class ReadWriteContract {
           .allSatisfy(holder -> assertThat(holder.units()).isEqualTo(1));
     }
     lock.readLock().unlock();
-    neighbour.does(lock.readLock()::unlock);
+    otherThread.run(lock.readLock()::unlock);
     other.readLock().unlock();
   }
 
   @Test
-  void writer_excludesReadersAndWriters_andReadersExcludeHim() throws Exception {
-    Actor neighbour = arena.actor();
+  void writer_excludesReadersAndWriters_andReadersExcludeWriters() throws Exception {
+    TestThread otherThread = fixture.thread();
     lock.writeLock().lock();
-    assertThat(neighbour.gets(() -> lock.readLock().tryLock())).isFalse();
+    assertThat(otherThread.call(() -> lock.readLock().tryLock())).isFalse();
     assertThat(other.readLock().tryLock()).isFalse();
     assertThat(other.writeLock().tryLock()).isFalse();
     lock.writeLock().unlock();
 
     other.readLock().lock();
     assertThat(lock.writeLock().tryLock()).isFalse();
-    assertThat(neighbour.gets(() -> other.writeLock().tryLock())).isFalse();
+    assertThat(otherThread.call(() -> other.writeLock().tryLock())).isFalse();
     assertThat(lock.writeLock().tryLock(Duration.ofMillis(50))).isFalse();
     other.readLock().unlock();
 
@@ -79,8 +79,8 @@ final class ReadWriteContract {
   }
 
   @Test
-  void writeLock_isTheLockOfThatName() {
-    DistributedLock plain = client.lock(arena.name());
+  void writeLock_isThePlainLockWithTheSameName() {
+    DistributedLock plain = client.lock(fixture.name());
     plain.lock();
     assertThat(lock.writeLock().isHeldByCurrentThread()).isTrue();
     assertThat(other.readLock().tryLock()).isFalse();
@@ -92,13 +92,13 @@ final class ReadWriteContract {
   }
 
   @Test
-  void release_letsTheWriterIn_andThenTheReaders() throws Exception {
+  void release_grantsTheQueuedWriter_thenTheReadersBehindIt() throws Exception {
     Lease reading = lock.readLock().fair().acquire(LONG);
     Lease alsoReading = other.readLock().acquire(LONG);
-    CompletableFuture<Lease> writing = arena.watch(other.writeLock().acquireAsync(LONG));
-    arena.awaitQueue(1);
-    CompletableFuture<Lease> readingNext = arena.watch(lock.readLock().acquireAsync(LONG));
-    arena.awaitQueue(2);
+    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    fixture.awaitQueue(1);
+    CompletableFuture<Lease> readingNext = fixture.track(lock.readLock().acquireAsync(LONG));
+    fixture.awaitQueue(2);
     reading.close();
     assertThat(writing.isDone()).isFalse();
     alsoReading.close();
@@ -109,12 +109,12 @@ final class ReadWriteContract {
   }
 
   @Test
-  void handles_saySo_whenTheyAreNotAcquired() throws Exception {
+  void readHandle_onTimeout_reportsNotAcquired() throws Exception {
     try (Lease writing = other.writeLock().acquire(LONG)) {
       assertThat(lock.readLock().tryAcquire(Duration.ZERO)).isEmpty();
       assertThatThrownBy(() -> lock.readLock().acquire(Duration.ofMillis(50)))
           .isInstanceOf(LockNotAcquiredException.class)
-          .hasMessageContaining(arena.name())
+          .hasMessageContaining(fixture.name())
           .hasMessageContaining("client-2");
       assertThat(writing.isHeld()).isTrue();
     }
@@ -122,24 +122,24 @@ final class ReadWriteContract {
   }
 
   @Test
-  void readerThatGivesUp_leavesNothing() throws Exception {
-    Actor interrupted = arena.actor();
+  void cancelledReader_leavesNothing() throws Exception {
+    TestThread interrupted = fixture.thread();
     try (Lease writing = other.writeLock().acquire(LONG)) {
-      CompletableFuture<Boolean> stopped = interrupted.starts(lock.readLock()::lockInterruptibly);
-      CompletableFuture<Lease> cancelled = arena.watch(lock.readLock().acquireAsync(LONG));
-      arena.awaitQueue(2);
+      CompletableFuture<Boolean> stopped = interrupted.start(lock.readLock()::lockInterruptibly);
+      CompletableFuture<Lease> cancelled = fixture.track(lock.readLock().acquireAsync(LONG));
+      fixture.awaitQueue(2);
       interrupted.interrupt();
       cancelled.cancel(false);
       assertThatThrownBy(() -> stopped.get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(InterruptedException.class);
       assertThat(lock.readLock().tryLock(Duration.ofMillis(100))).isFalse();
-      arena.awaitQueue(0);
+      fixture.awaitQueue(0);
       assertThat(writing.isHeld()).isTrue();
     }
   }
 
   @Test
-  void views_tellReadingFromWriting() throws Exception {
+  void views_distinguishReadersFromWriters() throws Exception {
     try (Lease reading = lock.readLock().note("reads").acquire(LONG)) {
       assertThat(other.readLock().isLocked()).isTrue();
       assertThat(other.readLock().remaining()).isPositive();
@@ -162,7 +162,7 @@ final class ReadWriteContract {
 
   @Test
   void readLock_canBeAMemberOfAMultiLock() {
-    DistributedLock single = client.lock(arena.name() + "-single");
+    DistributedLock single = client.lock(fixture.name() + "-single");
     DistributedLock both = client.multiLock(single, lock.readLock());
     both.lock();
     assertThat(other.readLock().tryLock()).isTrue();
@@ -173,17 +173,17 @@ final class ReadWriteContract {
     assertThat(lock.readLock().isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(() -> client.multiLock(lock.readLock(), lock.writeLock()))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
   }
 
   @Test
-  void closedClient_givesItsReadersBack() throws Exception {
+  void closedClient_releasesItsReadLocks() throws Exception {
     // Nobody waits for its TTL.
-    LockClient third = arena.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
-    arena.actor().does(third.readWriteLock(arena.name()).readLock()::lock);
-    Lease handle = third.readWriteLock(arena.name()).readLock().acquireAsync(LONG).get();
-    CompletableFuture<Lease> writing = arena.watch(other.writeLock().acquireAsync(LONG));
-    arena.awaitQueue(1);
+    LockClient third = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
+    fixture.thread().run(third.readWriteLock(fixture.name()).readLock()::lock);
+    Lease handle = third.readWriteLock(fixture.name()).readLock().acquireAsync(LONG).get();
+    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    fixture.awaitQueue(1);
     third.close();
     writing.get(10, TimeUnit.SECONDS).close();
     await("the handle to be over").until(() -> !handle.isHeld());

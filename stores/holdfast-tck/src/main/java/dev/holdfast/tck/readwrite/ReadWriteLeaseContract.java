@@ -1,6 +1,6 @@
 package dev.holdfast.tck.readwrite;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,10 +13,10 @@ import dev.holdfast.NotHeldException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -30,18 +30,18 @@ final class ReadWriteLeaseContract {
   private static final Duration SHORT = Duration.ofMillis(600);
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedReadWriteLock lock;
   private final DistributedReadWriteLock other;
 
-  ReadWriteLeaseContract(Arena arena) {
-    this.arena = arena;
-    this.lock = arena.client().readWriteLock(arena.name());
-    this.other = arena.client().readWriteLock(arena.name());
+  ReadWriteLeaseContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.lock = fixture.client().readWriteLock(fixture.name());
+    this.other = fixture.client().readWriteLock(fixture.name());
   }
 
   @Test
-  void leaseTimeOfAReader_endsItsWaitForAWriter() throws Exception {
+  void expiredReader_noLongerBlocksAWriter() throws Exception {
     DistributedLock reading = lock.readLock();
     assertThat(reading.tryLock(LONG, SHORT)).isTrue();
     assertThat(other.writeLock().tryLock(LONG)).isTrue();
@@ -53,12 +53,12 @@ final class ReadWriteLeaseContract {
   }
 
   @Test
-  void downgradedLease_keepsItsBound() throws Exception {
-    Duration bound = Duration.ofSeconds(5);
-    assertThat(lock.writeLock().tryLock(Duration.ZERO, bound)).isTrue();
+  void downgradedLease_keepsItsLeaseTime() throws Exception {
+    Duration leaseTime = Duration.ofSeconds(5);
+    assertThat(lock.writeLock().tryLock(Duration.ZERO, leaseTime)).isTrue();
     lock.readLock().lock();
     lock.writeLock().unlock();
-    assertThat(lock.readLock().remaining()).isPositive().isLessThan(bound);
+    assertThat(lock.readLock().remaining()).isPositive().isLessThan(leaseTime);
     assertThat(other.writeLock().tryLock(LONG)).isTrue();
     assertThat(lock.readLock().isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(lock.readLock()::unlock).isInstanceOf(LockLostException.class);
@@ -66,48 +66,48 @@ final class ReadWriteLeaseContract {
   }
 
   @Test
-  void downgradeDuringABreak_isMadeAfterTheReconnect() throws Exception {
-    BadNetwork network = arena.network();
-    DistributedReadWriteLock shaky = arena.client(network).readWriteLock(arena.name());
-    Actor owner = arena.actor();
-    owner.does(shaky.writeLock()::lock);
-    owner.does(shaky.readLock()::lock);
+  void downgradeWhileDisconnected_completesAfterTheReconnect() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedReadWriteLock unreliable = fixture.client(network).readWriteLock(fixture.name());
+    TestThread owner = fixture.thread();
+    owner.run(unreliable.writeLock()::lock);
+    owner.run(unreliable.readLock()::lock);
     network.store().disconnect(Duration.ofMillis(300));
-    owner.does(shaky.writeLock()::unlock);
+    owner.run(unreliable.writeLock()::unlock);
     assertThat(other.readLock().tryLock()).isTrue();
     other.readLock().unlock();
     assertThat(other.writeLock().tryLock()).isFalse();
-    owner.does(shaky.readLock()::unlock);
+    owner.run(unreliable.readLock()::unlock);
   }
 
   @Test
-  void downgradeWithoutAnswer_isReportedByTheNextUnlock() throws Exception {
-    BadNetwork network = arena.network();
-    DistributedReadWriteLock shaky =
-        arena
+  void unconfirmedDowngrade_isReportedByTheNextUnlock() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedReadWriteLock unreliable =
+        fixture
             .client(network.uri(), options -> options.sessionTtl(Duration.ofMinutes(1)))
-            .readWriteLock(arena.name());
-    Actor owner = arena.actor();
-    owner.does(shaky.writeLock()::lock);
-    owner.does(shaky.readLock()::lock);
+            .readWriteLock(fixture.name());
+    TestThread owner = fixture.thread();
+    owner.run(unreliable.writeLock()::lock);
+    owner.run(unreliable.readLock()::lock);
     network.store().disconnect();
-    assertThatThrownBy(() -> owner.does(shaky.writeLock()::unlock))
+    assertThatThrownBy(() -> owner.run(unreliable.writeLock()::unlock))
         .isInstanceOf(ReleaseUnknownException.class);
-    assertThat(owner.gets(shaky.writeLock()::isHeldByCurrentThread)).isFalse();
-    assertThat(owner.gets(shaky.readLock()::isHeldByCurrentThread)).isTrue();
+    assertThat(owner.call(unreliable.writeLock()::isHeldByCurrentThread)).isFalse();
+    assertThat(owner.call(unreliable.readLock()::isHeldByCurrentThread)).isTrue();
     network.store().reconnect();
-    owner.does(shaky.writeLock()::unlock);
-    assertThatThrownBy(() -> owner.does(shaky.writeLock()::unlock))
+    owner.run(unreliable.writeLock()::unlock);
+    assertThatThrownBy(() -> owner.run(unreliable.writeLock()::unlock))
         .isInstanceOf(NotHeldException.class);
     assertThat(other.readLock().tryLock()).isTrue();
     other.readLock().unlock();
-    owner.does(shaky.readLock()::unlock);
+    owner.run(unreliable.readLock()::unlock);
     assertThat(other.writeLock().tryLock()).isTrue();
     other.writeLock().unlock();
   }
 
   @Test
-  void tokens_riseOverLeasesThatExcludeEachOther() throws Exception {
+  void tokens_increaseAcrossConflictingLeases() throws Exception {
     long written = tokenOf(lock.writeLock());
     long highestRead;
     try (Lease first = lock.readLock().acquire(LONG);
@@ -129,25 +129,25 @@ final class ReadWriteLeaseContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void endedSession_isALossOfItsReadersOnly() throws Exception {
-    BadNetwork network = arena.network();
-    DistributedReadWriteLock failing = arena.client(network).readWriteLock(arena.name());
-    Actor owner = arena.actor();
-    owner.does(failing.readLock()::lock);
+  void endedSession_losesOnlyItsOwnReaders() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedReadWriteLock failing = fixture.client(network).readWriteLock(fixture.name());
+    TestThread owner = fixture.thread();
+    owner.run(failing.readLock()::lock);
     Lease handle = failing.readLock().acquireAsync(LONG).get(10, TimeUnit.SECONDS);
-    try (Lease safe = other.readLock().acquire(LONG)) {
-      arena.endSessions(network);
+    try (Lease unaffected = other.readLock().acquire(LONG)) {
+      fixture.endSessions(network);
       await("the losses")
           .until(
               () ->
                   handle.lossReason().isPresent()
-                      && !owner.gets(failing.readLock()::isHeldByCurrentThread));
-      assertThat(safe.isHeld()).isTrue();
+                      && !owner.call(failing.readLock()::isHeldByCurrentThread));
+      assertThat(unaffected.isHeld()).isTrue();
       assertThatThrownBy(handle::close)
           .isInstanceOfSatisfying(
               LockLostException.class,
               lost -> assertThat(lost.reason()).isEqualTo(LossReason.STORE_SAID));
-      assertThatThrownBy(() -> owner.does(failing.readLock()::unlock))
+      assertThatThrownBy(() -> owner.run(failing.readLock()::unlock))
           .isInstanceOf(LockLostException.class);
     }
     assertThat(other.writeLock().tryLock(LONG)).isTrue();
@@ -156,12 +156,12 @@ final class ReadWriteLeaseContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void lostWriterThatReads_hearsOfItFromBothLocks() throws Exception {
-    BadNetwork network = arena.network();
-    DistributedReadWriteLock failing = arena.client(network).readWriteLock(arena.name());
+  void lostWriterWithANestedRead_bothUnlocksThrow() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedReadWriteLock failing = fixture.client(network).readWriteLock(fixture.name());
     failing.writeLock().lock();
     failing.readLock().lock();
-    arena.endSessions(network);
+    fixture.endSessions(network);
     await("the loss").until(() -> !failing.writeLock().isHeldByCurrentThread());
     assertThat(failing.readLock().isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(failing.writeLock()::unlock).isInstanceOf(LockLostException.class);

@@ -7,8 +7,8 @@ import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.Lease;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,25 +25,25 @@ final class ReadWriteOrderContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedReadWriteLock lock;
   private final DistributedReadWriteLock other;
 
-  ReadWriteOrderContract(Arena arena) {
-    this.arena = arena;
-    this.lock = arena.client().readWriteLock(arena.name());
-    this.other = arena.client().readWriteLock(arena.name());
+  ReadWriteOrderContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.lock = fixture.client().readWriteLock(fixture.name());
+    this.other = fixture.client().readWriteLock(fixture.name());
   }
 
   @Test
-  void readerBehindAWaitingWriter_waits_alsoBesideReadersOfItsClient() throws Exception {
+  void readerBehindAWaitingWriter_waits_evenIfItsClientIsReading() throws Exception {
     Lease reading = lock.readLock().acquire(LONG);
-    CompletableFuture<Lease> writing = arena.watch(other.writeLock().acquireAsync(LONG));
-    arena.awaitQueue(1);
+    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    fixture.awaitQueue(1);
     assertThat(lock.readLock().tryLock()).isFalse();
     assertThat(other.readLock().tryLock()).isFalse();
-    CompletableFuture<Lease> late = arena.watch(lock.readLock().acquireAsync(LONG));
-    arena.awaitQueue(2);
+    CompletableFuture<Lease> late = fixture.track(lock.readLock().acquireAsync(LONG));
+    fixture.awaitQueue(2);
     assertThat(late.isDone()).isFalse();
     reading.close();
     writing.get(10, TimeUnit.SECONDS).close();
@@ -51,12 +51,12 @@ final class ReadWriteOrderContract {
   }
 
   @Test
-  void waitingWriterThatGivesUp_letsTheReadersBehindItIn() throws Exception {
+  void cancelledWriter_unblocksTheReadersBehindIt() throws Exception {
     Lease reading = lock.readLock().fair().acquire(LONG);
-    CompletableFuture<Lease> writing = arena.watch(other.writeLock().acquireAsync(LONG));
-    arena.awaitQueue(1);
-    CompletableFuture<Lease> late = arena.watch(lock.readLock().acquireAsync(LONG));
-    arena.awaitQueue(2);
+    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    fixture.awaitQueue(1);
+    CompletableFuture<Lease> late = fixture.track(lock.readLock().acquireAsync(LONG));
+    fixture.awaitQueue(2);
     writing.cancel(false);
     late.get(10, TimeUnit.SECONDS).close();
     reading.close();
@@ -64,27 +64,27 @@ final class ReadWriteOrderContract {
 
   @Test
   void busyReaders_doNotStarveAWriter_ofAnyClient() throws Exception {
-    for (DistributedReadWriteLock patient : List.of(other, lock)) {
-      assertServedBeside(lock.readLock(), patient.writeLock());
+    for (DistributedReadWriteLock contender : List.of(other, lock)) {
+      assertNotStarved(lock.readLock(), contender.writeLock());
     }
   }
 
   @Test
   void busyWriters_doNotStarveAReader_ofAnyClient() throws Exception {
-    for (DistributedReadWriteLock patient : List.of(other, lock)) {
-      assertServedBeside(lock.writeLock(), patient.readLock());
+    for (DistributedReadWriteLock contender : List.of(other, lock)) {
+      assertNotStarved(lock.writeLock(), contender.readLock());
     }
   }
 
   /** While threads lock and unlock without a pause, somebody else gets its turn every time. */
-  private void assertServedBeside(DistributedLock busy, DistributedLock patient) throws Exception {
+  private void assertNotStarved(DistributedLock busy, DistributedLock contender) throws Exception {
     AtomicBoolean stop = new AtomicBoolean();
     List<CompletableFuture<Boolean>> loops = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       loops.add(
-          arena
-              .actor()
-              .starts(
+          fixture
+              .thread()
+              .start(
                   () -> {
                     while (!stop.get()) {
                       busy.lock();
@@ -94,8 +94,8 @@ final class ReadWriteOrderContract {
     }
     try {
       for (int round = 0; round < 5; round++) {
-        assertThat(patient.tryLock(LONG)).isTrue();
-        patient.unlock();
+        assertThat(contender.tryLock(LONG)).isTrue();
+        contender.unlock();
       }
     } finally {
       stop.set(true);

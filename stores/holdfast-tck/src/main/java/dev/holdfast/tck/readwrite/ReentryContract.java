@@ -11,9 +11,9 @@ import dev.holdfast.NotHeldException;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Actor;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -27,18 +27,18 @@ final class ReentryContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock reading;
   private final DistributedLock writing;
   private final DistributedReadWriteLock other;
 
-  ReentryContract(Arena arena) {
-    this.arena = arena;
-    this.client = arena.client();
-    this.reading = client.readWriteLock(arena.name()).readLock();
-    this.writing = client.readWriteLock(arena.name()).writeLock();
-    this.other = arena.client().readWriteLock(arena.name());
+  ReentryContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.client = fixture.client();
+    this.reading = client.readWriteLock(fixture.name()).readLock();
+    this.writing = client.readWriteLock(fixture.name()).writeLock();
+    this.other = fixture.client().readWriteLock(fixture.name());
   }
 
   private void assertCounts(int read, int write) {
@@ -49,7 +49,7 @@ final class ReentryContract {
   }
 
   /** What another client finds: whether it could read, and whether it could write. */
-  private void assertOthers(boolean mayRead, boolean mayWrite) {
+  private void assertOtherClient(boolean mayRead, boolean mayWrite) {
     assertThat(other.readLock().tryLock()).isEqualTo(mayRead);
     if (mayRead) {
       other.readLock().unlock();
@@ -61,10 +61,10 @@ final class ReentryContract {
   }
 
   @Test
-  void reading_isReentrant_alsoBeforeAWaitingWriter() throws Exception {
+  void readLock_isReentrant_evenWithAWaitingWriter() throws Exception {
     reading.lock();
-    CompletableFuture<Lease> waiting = arena.watch(other.writeLock().acquireAsync(LONG));
-    arena.awaitQueue(1);
+    CompletableFuture<Lease> waiting = fixture.track(other.writeLock().acquireAsync(LONG));
+    fixture.awaitQueue(1);
     reading.lock();
     assertThat(reading.tryLock()).isTrue();
     assertCounts(3, 0);
@@ -78,42 +78,42 @@ final class ReentryContract {
   }
 
   @Test
-  void unlockingTheWriteLockFirst_goesOnReading() throws Exception {
+  void unlockingTheWriteLockFirst_downgrades() throws Exception {
     writing.lock();
     writing.lock();
     reading.lock();
-    CompletableFuture<Lease> nextReader = arena.watch(other.readLock().acquireAsync(LONG));
-    arena.awaitQueue(1);
+    CompletableFuture<Lease> nextReader = fixture.track(other.readLock().acquireAsync(LONG));
+    fixture.awaitQueue(1);
     writing.unlock();
     assertThat(nextReader.isDone()).isFalse();
     writing.unlock();
     assertCounts(1, 0);
     nextReader.get(10, TimeUnit.SECONDS).close();
-    assertOthers(true, false);
+    assertOtherClient(true, false);
     assertThatThrownBy(writing::unlock).isInstanceOf(NotHeldException.class);
     reading.unlock();
     assertCounts(0, 0);
-    assertOthers(true, true);
+    assertOtherClient(true, true);
   }
 
   @Test
-  void downgrade_letsNoWriterInBetween_whereverItWaits() throws Exception {
-    Actor neighbour = arena.actor();
+  void downgrade_admitsNoLocalOrRemoteWriter() throws Exception {
+    TestThread otherThread = fixture.thread();
     writing.lock();
     reading.lock();
-    CompletableFuture<Lease> elsewhere = arena.watch(other.writeLock().acquireAsync(LONG));
-    arena.awaitQueue(1);
-    CompletableFuture<Boolean> here = neighbour.starts(writing::lock);
-    neighbour.awaitBlocked();
+    CompletableFuture<Lease> remoteWriter = fixture.track(other.writeLock().acquireAsync(LONG));
+    fixture.awaitQueue(1);
+    CompletableFuture<Boolean> localWriter = otherThread.start(writing::lock);
+    otherThread.awaitBlocked();
     writing.unlock();
-    arena.awaitQueue(2);
-    assertThat(elsewhere.isDone()).isFalse();
-    assertThat(here.isDone()).isFalse();
+    fixture.awaitQueue(2);
+    assertThat(remoteWriter.isDone()).isFalse();
+    assertThat(localWriter.isDone()).isFalse();
     assertCounts(1, 0);
     reading.unlock();
-    elsewhere.get(10, TimeUnit.SECONDS).close();
-    here.get(10, TimeUnit.SECONDS);
-    neighbour.does(writing::unlock);
+    remoteWriter.get(10, TimeUnit.SECONDS).close();
+    localWriter.get(10, TimeUnit.SECONDS);
+    otherThread.run(writing::unlock);
   }
 
   @Test
@@ -131,24 +131,24 @@ final class ReentryContract {
   }
 
   @Test
-  void writerThatIsAnotherThread_simplyWaits() throws Exception {
-    Actor writer = arena.actor();
+  void writerInAnotherThread_waits() throws Exception {
+    TestThread writer = fixture.thread();
     reading.lock();
-    CompletableFuture<Boolean> got = writer.starts(writing::lock);
-    arena.awaitQueue(1);
-    assertThat(got.isDone()).isFalse();
+    CompletableFuture<Boolean> acquired = writer.start(writing::lock);
+    fixture.awaitQueue(1);
+    assertThat(acquired.isDone()).isFalse();
     reading.unlock();
-    got.get(10, TimeUnit.SECONDS);
-    writer.does(writing::unlock);
+    acquired.get(10, TimeUnit.SECONDS);
+    writer.run(writing::unlock);
   }
 
   @Test
   void readLockOfAnotherThread_canNotBeUnlocked() throws Exception {
-    Actor thief = arena.actor();
+    TestThread otherThread = fixture.thread();
     reading.lock();
-    assertThatThrownBy(() -> thief.does(reading::unlock))
+    assertThatThrownBy(() -> otherThread.run(reading::unlock))
         .isInstanceOf(NotHeldException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     assertThatThrownBy(writing::unlock).isInstanceOf(NotHeldException.class);
     assertCounts(1, 0);
     reading.unlock();
@@ -156,7 +156,7 @@ final class ReentryContract {
   }
 
   @Test
-  void handle_insideOfAThreadsLock_isRefused_becauseHandlesAreNotReentrant() throws Exception {
+  void handle_whileTheThreadOwnsTheLock_throwsReentrantWaitException() throws Exception {
     writing.lock();
     assertThatThrownBy(() -> reading.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
     assertThat(reading.tryAcquire(Duration.ZERO)).isEmpty();

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.semaphore;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,9 +10,9 @@ import dev.holdfast.Permits;
 import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.fault.BadNetwork;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,25 +29,25 @@ final class CapacityContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final DistributedSemaphore semaphore;
   private final DistributedSemaphore other;
 
-  CapacityContract(Arena arena) {
-    this.arena = arena;
-    this.semaphore = arena.client().semaphore(arena.name());
-    this.other = arena.client().semaphore(arena.name());
+  CapacityContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.semaphore = fixture.client().semaphore(fixture.name());
+    this.other = fixture.client().semaphore(fixture.name());
   }
 
-  private CompletableFuture<Permits> waiterFor(int permits) {
+  private CompletableFuture<Permits> enqueueWaiter(int permits) {
     int before = semaphore.inspect().queue().size();
-    CompletableFuture<Permits> waiting = arena.watch(other.acquireAsync(permits, LONG));
+    CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(permits, LONG));
     await("the waiter").until(() -> semaphore.inspect().queue().size() == before + 1);
     return waiting;
   }
 
   @Test
-  void semaphoreThatIsNotSet_saysSoAtOnce() {
+  void unsetSemaphore_throwsPermitsNotSetException() {
     List<ThrowingCallable> calls =
         List.of(
             semaphore::acquire,
@@ -62,7 +62,7 @@ final class CapacityContract {
             call ->
                 assertThatThrownBy(call)
                     .isInstanceOf(PermitsNotSetException.class)
-                    .hasMessageContaining(arena.name())
+                    .hasMessageContaining(fixture.name())
                     .hasMessageContaining("trySetPermits"));
     assertThatThrownBy(() -> semaphore.acquireAsync().get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(PermitsNotSetException.class);
@@ -70,19 +70,19 @@ final class CapacityContract {
   }
 
   @Test
-  void number_isSetOnce_forAllClients_andStays() throws Exception {
+  void capacity_isSetOnceForAllClients_andPersists() throws Exception {
     assertThat(semaphore.trySetPermits(2)).isTrue();
     assertThat(other.trySetPermits(5)).isFalse();
     assertThat(other.availablePermits()).isEqualTo(2);
     other.acquire(2).close();
-    assertThat(arena.client().semaphore(arena.name()).availablePermits()).isEqualTo(2);
+    assertThat(fixture.client().semaphore(fixture.name()).availablePermits()).isEqualTo(2);
   }
 
   @Test
-  void permitsAdded_serveThoseWhoWait() throws Exception {
+  void addedPermits_areGrantedToWaiters() throws Exception {
     semaphore.trySetPermits(1);
     try (Permits one = semaphore.acquire()) {
-      CompletableFuture<Permits> waiting = waiterFor(1);
+      CompletableFuture<Permits> waiting = enqueueWaiter(1);
       assertThat(semaphore.addPermits(2)).isEqualTo(3);
       waiting.get(10, TimeUnit.SECONDS).close();
       assertThat(one.isHeld()).isTrue();
@@ -91,7 +91,7 @@ final class CapacityContract {
   }
 
   @Test
-  void permitsTakenAway_areNotTakenFromHolders_butGrantedToNobodyElse() throws Exception {
+  void reducedCapacity_keepsHolders_andBlocksNewRequests() throws Exception {
     semaphore.trySetPermits(3);
     Permits two = semaphore.acquire(2);
     Permits one = other.acquire();
@@ -107,7 +107,7 @@ final class CapacityContract {
   }
 
   @Test
-  void moreThanThereAreInAll_isRefusedAtOnce() {
+  void requestAboveTheCapacity_isRefusedImmediately() {
     semaphore.trySetPermits(2);
     List<ThrowingCallable> calls =
         List.of(
@@ -119,17 +119,17 @@ final class CapacityContract {
             call ->
                 assertThatThrownBy(call)
                     .isInstanceOf(CapacityExceededException.class)
-                    .hasMessageContaining(arena.name())
+                    .hasMessageContaining(fixture.name())
                     .hasMessageContaining("number of permits is 2"));
     assertThat(semaphore.availablePermits()).isEqualTo(2);
   }
 
   @Test
-  void whoWaitsForMoreThanAreLeft_isRefused_andOthersAreServed() throws Exception {
+  void waiterAboveAReducedCapacity_isRefused_andOthersAreServed() throws Exception {
     semaphore.trySetPermits(3);
     Permits two = semaphore.acquire(2);
-    CompletableFuture<Permits> many = waiterFor(3);
-    CompletableFuture<Permits> few = waiterFor(1);
+    CompletableFuture<Permits> many = enqueueWaiter(3);
+    CompletableFuture<Permits> few = enqueueWaiter(1);
     semaphore.addPermits(-1);
     assertThatThrownBy(() -> many.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(CapacityExceededException.class);
@@ -138,10 +138,10 @@ final class CapacityContract {
   }
 
   @Test
-  void deletedSemaphore_refusesWhoWaits_andCanBeSetAgain() throws Exception {
+  void deletedSemaphore_refusesWaiters_andCanBeSetAgain() throws Exception {
     semaphore.trySetPermits(1);
     Permits one = semaphore.acquire();
-    CompletableFuture<Permits> waiting = waiterFor(1);
+    CompletableFuture<Permits> waiting = enqueueWaiter(1);
     assertThat(other.delete()).isTrue();
     assertThatThrownBy(() -> waiting.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(PermitsNotSetException.class);
@@ -153,29 +153,29 @@ final class CapacityContract {
   }
 
   @Test
-  void changesOverABreakingConnection_areMadeOnceEach() throws Exception {
-    BadNetwork network = arena.network();
-    DistributedSemaphore shaky = arena.client(network).semaphore(arena.name());
+  void changesDuringDisconnects_areAppliedExactlyOnce() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedSemaphore unreliable = fixture.client(network).semaphore(fixture.name());
     semaphore.trySetPermits(1);
-    AtomicInteger made = new AtomicInteger();
+    AtomicInteger applied = new AtomicInteger();
     CompletableFuture<Boolean> changes =
-        arena
-            .actor()
-            .starts(
+        fixture
+            .thread()
+            .start(
                 () -> {
                   for (int i = 0; i < 25; i++) {
-                    shaky.addPermits(1);
-                    made.incrementAndGet();
+                    unreliable.addPermits(1);
+                    applied.incrementAndGet();
                   }
                 });
-    AtomicInteger next = new AtomicInteger();
+    AtomicInteger nextDisconnect = new AtomicInteger();
     await("all changes")
         .pollInterval(Duration.ofMillis(40))
         .until(
             () -> {
               // Each change at most once, however long a busy machine takes for it.
-              if (made.get() >= next.get()) {
-                next.set(made.get() + 1);
+              if (applied.get() >= nextDisconnect.get()) {
+                nextDisconnect.set(applied.get() + 1);
                 network.store().disconnect(Duration.ofMillis(5));
               }
               return changes.isDone();
@@ -185,11 +185,11 @@ final class CapacityContract {
   }
 
   @Test
-  void numberOutOfRange_isRefused_andChangesNothing() {
+  void capacityOutOfRange_isRejected_andChangesNothing() {
     semaphore.trySetPermits(2);
     assertThatThrownBy(() -> semaphore.addPermits(-3))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining(arena.name());
+        .hasMessageContaining(fixture.name());
     assertThatThrownBy(() -> semaphore.addPermits(Integer.MAX_VALUE))
         .isInstanceOf(IllegalArgumentException.class);
     assertThat(semaphore.addPermits(0)).isEqualTo(2);

@@ -7,10 +7,10 @@ import dev.holdfast.LockView.Party;
 import dev.holdfast.spi.Token;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -19,67 +19,68 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class InspectContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  InspectContract(Arena arena) {
-    this.arena = arena;
+  InspectContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
-  void freeLock_hasNoHolderAndNoQueue_andLookingLeavesNothing() {
-    LockView view = arena.visitor().inspect();
-    assertThat(view.name()).isEqualTo(arena.name());
+  void freeLock_hasNoHolderAndNoQueue_andInspectingWritesNothing() {
+    LockView view = fixture.session().inspect();
+    assertThat(view.name()).isEqualTo(fixture.name());
     assertThat(view.holders()).isEmpty();
     assertThat(view.queue()).isEmpty();
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
   @Needs(Capability.SESSIONS)
-  void heldLock_showsWhoHoldsItAndForHowLong() {
-    Visitor visitor = arena.visitor(Duration.ofSeconds(10));
-    Ask ask = visitor.ask();
-    LockView view = arena.visitor().inspect();
+  void heldLock_showsItsHolderAndRemainingTime() {
+    TestSession session = fixture.session(Duration.ofSeconds(10));
+    TestRequest request = session.request();
+    LockView view = fixture.session().inspect();
     assertThat(view.holders())
         .singleElement()
         .satisfies(
             holder -> {
-              assertThat(holder.party().client()).isEqualTo("visitor-1");
+              assertThat(holder.party().client()).isEqualTo("session-1");
               assertThat(holder.party().host()).isEqualTo("tck-host");
               assertThat(holder.party().pid()).isEqualTo(4711);
               assertThat(holder.party().thread()).isEqualTo(Thread.currentThread().getName());
               assertThat(holder.party().note()).isEqualTo("a note");
-              assertThat(holder.fencingToken()).isEqualTo(Token.of(ask.granted().sequence(), 0));
+              assertThat(holder.fencingToken())
+                  .isEqualTo(Token.of(request.assertGranted().sequence(), 0));
               assertThat(holder.remaining())
                   .isPositive()
-                  .isLessThanOrEqualTo(visitor.session().ttl());
+                  .isLessThanOrEqualTo(session.storeSession().ttl());
             });
   }
 
   @Test
   @Needs(Capability.QUEUE)
   void queue_isShownInOrder() {
-    arena.visitor().ask().granted();
-    Ask first = arena.visitor().ask();
-    Ask second = arena.visitor().askFair();
-    LockView view = arena.visitor().inspect();
+    fixture.session().request().assertGranted();
+    TestRequest first = fixture.session().request();
+    TestRequest second = fixture.session().requestFair();
+    LockView view = fixture.session().inspect();
     assertThat(view.queue())
         .extracting(LockView.Waiter::requestId)
         .containsExactly(first.id().value(), second.id().value());
     assertThat(view.queue())
         .extracting(LockView.Waiter::party)
         .extracting(Party::client)
-        .containsExactly("visitor-2", "visitor-3");
+        .containsExactly("session-2", "session-3");
   }
 
   @Test
   @Needs(Capability.END_SESSION)
   void deadHolder_isNotShown() {
-    Visitor dead = arena.visitor();
-    dead.ask().granted();
-    arena.store().endSession(dead.session().id());
-    Visitor other = arena.visitor();
+    TestSession dead = fixture.session();
+    dead.request().assertGranted();
+    fixture.store().endSession(dead.storeSession().id());
+    TestSession other = fixture.session();
     assertThat(other.inspect().holders()).isEmpty();
-    other.ask().granted();
+    other.request().assertGranted();
   }
 }

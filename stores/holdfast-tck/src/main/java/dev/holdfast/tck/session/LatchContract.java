@@ -1,8 +1,8 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.LatchVisit.applied;
-import static dev.holdfast.tck.arena.LatchVisit.other;
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.TestLatch.applied;
+import static dev.holdfast.tck.fixture.TestLatch.rejected;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedCountDownLatch;
@@ -15,12 +15,12 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.LatchVisit;
-import dev.holdfast.tck.arena.SessionLog.Event.LatchEnded;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.SessionLog.Event.LatchEnded;
+import dev.holdfast.tck.fixture.TestLatch;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -30,281 +30,282 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.LATCHES)
 final class LatchContract {
 
-  private final Arena arena;
-  private final Visitor visitor;
-  private final LatchVisit latch;
+  private final ContractFixture fixture;
+  private final TestSession session;
+  private final TestLatch latch;
 
-  LatchContract(Arena arena) {
-    this.arena = arena;
-    this.visitor = arena.visitor();
-    this.latch = visitor.latch();
+  LatchContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.session = fixture.session();
+    this.latch = session.latch();
   }
 
-  private void finish(long round) {
-    while (latch.look().count() > 0) {
-      latch.countsIn(round);
+  private void countDownToZero(long round) {
+    while (latch.inspect().count() > 0) {
+      latch.countDownAndGet(round);
     }
   }
 
   @Test
-  void neverSet_isNothing_andLookingLeavesNothing() {
-    assertThat(latch.look()).isEqualTo(LatchState.NONE);
-    assertThat(latch.awaits(latch.freshId())).isEqualTo(LatchState.NONE);
-    assertThat(other(latch.counts(latch.freshId(), 7))).isEqualTo(LatchState.NONE);
-    assertThat(other(latch.deletes(7))).isEqualTo(LatchState.NONE);
-    assertThat(arena.store().awaiting(arena.latch())).isZero();
-    assertThat(arena.store().leftovers()).isEmpty();
+  void neverSet_hasNoState_andRequestsWriteNothing() {
+    assertThat(latch.inspect()).isEqualTo(LatchState.NONE);
+    assertThat(latch.startAwait(latch.newId())).isEqualTo(LatchState.NONE);
+    assertThat(rejected(latch.countDown(latch.newId(), 7))).isEqualTo(LatchState.NONE);
+    assertThat(rejected(latch.delete(7))).isEqualTo(LatchState.NONE);
+    assertThat(fixture.store().awaiting(fixture.latch())).isZero();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
-  void round_countsDownToZero_andBelowNothingHappens() {
-    long round = latch.begins(2);
-    assertThat(latch.look()).isEqualTo(new LatchState(round, round, 2));
-    assertThat(latch.countsIn(round)).isEqualTo(1);
-    assertThat(latch.countsIn(round)).isZero();
-    assertThat(latch.countsIn(round)).isZero();
-    assertThat(latch.look()).isEqualTo(new LatchState(round, round, 0));
+  void round_countsDownToZero_andNoFurther() {
+    long round = latch.startRound(2);
+    assertThat(latch.inspect()).isEqualTo(new LatchState(round, round, 2));
+    assertThat(latch.countDownAndGet(round)).isEqualTo(1);
+    assertThat(latch.countDownAndGet(round)).isZero();
+    assertThat(latch.countDownAndGet(round)).isZero();
+    assertThat(latch.inspect()).isEqualTo(new LatchState(round, round, 0));
   }
 
   @Test
-  void countDown_sentAgain_countsOnce() {
-    long round = latch.begins(3);
-    RequestId id = latch.freshId();
+  void countDown_resent_countsOnce() {
+    long round = latch.startRound(3);
+    RequestId id = latch.newId();
     for (int i = 0; i < 3; i++) {
-      assertThat(applied(latch.counts(id, round)).count()).isEqualTo(2);
+      assertThat(applied(latch.countDown(id, round)).count()).isEqualTo(2);
     }
-    assertThat(applied(arena.visitor().latch().counts(id, round)).count()).isEqualTo(2);
-    finish(round);
+    assertThat(applied(fixture.session().latch().countDown(id, round)).count()).isEqualTo(2);
+    countDownToZero(round);
   }
 
   @Test
-  void setCount_sentAgain_beginsOneRound_alsoWhenItIsOver() {
-    RequestId id = latch.freshId();
-    LatchState begun = applied(latch.sets(id, 0, 1));
-    assertThat(applied(latch.sets(id, 0, 1))).isEqualTo(begun);
-    latch.countsIn(begun.round());
-    LatchState over = applied(latch.sets(id, 0, 1));
-    assertThat(over).isEqualTo(new LatchState(begun.round(), begun.unbrokenFrom(), 0));
+  void setCount_resent_startsOneRound_evenAfterItEnded() {
+    RequestId id = latch.newId();
+    LatchState started = applied(latch.setCount(id, 0, 1));
+    assertThat(applied(latch.setCount(id, 0, 1))).isEqualTo(started);
+    latch.countDownAndGet(started.round());
+    LatchState ended = applied(latch.setCount(id, 0, 1));
+    assertThat(ended).isEqualTo(new LatchState(started.round(), started.unbrokenFrom(), 0));
   }
 
   @Test
-  void setCount_whileARoundIsOpen_orNamingAnother_changesNothing() {
-    long round = latch.begins(1);
-    LatchState open = latch.look();
-    assertThat(other(latch.sets(latch.freshId(), round, 5))).isEqualTo(open);
-    assertThat(other(latch.sets(latch.freshId(), 0, 5))).isEqualTo(open);
-    finish(round);
-    LatchState over = latch.look();
-    assertThat(other(latch.sets(latch.freshId(), 0, 5))).isEqualTo(over);
-    assertThat(other(latch.sets(latch.freshId(), round - 1, 5))).isEqualTo(over);
+  void setCount_duringARound_orWithAStaleRound_changesNothing() {
+    long round = latch.startRound(1);
+    LatchState open = latch.inspect();
+    assertThat(rejected(latch.setCount(latch.newId(), round, 5))).isEqualTo(open);
+    assertThat(rejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(open);
+    countDownToZero(round);
+    LatchState ended = latch.inspect();
+    assertThat(rejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(ended);
+    assertThat(rejected(latch.setCount(latch.newId(), round - 1, 5))).isEqualTo(ended);
   }
 
   @Test
-  void nextRound_hasAHigherNumber_andIsNotHitByCountDownsOfTheOneBefore() {
-    long first = latch.begins(1);
-    RequestId id = latch.freshId();
-    applied(latch.counts(id, first));
-    long second = latch.begins(2);
+  void nextRound_hasAHigherNumber_andIgnoresStaleCountDowns() {
+    long first = latch.startRound(1);
+    RequestId id = latch.newId();
+    applied(latch.countDown(id, first));
+    long second = latch.startRound(2);
     assertThat(second).isGreaterThan(first);
-    assertThat(other(latch.counts(id, first))).isEqualTo(new LatchState(second, first, 2));
-    assertThat(other(latch.counts(latch.freshId(), first)).count()).isEqualTo(2);
-    assertThat(latch.look().standingOf(first)).isEqualTo(Standing.ENDED);
-    assertThat(latch.look().standingOf(second)).isEqualTo(Standing.OPEN);
-    finish(second);
+    assertThat(rejected(latch.countDown(id, first))).isEqualTo(new LatchState(second, first, 2));
+    assertThat(rejected(latch.countDown(latch.newId(), first)).count()).isEqualTo(2);
+    assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.ENDED);
+    assertThat(latch.inspect().standingOf(second)).isEqualTo(Standing.OPEN);
+    countDownToZero(second);
   }
 
   @Test
   void sameId_countsAgainInAnotherRound() {
-    RequestId id = latch.freshId();
-    long first = latch.begins(1);
-    applied(latch.counts(id, first));
-    long second = latch.begins(1);
-    assertThat(applied(latch.counts(id, second)).count()).isZero();
+    RequestId id = latch.newId();
+    long first = latch.startRound(1);
+    applied(latch.countDown(id, first));
+    long second = latch.startRound(1);
+    assertThat(applied(latch.countDown(id, second)).count()).isZero();
   }
 
   @Test
-  void countZero_isARoundThatIsOver() {
-    long round = latch.begins(0);
-    assertThat(latch.look()).isEqualTo(new LatchState(round, round, 0));
-    assertThat(latch.begins(0)).isGreaterThan(round);
+  void countZero_startsAnAlreadyEndedRound() {
+    long round = latch.startRound(0);
+    assertThat(latch.inspect()).isEqualTo(new LatchState(round, round, 0));
+    assertThat(latch.startRound(0)).isGreaterThan(round);
   }
 
   @Test
   void highestCount_isCountedExactly() {
-    long round = latch.begins(DistributedCountDownLatch.COUNT_MAX);
-    assertThat(latch.look().count()).isEqualTo(DistributedCountDownLatch.COUNT_MAX);
-    assertThat(latch.countsIn(round)).isEqualTo(DistributedCountDownLatch.COUNT_MAX - 1);
-    assertThat(latch.countsIn(round)).isEqualTo(DistributedCountDownLatch.COUNT_MAX - 2);
-    applied(latch.deletes(round));
+    long round = latch.startRound(DistributedCountDownLatch.COUNT_MAX);
+    assertThat(latch.inspect().count()).isEqualTo(DistributedCountDownLatch.COUNT_MAX);
+    assertThat(latch.countDownAndGet(round)).isEqualTo(DistributedCountDownLatch.COUNT_MAX - 1);
+    assertThat(latch.countDownAndGet(round)).isEqualTo(DistributedCountDownLatch.COUNT_MAX - 2);
+    applied(latch.delete(round));
   }
 
   @Test
-  void zero_tellsEverySessionThatAwaits_once() {
-    long round = latch.begins(2);
-    Visitor[] waiting = {arena.visitor(), arena.visitor(), visitor};
+  void reachingZero_notifiesEveryWaitingSessionOnce() {
+    long round = latch.startRound(2);
+    TestSession[] waiting = {fixture.session(), fixture.session(), session};
     RequestId[] ids = new RequestId[waiting.length];
     for (int i = 0; i < waiting.length; i++) {
-      ids[i] = waiting[i].latch().freshId();
-      assertThat(waiting[i].latch().awaits(ids[i]).count()).isEqualTo(2);
-      assertThat(waiting[i].latch().awaits(ids[i]).count()).isEqualTo(2);
+      ids[i] = waiting[i].latch().newId();
+      assertThat(waiting[i].latch().startAwait(ids[i]).count()).isEqualTo(2);
+      assertThat(waiting[i].latch().startAwait(ids[i]).count()).isEqualTo(2);
     }
-    assertThat(arena.store().awaiting(arena.latch())).isEqualTo(3);
-    latch.countsIn(round);
-    RequestId last = latch.freshId();
-    applied(latch.counts(last, round));
-    applied(latch.counts(last, round));
+    assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(3);
+    latch.countDownAndGet(round);
+    RequestId last = latch.newId();
+    applied(latch.countDown(last, round));
+    applied(latch.countDown(last, round));
     for (int i = 0; i < waiting.length; i++) {
-      LatchEnded told = new LatchEnded(ids[i], round, LatchEnd.COUNTED_DOWN);
-      Visitor told1 = waiting[i];
-      await("the message").untilAsserted(() -> assertThat(told1.log().latchEnds()).contains(told));
-      told1.renew();
-      assertThat(told1.log().latchEnds()).containsExactly(told);
+      LatchEnded expected = new LatchEnded(ids[i], round, LatchEnd.COUNTED_DOWN);
+      TestSession waiter = waiting[i];
+      await("the message")
+          .untilAsserted(() -> assertThat(waiter.log().latchEnds()).contains(expected));
+      waiter.renew();
+      assertThat(waiter.log().latchEnds()).containsExactly(expected);
     }
-    assertThat(arena.store().awaiting(arena.latch())).isZero();
+    assertThat(fixture.store().awaiting(fixture.latch())).isZero();
   }
 
   @Test
-  void whoHasLeft_isNotTold_andLeavesNothing() {
-    long round = latch.begins(1);
-    RequestId stays = latch.freshId();
-    RequestId leaves = latch.freshId();
-    latch.awaits(stays);
-    latch.awaits(leaves);
-    assertThat(latch.leaves(leaves).outcome()).isEqualTo(Outcome.RELEASED);
-    assertThat(latch.leaves(leaves).outcome()).isEqualTo(Outcome.NOT_HOLDING);
-    assertThat(arena.store().awaiting(arena.latch())).isEqualTo(1);
-    finish(round);
-    await("the message").until(() -> !visitor.log().latchEnds().isEmpty());
-    visitor.renew();
-    assertThat(visitor.log().latchEnds())
-        .containsExactly(new LatchEnded(stays, round, LatchEnd.COUNTED_DOWN));
+  void cancelledWaiter_isRemoved_andNotNotified() {
+    long round = latch.startRound(1);
+    RequestId keptId = latch.newId();
+    RequestId cancelledId = latch.newId();
+    latch.startAwait(keptId);
+    latch.startAwait(cancelledId);
+    assertThat(latch.cancelAwait(cancelledId).outcome()).isEqualTo(Outcome.RELEASED);
+    assertThat(latch.cancelAwait(cancelledId).outcome()).isEqualTo(Outcome.NOT_HOLDING);
+    assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
+    countDownToZero(round);
+    await("the message").until(() -> !session.log().latchEnds().isEmpty());
+    session.renew();
+    assertThat(session.log().latchEnds())
+        .containsExactly(new LatchEnded(keptId, round, LatchEnd.COUNTED_DOWN));
   }
 
   @Test
-  void roundThatIsOver_remembersNobody() {
-    finish(latch.begins(1));
-    assertThat(latch.awaits(latch.freshId()).count()).isZero();
-    assertThat(arena.store().awaiting(arena.latch())).isZero();
+  void endedRound_registersNoWaiter() {
+    countDownToZero(latch.startRound(1));
+    assertThat(latch.startAwait(latch.newId()).count()).isZero();
+    assertThat(fixture.store().awaiting(fixture.latch())).isZero();
   }
 
   @Test
-  void nextSessionOfAClient_takesThePlaceOfTheOneBefore() {
-    long round = latch.begins(1);
-    RequestId id = latch.freshId();
-    latch.awaits(id);
-    Visitor next = arena.visitor();
-    next.latch().awaits(id);
-    assertThat(arena.store().awaiting(arena.latch())).isEqualTo(1);
-    finish(round);
+  void awaitResentInANewSession_replacesTheOldRegistration() {
+    long round = latch.startRound(1);
+    RequestId id = latch.newId();
+    latch.startAwait(id);
+    TestSession next = fixture.session();
+    next.latch().startAwait(id);
+    assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
+    countDownToZero(round);
     await("the message").until(() -> next.log().latchEnds().size() == 1);
-    visitor.renew();
-    assertThat(visitor.log().latchEnds()).isEmpty();
+    session.renew();
+    assertThat(session.log().latchEnds()).isEmpty();
   }
 
   @Test
-  void deadSession_isForgotten() {
-    long round = latch.begins(1);
-    Visitor dead = arena.visitor(Duration.ofSeconds(2));
-    dead.latch().awaits(latch.freshId());
-    assertThat(arena.store().awaiting(arena.latch())).isEqualTo(1);
-    dead.vanish();
-    arena.awaitAwaiting(0);
-    RequestId id = latch.freshId();
-    latch.awaits(id);
-    finish(round);
-    await("the message").until(() -> visitor.log().latchEnds().size() == 1);
-    assertThat(arena.store().leftovers()).isEmpty();
+  void waiterOfADeadSession_isRemoved() {
+    long round = latch.startRound(1);
+    TestSession dead = fixture.session(Duration.ofSeconds(2));
+    dead.latch().startAwait(latch.newId());
+    assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
+    dead.crash();
+    fixture.awaitLatchWaiters(0);
+    RequestId id = latch.newId();
+    latch.startAwait(id);
+    countDownToZero(round);
+    await("the message").until(() -> session.log().latchEnds().size() == 1);
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
   void count_outlivesTheSessionsThatCounted() {
-    Visitor setter = arena.visitor();
-    long round = setter.latch().begins(2);
-    setter.latch().countsIn(round);
+    TestSession setter = fixture.session();
+    long round = setter.latch().startRound(2);
+    setter.latch().countDownAndGet(round);
     setter.close();
-    assertThat(latch.look()).isEqualTo(new LatchState(round, round, 1));
-    finish(round);
+    assertThat(latch.inspect()).isEqualTo(new LatchState(round, round, 1));
+    countDownToZero(round);
   }
 
   @Test
-  void deleted_tellsThoseWhoAwait_andBreaksTheSeries() {
-    long first = latch.begins(1);
-    RequestId id = latch.freshId();
-    latch.awaits(id);
-    assertThat(applied(latch.deletes(first))).isEqualTo(LatchState.NONE);
+  void delete_notifiesWaiters_andMarksEarlierRoundsLost() {
+    long first = latch.startRound(1);
+    RequestId id = latch.newId();
+    latch.startAwait(id);
+    assertThat(applied(latch.delete(first))).isEqualTo(LatchState.NONE);
     await("the message")
         .untilAsserted(
             () ->
-                assertThat(visitor.log().latchEnds())
+                assertThat(session.log().latchEnds())
                     .containsExactly(new LatchEnded(id, first, LatchEnd.DELETED)));
-    assertThat(arena.store().awaiting(arena.latch())).isZero();
-    assertThat(arena.store().leftovers()).isEmpty();
-    long second = latch.begins(1);
+    assertThat(fixture.store().awaiting(fixture.latch())).isZero();
+    assertThat(fixture.store().leftovers()).isEmpty();
+    long second = latch.startRound(1);
     assertThat(second).isGreaterThan(first);
-    assertThat(latch.look()).isEqualTo(new LatchState(second, second, 1));
-    assertThat(latch.look().standingOf(first)).isEqualTo(Standing.LOST);
-    assertThat(other(latch.deletes(first)).count()).isEqualTo(1);
-    finish(second);
+    assertThat(latch.inspect()).isEqualTo(new LatchState(second, second, 1));
+    assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.LOST);
+    assertThat(rejected(latch.delete(first)).count()).isEqualTo(1);
+    countDownToZero(second);
   }
 
   @Test
   @Needs(Capability.FORGET)
-  void vanishedRecord_isNotARoundThatHasEnded_andItsNumberDoesNotComeBack() {
-    long first = latch.begins(1);
-    latch.awaits(latch.freshId());
-    arena.store().forget(arena.latch());
-    assertThat(latch.look().standingOf(first)).isEqualTo(Standing.LOST);
-    assertThat(other(latch.counts(latch.freshId(), first))).isEqualTo(LatchState.NONE);
-    long second = latch.begins(1);
+  void lostRecord_doesNotCountAsEnded_andItsRoundNumberIsNotReused() {
+    long first = latch.startRound(1);
+    latch.startAwait(latch.newId());
+    fixture.store().forget(fixture.latch());
+    assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.LOST);
+    assertThat(rejected(latch.countDown(latch.newId(), first))).isEqualTo(LatchState.NONE);
+    long second = latch.startRound(1);
     assertThat(second).isGreaterThan(first);
-    assertThat(latch.look().standingOf(first)).isEqualTo(Standing.LOST);
-    finish(second);
+    assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.LOST);
+    countDownToZero(second);
   }
 
   @Test
   @Needs(Capability.END_SESSION)
   void endedSession_changesNothing() {
-    Visitor ended = arena.visitor();
-    long round = latch.begins(1);
-    arena.store().endSession(ended.session().id());
-    LatchVisit late = ended.latch();
-    RequestId id = latch.freshId();
-    assertThat(late.counts(id, round)).isEqualTo(new LatchAnswer.Gone());
-    assertThat(late.deletes(round)).isEqualTo(new LatchAnswer.Gone());
-    assertThat(late.sets(id, round, 1)).isEqualTo(new LatchAnswer.Gone());
-    assertThat(late.leaves(id).outcome()).isEqualTo(Outcome.GONE);
-    assertThat(latch.look()).isEqualTo(new LatchState(round, round, 1));
-    finish(round);
+    TestSession ended = fixture.session();
+    long round = latch.startRound(1);
+    fixture.store().endSession(ended.storeSession().id());
+    TestLatch late = ended.latch();
+    RequestId id = latch.newId();
+    assertThat(late.countDown(id, round)).isEqualTo(new LatchAnswer.Gone());
+    assertThat(late.delete(round)).isEqualTo(new LatchAnswer.Gone());
+    assertThat(late.setCount(id, round, 1)).isEqualTo(new LatchAnswer.Gone());
+    assertThat(late.cancelAwait(id).outcome()).isEqualTo(Outcome.GONE);
+    assertThat(latch.inspect()).isEqualTo(new LatchState(round, round, 1));
+    countDownToZero(round);
   }
 
   @Test
-  void lockOfTheSameName_isAnotherThing() {
-    long round = latch.begins(1);
-    var lock = arena.visitor().ask();
-    lock.granted();
-    finish(round);
-    lock.grantedNow();
+  void lockWithTheSameName_isIndependent() {
+    long round = latch.startRound(1);
+    var lock = fixture.session().request();
+    lock.assertGranted();
+    countDownToZero(round);
+    lock.assertGrantedOnResend();
     lock.release();
   }
 
   @Test
   @Needs(Capability.UNITS)
-  void semaphoreOfTheSameName_isAnotherThing() {
-    Visitor permits = arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
-    long round = latch.begins(2);
-    permits.change(Action.SET, 1);
-    Ask lock = arena.visitor().ask();
-    lock.granted();
-    Ask permit = permits.ask(1);
-    permit.granted();
-    assertThat(latch.countsIn(round)).isEqualTo(1);
+  void semaphoreWithTheSameName_isIndependent() {
+    TestSession permits = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
+    long round = latch.startRound(2);
+    permits.changePermits(Action.SET, 1);
+    TestRequest lock = fixture.session().request();
+    lock.assertGranted();
+    TestRequest permit = permits.request(1);
+    permit.assertGranted();
+    assertThat(latch.countDownAndGet(round)).isEqualTo(1);
     lock.release();
     assertThat(permits.permits().orElseThrow().available()).isZero();
-    applied(latch.deletes(round));
+    applied(latch.delete(round));
     assertThat(permits.permits().orElseThrow().available()).isZero();
     permit.release();
-    permits.change(Action.DELETE, 0);
-    assertThat(latch.look()).isEqualTo(LatchState.NONE);
-    assertThat(arena.store().leftovers()).isEmpty();
+    permits.changePermits(Action.DELETE, 0);
+    assertThat(latch.inspect()).isEqualTo(LatchState.NONE);
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.LatchAnswer;
@@ -9,9 +9,9 @@ import dev.holdfast.spi.LatchState;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,12 +32,12 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 final class LatchModelContract {
 
   private static final int REQUESTS = 150;
-  private static final int VISITORS = 3;
+  private static final int SESSIONS = 3;
   private static final Duration TTL = Duration.ofMinutes(5);
 
-  private final Arena arena;
-  private final Model model;
-  private final List<Visitor> visitors = new ArrayList<>();
+  private final ContractFixture fixture;
+  private final ReferenceModel model;
+  private final List<TestSession> sessions = new ArrayList<>();
 
   /** The ids that each visitor has used. */
   private final List<List<RequestId>> ids = new ArrayList<>();
@@ -47,105 +47,113 @@ final class LatchModelContract {
   /** The model's rounds, and how the store numbers them; no round is 0 in both. */
   private final Map<Long, Long> rounds = new HashMap<>(Map.of(0L, 0L));
 
-  private final List<Long> begun = new ArrayList<>(List.of(0L));
+  private final List<Long> startedRounds = new ArrayList<>(List.of(0L));
 
-  LatchModelContract(Arena arena) {
-    this.arena = arena;
-    this.model = new Model(arena.latch());
+  LatchModelContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.model = new ReferenceModel(fixture.latch());
   }
 
   @ParameterizedTest
   @ArgumentsSource(ModelSeeds.class)
-  void store_doesWhatTheModelDoes(int seed) {
+  void store_matchesTheModel(int seed) {
     history.add("seed " + seed);
     Random random = new Random(seed);
-    for (int i = 0; i < VISITORS; i++) {
-      enter();
+    for (int i = 0; i < SESSIONS; i++) {
+      openSession();
     }
     for (int i = 0; i < REQUESTS; i++) {
-      play(random, random.nextInt(visitors.size()));
+      sendRandomRequest(random, random.nextInt(sessions.size()));
       compareMessages();
     }
-    int someone = visitors.size() - 1;
-    long last = ask(someone, new LatchRequest.Look(fresh(someone), arena.latch())).round();
+    int lastSession = sessions.size() - 1;
+    long last =
+        sendAndCompare(lastSession, new LatchRequest.Look(newId(lastSession), fixture.latch()))
+            .round();
     if (last != 0) {
-      ask(someone, new LatchRequest.Delete(fresh(someone), arena.latch(), last));
+      sendAndCompare(
+          lastSession, new LatchRequest.Delete(newId(lastSession), fixture.latch(), last));
     }
     compareMessages();
   }
 
-  private void enter() {
-    Visitor visitor = arena.visitor(TTL);
-    visitors.add(visitor);
+  private void openSession() {
+    TestSession session = fixture.session(TTL);
+    sessions.add(session);
     ids.add(new ArrayList<>());
-    model.open(session(visitors.size() - 1), TTL);
+    model.open(sessionId(sessions.size() - 1), TTL);
   }
 
-  private String session(int who) {
-    return visitors.get(who).session().id();
+  private String sessionId(int index) {
+    return sessions.get(index).storeSession().id();
   }
 
-  private RequestId fresh(int who) {
-    List<RequestId> used = ids.get(who);
-    RequestId id = new RequestId(session(who) + "." + used.size());
+  private RequestId newId(int index) {
+    List<RequestId> used = ids.get(index);
+    RequestId id = new RequestId(sessionId(index) + "." + used.size());
     used.add(id);
     return id;
   }
 
-  private void play(Random random, int who) {
-    List<RequestId> used = ids.get(who);
-    boolean again = !used.isEmpty() && random.nextInt(3) == 0;
-    RequestId id = again ? used.get(random.nextInt(used.size())) : fresh(who);
+  private void sendRandomRequest(Random random, int index) {
+    List<RequestId> used = ids.get(index);
+    boolean reuseId = !used.isEmpty() && random.nextInt(3) == 0;
+    RequestId id = reuseId ? used.get(random.nextInt(used.size())) : newId(index);
     // Mostly the last round, at times an earlier one.
-    int back = random.nextInt(4) == 0 ? random.nextInt(begun.size()) : 0;
-    long round = begun.get(begun.size() - 1 - back);
+    int roundsBack = random.nextInt(4) == 0 ? random.nextInt(startedRounds.size()) : 0;
+    long round = startedRounds.get(startedRounds.size() - 1 - roundsBack);
     int kind = random.nextInt(100);
     if (kind < 20) {
-      ask(who, new LatchRequest.Await(id, arena.latch()));
+      sendAndCompare(index, new LatchRequest.Await(id, fixture.latch()));
     } else if (kind < 30) {
-      leave(who, id);
+      cancelAwait(index, id);
     } else if (kind < 55) {
-      ask(who, new LatchRequest.SetCount(id, arena.latch(), round, random.nextInt(4)));
+      sendAndCompare(
+          index, new LatchRequest.SetCount(id, fixture.latch(), round, random.nextInt(4)));
     } else if (kind < 90 && round > 0) {
-      ask(who, new LatchRequest.CountDown(id, arena.latch(), round));
+      sendAndCompare(index, new LatchRequest.CountDown(id, fixture.latch(), round));
     } else if (kind < 94 && round > 0) {
-      ask(who, new LatchRequest.Delete(id, arena.latch(), round));
+      sendAndCompare(index, new LatchRequest.Delete(id, fixture.latch(), round));
     } else if (kind < 97) {
-      ask(who, new LatchRequest.Look(id, arena.latch()));
+      sendAndCompare(index, new LatchRequest.Look(id, fixture.latch()));
     } else {
-      end(who);
+      replaceSession(index);
     }
   }
 
   /** Returns the state in the model's numbers; none if the session is gone. */
-  private LatchState ask(int who, LatchRequest request) {
-    LatchAnswer expected = model.latch(session(who), request);
-    LatchAnswer found = Visitor.await(visitors.get(who).session().latch(inStoresNumbers(request)));
-    history.add(session(who) + ": " + request + " -> " + found + ", should be " + expected);
-    assertThat(found.getClass()).as(this::story).isEqualTo(expected.getClass());
+  private LatchState sendAndCompare(int index, LatchRequest request) {
+    LatchAnswer expected = model.latch(sessionId(index), request);
+    LatchAnswer actual =
+        TestSession.await(sessions.get(index).storeSession().latch(withStoreRounds(request)));
+    history.add(sessionId(index) + ": " + request + " -> " + actual + ", should be " + expected);
+    assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
     if (expected instanceof LatchAnswer.Gone) {
       return LatchState.NONE;
     }
-    LatchState should = state(expected);
-    LatchState did = state(found);
-    if (!rounds.containsKey(should.round())) {
-      assertThat(did.round()).as(this::story).isGreaterThan(last());
-      rounds.put(should.round(), did.round());
-      begun.add(should.round());
+    LatchState expectedState = state(expected);
+    LatchState actualState = state(actual);
+    if (!rounds.containsKey(expectedState.round())) {
+      assertThat(actualState.round()).as(this::formatHistory).isGreaterThan(lastStoreRound());
+      rounds.put(expectedState.round(), actualState.round());
+      startedRounds.add(expectedState.round());
     }
-    assertThat(did)
-        .as(this::story)
+    assertThat(actualState)
+        .as(this::formatHistory)
         .isEqualTo(
-            new LatchState(stores(should.round()), stores(should.unbrokenFrom()), should.count()));
-    return should;
+            new LatchState(
+                toStoreRound(expectedState.round()),
+                toStoreRound(expectedState.unbrokenFrom()),
+                expectedState.count()));
+    return expectedState;
   }
 
-  private long last() {
-    return stores(begun.get(begun.size() - 1));
+  private long lastStoreRound() {
+    return toStoreRound(startedRounds.get(startedRounds.size() - 1));
   }
 
   /** The store's number of a round of the model. */
-  private long stores(long round) {
+  private long toStoreRound(long round) {
     return Objects.requireNonNull(rounds.get(round), "round");
   }
 
@@ -155,49 +163,50 @@ final class LatchModelContract {
         : ((LatchAnswer.Other) answer).state();
   }
 
-  private LatchRequest inStoresNumbers(LatchRequest request) {
+  private LatchRequest withStoreRounds(LatchRequest request) {
     if (request instanceof LatchRequest.SetCount set) {
-      return new LatchRequest.SetCount(set.id(), set.latch(), stores(set.round()), set.count());
+      return new LatchRequest.SetCount(
+          set.id(), set.latch(), toStoreRound(set.round()), set.count());
     }
     if (request instanceof LatchRequest.CountDown count) {
-      return new LatchRequest.CountDown(count.id(), count.latch(), stores(count.round()));
+      return new LatchRequest.CountDown(count.id(), count.latch(), toStoreRound(count.round()));
     }
     if (request instanceof LatchRequest.Delete delete) {
-      return new LatchRequest.Delete(delete.id(), delete.latch(), stores(delete.round()));
+      return new LatchRequest.Delete(delete.id(), delete.latch(), toStoreRound(delete.round()));
     }
     return request;
   }
 
-  private void leave(int who, RequestId id) {
-    var expected = model.release(session(who), id);
-    var found = Visitor.await(visitors.get(who).session().release(arena.latch(), id));
-    history.add(session(who) + ": leave " + id + " -> " + found);
-    assertThat(found).as(this::story).isEqualTo(expected);
+  private void cancelAwait(int index, RequestId id) {
+    var expected = model.release(sessionId(index), id);
+    var actual = TestSession.await(sessions.get(index).storeSession().release(fixture.latch(), id));
+    history.add(sessionId(index) + ": leave " + id + " -> " + actual);
+    assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
   /** A session is ended by force, and somebody else comes. */
-  private void end(int who) {
-    history.add("end " + session(who));
-    model.end(session(who));
-    arena.store().endSession(session(who));
-    enter();
+  private void replaceSession(int index) {
+    history.add("end " + sessionId(index));
+    model.end(sessionId(index));
+    fixture.store().endSession(sessionId(index));
+    openSession();
   }
 
   private void compareMessages() {
-    for (int who = 0; who < visitors.size(); who++) {
-      List<String> expected = model.latchEnds(session(who));
-      Visitor visitor = visitors.get(who);
+    for (int index = 0; index < sessions.size(); index++) {
+      List<String> expected = model.latchEnds(sessionId(index));
+      TestSession session = sessions.get(index);
       await("the messages of the ends")
           .untilAsserted(
               () ->
-                  assertThat(visitor.log().latchEnds())
-                      .as(this::story)
+                  assertThat(session.log().latchEnds())
+                      .as(this::formatHistory)
                       .extracting(event -> event.id() + " " + event.end())
                       .containsExactlyInAnyOrderElementsOf(expected));
     }
   }
 
-  private String story() {
+  private String formatHistory() {
     return String.join("\n", history);
   }
 }

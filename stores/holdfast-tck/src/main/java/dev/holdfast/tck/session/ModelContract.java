@@ -3,8 +3,8 @@ package dev.holdfast.tck.session;
 import dev.holdfast.spi.Request;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.ContractExtension;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
 import java.util.Random;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,34 +20,35 @@ final class ModelContract {
 
   private static final int COMMANDS = 120;
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  ModelContract(Arena arena) {
-    this.arena = arena;
+  ModelContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @ParameterizedTest
   @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.PLACES)
-  void mutex_isWhatTheModelSays(int seed) {
-    new ModelRun(arena, arena.resource(), false, random -> Request.ALL)
-        .play(new Random(seed), COMMANDS);
+  void mutex_matchesTheModel(int seed) {
+    new ModelRun(fixture, fixture.resource(), false, random -> Request.ALL)
+        .run(new Random(seed), COMMANDS);
   }
 
   @ParameterizedTest
   @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
-  void readersAndWriters_areWhatTheModelSays(int seed) {
-    new ModelRun(arena, arena.resource(), true, random -> random.nextInt(3) == 0 ? Request.ALL : 1)
-        .play(new Random(seed), COMMANDS);
+  void readWriteLock_matchesTheModel(int seed) {
+    new ModelRun(
+            fixture, fixture.resource(), true, random -> random.nextInt(3) == 0 ? Request.ALL : 1)
+        .run(new Random(seed), COMMANDS);
   }
 
   @ParameterizedTest
   @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
-  void semaphore_isWhatTheModelSays(int seed) {
+  void semaphore_matchesTheModel(int seed) {
     // Up to five of about four permits, now and then all that is free.
-    new ModelRun(arena, arena.semaphore(), true, random -> random.nextInt(6))
-        .play(new Random(seed), COMMANDS);
+    new ModelRun(fixture, fixture.semaphore(), true, random -> random.nextInt(6))
+        .run(new Random(seed), COMMANDS);
   }
 }

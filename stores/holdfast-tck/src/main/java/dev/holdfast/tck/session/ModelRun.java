@@ -1,6 +1,6 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockView;
@@ -14,9 +14,9 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.Capability;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.SessionLog.Event;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,57 +29,58 @@ import java.util.function.ToIntFunction;
 /** One run of random commands to a store and to the model. */
 final class ModelRun {
 
-  private static final int VISITORS = 4;
+  private static final int SESSIONS = 4;
   private static final int PERMITS = 4;
   private static final Duration TTL = Duration.ofMinutes(5);
   private static final Duration LEASE_TIME = Duration.ofHours(1);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final ResourceId resource;
-  private final boolean shares;
+  private final boolean shared;
   private final ToIntFunction<Random> units;
-  private final Model model;
-  private final List<Visitor> visitors = new ArrayList<>();
+  private final ReferenceModel model;
+  private final List<TestSession> sessions = new ArrayList<>();
   private final List<List<Request>> requests = new ArrayList<>();
   private final List<String> history = new ArrayList<>();
   private final Map<Long, RequestId> sequences = new HashMap<>();
-  private long highestBefore;
+  private long highestSequence;
   private int changes;
 
   /**
    * Prepares a run.
    *
-   * @param shares whether requests may ask for less than all units
+   * @param shared whether requests may ask for less than all units
    * @param units how many units the next request asks for
    */
-  ModelRun(Arena arena, ResourceId resource, boolean shares, ToIntFunction<Random> units) {
-    this.arena = arena;
+  ModelRun(
+      ContractFixture fixture, ResourceId resource, boolean shared, ToIntFunction<Random> units) {
+    this.fixture = fixture;
     this.resource = resource;
-    this.shares = shares;
+    this.shared = shared;
     this.units = units;
-    this.model = new Model(resource);
+    this.model = new ReferenceModel(resource);
   }
 
-  void play(Random random, int commands) {
-    for (int i = 0; i < VISITORS; i++) {
-      enter();
+  void run(Random random, int commands) {
+    for (int i = 0; i < SESSIONS; i++) {
+      openSession();
     }
     if (isSemaphore()) {
-      change(0, Action.SET, PERMITS);
+      changePermits(0, Action.SET, PERMITS);
     }
     for (int i = 0; i < commands; i++) {
-      command(random, random.nextInt(visitors.size()));
+      sendRandomCommand(random, random.nextInt(sessions.size()));
       compareMessagesAndView();
     }
-    for (int who = 0; who < visitors.size(); who++) {
-      for (Request request : requests.get(who)) {
-        release(who, request.id());
+    for (int index = 0; index < sessions.size(); index++) {
+      for (Request request : requests.get(index)) {
+        release(index, request.id());
         // Told before the next release: a store need not tell a grant that was given back already.
         compareMessagesAndView();
       }
     }
     if (isSemaphore()) {
-      change(visitors.size() - 1, Action.DELETE, 0);
+      changePermits(sessions.size() - 1, Action.DELETE, 0);
     }
   }
 
@@ -87,41 +88,41 @@ final class ModelRun {
     return resource.kind() == ResourceKind.SEMAPHORE;
   }
 
-  private void enter() {
-    Visitor visitor = arena.visitor(TTL, resource);
-    visitors.add(visitor);
+  private void openSession() {
+    TestSession session = fixture.session(TTL, resource);
+    sessions.add(session);
     requests.add(new ArrayList<>());
-    model.open(visitor.session().id(), TTL);
+    model.open(session.storeSession().id(), TTL);
   }
 
-  private void command(Random random, int who) {
-    List<Request> known = requests.get(who);
+  private void sendRandomCommand(Random random, int index) {
+    List<Request> known = requests.get(index);
     int kind = known.isEmpty() ? 0 : random.nextInt(100);
     Request old = known.isEmpty() ? null : known.get(random.nextInt(known.size()));
     if (old == null || kind < 35) {
-      Request fresh = request(random, visitors.get(who), known.size());
-      known.add(fresh);
-      ask(who, fresh);
+      Request next = randomRequest(random, sessions.get(index), known.size());
+      known.add(next);
+      sendRequest(index, next);
     } else if (kind < 48) {
-      ask(who, old);
+      sendRequest(index, old);
     } else if (kind < 80) {
-      release(who, old.id());
+      release(index, old.id());
     } else if (kind < 86) {
-      shrinkOrSettle(who, old, random.nextInt(3));
+      shrinkOrSettle(index, old, random.nextInt(3));
     } else if (kind < 92) {
-      settle(who, old.id());
+      settle(index, old.id());
     } else if (kind < 95) {
-      changeOrRenew(who, random);
+      changeOrRenew(index, random);
     } else if (kind < 97) {
-      renew(who);
+      renew(index);
     } else {
-      end(who);
+      replaceSession(index);
     }
   }
 
-  private Request request(Random random, Visitor visitor, int number) {
+  private Request randomRequest(Random random, TestSession session, int number) {
     return new Request(
-        new RequestId(visitor.session().id() + "." + number),
+        new RequestId(session.storeSession().id() + "." + number),
         resource,
         units.applyAsInt(random),
         random.nextInt(4) > 0,
@@ -131,158 +132,164 @@ final class ModelRun {
         "");
   }
 
-  private String session(int who) {
-    return visitors.get(who).session().id();
+  private String sessionId(int index) {
+    return sessions.get(index).storeSession().id();
   }
 
-  private void ask(int who, Request request) {
-    RequestAnswer expected = model.request(session(who), request);
-    RequestAnswer found = Visitor.await(visitors.get(who).session().request(request));
-    history.add("ask " + request.id() + " for " + request.units() + " -> " + found);
-    assertThat(found.getClass()).as(this::story).isEqualTo(expected.getClass());
-    if (expected instanceof Granted should && found instanceof Granted did) {
+  private void sendRequest(int index, Request request) {
+    RequestAnswer expected = model.request(sessionId(index), request);
+    RequestAnswer actual = TestSession.await(sessions.get(index).storeSession().request(request));
+    history.add("ask " + request.id() + " for " + request.units() + " -> " + actual);
+    assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
+    if (expected instanceof Granted expectedValue && actual instanceof Granted actualValue) {
       // A store that does not know says that others wait.
-      assertThat(did.grant().othersWait() || !should.grant().othersWait()).as(this::story).isTrue();
-      assertThat(did.units()).as(this::story).isEqualTo(should.units());
-      granted(request.id(), did.grant().sequence());
+      assertThat(actualValue.grant().othersWait() || !expectedValue.grant().othersWait())
+          .as(this::formatHistory)
+          .isTrue();
+      assertThat(actualValue.units()).as(this::formatHistory).isEqualTo(expectedValue.units());
+      checkSequence(request.id(), actualValue.grant().sequence());
     } else if (expected instanceof RequestAnswer.TooLarge) {
-      assertThat(found).as(this::story).isEqualTo(expected);
+      assertThat(actual).as(this::formatHistory).isEqualTo(expected);
     }
   }
 
   /** A grant has a sequence of its own, higher than those of all earlier commands. */
-  private void granted(RequestId id, long sequence) {
+  private void checkSequence(RequestId id, long sequence) {
     RequestId before = sequences.putIfAbsent(sequence, id);
     if (before == null) {
-      assertThat(sequence).as(this::story).isGreaterThan(highestBefore);
+      assertThat(sequence).as(this::formatHistory).isGreaterThan(highestSequence);
     } else {
-      assertThat(before).as(this::story).isEqualTo(id);
+      assertThat(before).as(this::formatHistory).isEqualTo(id);
     }
   }
 
-  private void release(int who, RequestId id) {
-    ReleaseAnswer expected = model.release(session(who), id);
-    ReleaseAnswer found = Visitor.await(visitors.get(who).session().release(resource, id));
-    history.add("release " + id + " -> " + found);
-    assertThat(found.outcome()).as(this::story).isEqualTo(expected.outcome());
-    if (found.outcome() == ReleaseAnswer.Outcome.RELEASED
-        && !arena.store().capabilities().contains(Capability.EXACT_RELEASE)) {
+  private void release(int index, RequestId id) {
+    ReleaseAnswer expected = model.release(sessionId(index), id);
+    ReleaseAnswer actual =
+        TestSession.await(sessions.get(index).storeSession().release(resource, id));
+    history.add("release " + id + " -> " + actual);
+    assertThat(actual.outcome()).as(this::formatHistory).isEqualTo(expected.outcome());
+    if (actual.outcome() == ReleaseAnswer.Outcome.RELEASED
+        && !fixture.store().capabilities().contains(Capability.EXACT_RELEASE)) {
       return;
     }
     // Among several holders a store may count one that has died unnoticed.
-    assertThat(found.heldByOther()).as(this::story).isIn(expected.heldByOther(), shares);
+    assertThat(actual.heldByOther()).as(this::formatHistory).isIn(expected.heldByOther(), shared);
   }
 
-  private void settle(int who, RequestId id) {
-    var expected = model.settle(session(who), id, LEASE_TIME);
-    var found = Visitor.await(visitors.get(who).session().settle(resource, id, LEASE_TIME));
-    history.add("settle " + id + " -> " + found);
-    assertThat(found).as(this::story).isEqualTo(expected);
+  private void settle(int index, RequestId id) {
+    var expected = model.settle(sessionId(index), id, LEASE_TIME);
+    var actual =
+        TestSession.await(sessions.get(index).storeSession().settle(resource, id, LEASE_TIME));
+    history.add("settle " + id + " -> " + actual);
+    assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
   /** Whoever asked for a part may be left with less of it. */
-  private void shrinkOrSettle(int who, Request request, int to) {
-    if (to == 0 || !shares) {
-      settle(who, request.id());
+  private void shrinkOrSettle(int index, Request request, int remainingUnits) {
+    if (remainingUnits == 0 || !shared) {
+      settle(index, request.id());
       return;
     }
-    var expected = model.shrink(session(who), request.id(), to);
-    var found = Visitor.await(visitors.get(who).session().shrink(resource, request.id(), to));
-    history.add("shrink " + request.id() + " to " + to + " -> " + found);
-    assertThat(found).as(this::story).isEqualTo(expected);
+    var expected = model.shrink(sessionId(index), request.id(), remainingUnits);
+    var actual =
+        TestSession.await(
+            sessions.get(index).storeSession().shrink(resource, request.id(), remainingUnits));
+    history.add("shrink " + request.id() + " to " + remainingUnits + " -> " + actual);
+    assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  private void changeOrRenew(int who, Random random) {
+  private void changeOrRenew(int index, Random random) {
     if (!isSemaphore()) {
-      renew(who);
+      renew(index);
       return;
     }
     int kind = random.nextInt(8);
     if (kind == 0) {
-      change(who, Action.DELETE, 0);
+      changePermits(index, Action.DELETE, 0);
     } else if (kind < 3) {
-      change(who, Action.SET, PERMITS);
+      changePermits(index, Action.SET, PERMITS);
     } else {
-      change(who, Action.ADD, random.nextInt(7) - 3);
+      changePermits(index, Action.ADD, random.nextInt(7) - 3);
     }
   }
 
-  private void change(int who, Action action, int permits) {
+  private void changePermits(int index, Action action, int permits) {
     changes++;
-    RequestId id = new RequestId(session(who) + ".change-" + changes);
+    RequestId id = new RequestId(sessionId(index) + ".change-" + changes);
     PermitsChange change = new PermitsChange(id, resource, action, permits);
-    var expected = model.changePermits(session(who), change);
-    var found = Visitor.await(visitors.get(who).session().changePermits(change));
-    history.add(action + " " + permits + " by " + session(who) + " -> " + found);
-    assertThat(found).as(this::story).isEqualTo(expected);
+    var expected = model.changePermits(sessionId(index), change);
+    var actual = TestSession.await(sessions.get(index).storeSession().changePermits(change));
+    history.add(action + " " + permits + " by " + sessionId(index) + " -> " + actual);
+    assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  private void renew(int who) {
-    var expected = model.renew(session(who));
-    var found = visitors.get(who).renew();
-    history.add("renew " + session(who) + " -> " + found);
-    assertThat(found).as(this::story).isEqualTo(expected);
+  private void renew(int index) {
+    var expected = model.renew(sessionId(index));
+    var actual = sessions.get(index).renew();
+    history.add("renew " + sessionId(index) + " -> " + actual);
+    assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
   /** Its session is ended by force, and somebody else comes. */
-  private void end(int who) {
-    history.add("end " + session(who));
-    model.end(session(who));
-    arena.store().endSession(session(who));
-    enter();
-    if (arena.store().capabilities().contains(Capability.SERVES_AT_END)) {
+  private void replaceSession(int index) {
+    history.add("end " + sessionId(index));
+    model.end(sessionId(index));
+    fixture.store().endSession(sessionId(index));
+    openSession();
+    if (fixture.store().capabilities().contains(Capability.SERVES_AT_END)) {
       // The model serves only when it is called: any release does.
-      model.release(session(visitors.size() - 1), new RequestId("nobody"));
+      model.release(sessionId(sessions.size() - 1), new RequestId("nobody"));
     }
   }
 
   private void compareMessagesAndView() {
-    for (int who = 0; who < visitors.size(); who++) {
-      List<String> grants = model.grants(session(who));
-      List<String> refusals = model.refusals(session(who));
-      Visitor visitor = visitors.get(who);
+    for (int index = 0; index < sessions.size(); index++) {
+      List<String> grants = model.grants(sessionId(index));
+      List<String> refusals = model.refusals(sessionId(index));
+      TestSession session = sessions.get(index);
       await("the messages")
           .untilAsserted(
               () -> {
-                assertThat(visitor.log().grants())
-                    .as(this::story)
+                assertThat(session.log().grants())
+                    .as(this::formatHistory)
                     .extracting(event -> event.id().value())
                     .containsExactlyElementsOf(grants);
-                assertThat(refused(visitor))
-                    .as(this::story)
+                assertThat(refused(session))
+                    .as(this::formatHistory)
                     .containsExactlyInAnyOrderElementsOf(refusals);
               });
-      visitor.log().grants().forEach(event -> granted(event.id(), event.grant().sequence()));
+      session.log().grants().forEach(event -> checkSequence(event.id(), event.grant().sequence()));
     }
-    highestBefore = sequences.keySet().stream().max(Long::compare).orElse(0L);
-    LockView should = model.inspect();
-    LockView did = visitors.get(visitors.size() - 1).inspect();
-    assertThat(did.capacity()).as(this::story).isEqualTo(should.capacity());
-    assertThat(did.holders())
-        .as(this::story)
+    highestSequence = sequences.keySet().stream().max(Long::compare).orElse(0L);
+    LockView expectedValue = model.inspect();
+    LockView actualValue = sessions.get(sessions.size() - 1).inspect();
+    assertThat(actualValue.capacity()).as(this::formatHistory).isEqualTo(expectedValue.capacity());
+    assertThat(actualValue.holders())
+        .as(this::formatHistory)
         .extracting(LockView.Holder::units)
         .containsExactlyInAnyOrderElementsOf(
-            should.holders().stream().map(LockView.Holder::units).toList());
-    assertThat(did.queue())
-        .as(this::story)
+            expectedValue.holders().stream().map(LockView.Holder::units).toList());
+    assertThat(actualValue.queue())
+        .as(this::formatHistory)
         .extracting(LockView.Waiter::requestId)
         .containsExactlyElementsOf(
-            should.queue().stream().map(LockView.Waiter::requestId).toList());
+            expectedValue.queue().stream().map(LockView.Waiter::requestId).toList());
     if (isSemaphore()) {
-      assertThat(visitors.get(visitors.size() - 1).permits())
-          .as(this::story)
+      assertThat(sessions.get(sessions.size() - 1).permits())
+          .as(this::formatHistory)
           .isEqualTo(model.permits());
     }
   }
 
-  private static List<String> refused(Visitor visitor) {
-    return visitor.log().events().stream()
+  private static List<String> refused(TestSession session) {
+    return session.log().events().stream()
         .filter(Event.Refused.class::isInstance)
         .map(event -> ((Event.Refused) event).id().value())
         .toList();
   }
 
-  private String story() {
+  private String formatHistory() {
     return String.join("\n", history);
   }
 }

@@ -17,10 +17,10 @@ import dev.holdfast.spi.RequestAnswer.TooLarge;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,163 +34,164 @@ final class PermitsContract {
   /** More than a store need refuse in one step. */
   private static final int MANY = 1_300;
 
-  private final Arena arena;
-  private final Visitor visitor;
+  private final ContractFixture fixture;
+  private final TestSession session;
 
-  PermitsContract(Arena arena) {
-    this.arena = arena;
-    this.visitor = visitor();
+  PermitsContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.session = newSession();
   }
 
-  private Visitor visitor() {
-    return arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
+  private TestSession newSession() {
+    return fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
   }
 
   @AfterEach
-  void forget() {
-    visitor.change(Action.DELETE, 0);
+  void deleteSemaphore() {
+    session.changePermits(Action.DELETE, 0);
   }
 
   @Test
-  void permitsThatNobodySet_areAskedForInVain() {
-    assertThat(visitor.permits()).isEmpty();
-    assertThat(visitor.ask(1).answer()).isEqualTo(new NotSet());
-    assertThat(visitor.askAtOnce(1).answer()).isEqualTo(new NotSet());
-    assertThat(visitor.change(Action.ADD, 1)).isEqualTo(new PermitsAnswer(NOT_SET, 0));
-    assertThat(visitor.change(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(NOT_SET, 0));
-    assertThat(visitor.inspect().capacity()).isZero();
-    assertThat(arena.store().leftovers()).isEmpty();
+  void unsetSemaphore_answersNotSet() {
+    assertThat(session.permits()).isEmpty();
+    assertThat(session.request(1).answer()).isEqualTo(new NotSet());
+    assertThat(session.requestNoWait(1).answer()).isEqualTo(new NotSet());
+    assertThat(session.changePermits(Action.ADD, 1)).isEqualTo(new PermitsAnswer(NOT_SET, 0));
+    assertThat(session.changePermits(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(NOT_SET, 0));
+    assertThat(session.inspect().capacity()).isZero();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
-  void permits_areSetOnce_alsoWhileAllAreOut() {
-    assertThat(visitor.change(Action.SET, 3)).isEqualTo(new PermitsAnswer(CHANGED, 3));
-    visitor.ask(3).granted();
-    assertThat(visitor().change(Action.SET, 7)).isEqualTo(new PermitsAnswer(ALREADY_SET, 3));
-    assertThat(visitor.permits()).contains(new Permits(3, 0));
-    assertThat(visitor.inspect().capacity()).isEqualTo(3);
+  void permits_areSetOnlyOnce_evenWhileAllAreHeld() {
+    assertThat(session.changePermits(Action.SET, 3)).isEqualTo(new PermitsAnswer(CHANGED, 3));
+    session.request(3).assertGranted();
+    assertThat(newSession().changePermits(Action.SET, 7))
+        .isEqualTo(new PermitsAnswer(ALREADY_SET, 3));
+    assertThat(session.permits()).contains(new Permits(3, 0));
+    assertThat(session.inspect().capacity()).isEqualTo(3);
   }
 
   @Test
-  void permits_ofALockOfTheSameName_areItsOwn() {
-    visitor.change(Action.SET, 1);
-    visitor.ask(1).granted();
-    arena.visitor().askAtOnce().granted();
+  void lockWithTheSameName_isIndependent() {
+    session.changePermits(Action.SET, 1);
+    session.request(1).assertGranted();
+    fixture.session().requestNoWait().assertGranted();
   }
 
   @Test
-  void changeSentAgain_isMadeOnce() {
-    RequestId id = new RequestId(arena.name() + ".set");
-    PermitsChange set = new PermitsChange(id, arena.semaphore(), Action.SET, 3);
+  void resentChange_isAppliedOnce() {
+    RequestId id = new RequestId(fixture.name() + ".set");
+    PermitsChange set = new PermitsChange(id, fixture.semaphore(), Action.SET, 3);
     assertThat(change(set)).isEqualTo(new PermitsAnswer(CHANGED, 3));
     assertThat(change(set)).isEqualTo(new PermitsAnswer(CHANGED, 3));
-    RequestId more = new RequestId(arena.name() + ".add");
-    PermitsChange add = new PermitsChange(more, arena.semaphore(), Action.ADD, 2);
+    RequestId addId = new RequestId(fixture.name() + ".add");
+    PermitsChange add = new PermitsChange(addId, fixture.semaphore(), Action.ADD, 2);
     assertThat(change(add)).isEqualTo(new PermitsAnswer(CHANGED, 5));
-    visitor.change(Action.ADD, 1);
+    session.changePermits(Action.ADD, 1);
     assertThat(change(add)).isEqualTo(new PermitsAnswer(CHANGED, 6));
-    assertThat(visitor.permits()).contains(new Permits(6, 6));
+    assertThat(session.permits()).contains(new Permits(6, 6));
   }
 
   private PermitsAnswer change(PermitsChange change) {
-    return Visitor.await(visitor.session().changePermits(change));
+    return TestSession.await(session.storeSession().changePermits(change));
   }
 
   @Test
-  void permits_stayWhenWhoSetThemIsGone() {
-    Visitor other = visitor();
-    other.change(Action.SET, 2);
+  void permits_outliveTheSessionThatSetThem() {
+    TestSession other = newSession();
+    other.changePermits(Action.SET, 2);
     other.close();
-    assertThat(visitor.permits()).contains(new Permits(2, 2));
+    assertThat(session.permits()).contains(new Permits(2, 2));
   }
 
   @Test
   void changeOutOfRange_changesNothing() {
-    visitor.change(Action.SET, 2);
-    assertThat(visitor.change(Action.ADD, -3)).isEqualTo(new PermitsAnswer(OUT_OF_RANGE, 2));
-    assertThat(visitor.change(Action.ADD, Integer.MAX_VALUE))
+    session.changePermits(Action.SET, 2);
+    assertThat(session.changePermits(Action.ADD, -3)).isEqualTo(new PermitsAnswer(OUT_OF_RANGE, 2));
+    assertThat(session.changePermits(Action.ADD, Integer.MAX_VALUE))
         .isEqualTo(new PermitsAnswer(OUT_OF_RANGE, 2));
-    assertThat(visitor.permits()).contains(new Permits(2, 2));
+    assertThat(session.permits()).contains(new Permits(2, 2));
   }
 
   @Test
-  void added_servesThoseWhoWait_atOnce() {
-    visitor.change(Action.SET, 1);
-    visitor.ask(1).granted();
-    Ask first = visitor().ask(1);
-    Ask second = visitor().ask(1);
-    Ask third = visitor().ask(1);
-    assertThat(visitor.change(Action.ADD, 2)).isEqualTo(new PermitsAnswer(CHANGED, 3));
+  void addedPermits_areGrantedToWaitersImmediately() {
+    session.changePermits(Action.SET, 1);
+    session.request(1).assertGranted();
+    TestRequest first = newSession().request(1);
+    TestRequest second = newSession().request(1);
+    TestRequest third = newSession().request(1);
+    assertThat(session.changePermits(Action.ADD, 2)).isEqualTo(new PermitsAnswer(CHANGED, 3));
     first.awaitGrant();
     second.awaitGrant();
-    assertThat(third.again()).isNotInstanceOf(Granted.class);
+    assertThat(third.resend()).isNotInstanceOf(Granted.class);
   }
 
   @Test
-  void takenAway_nobodyLosesAny_andNothingIsGrantedUntilItFits() {
-    visitor.change(Action.SET, 3);
-    Ask two = visitor.ask(2);
-    Ask one = visitor.ask(1);
-    Ask waiter = visitor().ask(1);
-    assertThat(visitor.change(Action.ADD, -2)).isEqualTo(new PermitsAnswer(CHANGED, 1));
-    assertThat(visitor.permits()).contains(new Permits(1, -2));
-    two.grantedNow();
+  void reducedCapacity_keepsHolders_andGrantsNothingUntilPermitsAreAvailable() {
+    session.changePermits(Action.SET, 3);
+    TestRequest two = session.request(2);
+    TestRequest one = session.request(1);
+    TestRequest waiter = newSession().request(1);
+    assertThat(session.changePermits(Action.ADD, -2)).isEqualTo(new PermitsAnswer(CHANGED, 1));
+    assertThat(session.permits()).contains(new Permits(1, -2));
+    two.assertGrantedOnResend();
     one.release();
-    assertThat(waiter.again()).isNotInstanceOf(Granted.class);
+    assertThat(waiter.resend()).isNotInstanceOf(Granted.class);
     two.release();
     waiter.awaitGrant();
-    assertThat(visitor.permits()).contains(new Permits(1, 0));
+    assertThat(session.permits()).contains(new Permits(1, 0));
   }
 
   @Test
-  void requestLargerThanAll_isRefusedAtOnce() {
-    visitor.change(Action.SET, 3);
-    assertThat(visitor.ask(4).answer()).isEqualTo(new TooLarge(3));
-    assertThat(visitor.askAtOnce(4).answer()).isEqualTo(new TooLarge(3));
-    assertThat(visitor.inspect().queue()).isEmpty();
+  void requestAboveTheCapacity_isRefusedImmediately() {
+    session.changePermits(Action.SET, 3);
+    assertThat(session.request(4).answer()).isEqualTo(new TooLarge(3));
+    assertThat(session.requestNoWait(4).answer()).isEqualTo(new TooLarge(3));
+    assertThat(session.inspect().queue()).isEmpty();
   }
 
   @Test
-  void waiterLargerThanWhatIsLeft_isRefused_andTheNextOneServed() {
-    visitor.change(Action.SET, 3);
-    Ask two = visitor.ask(2);
-    Ask large = visitor().ask(3);
-    Ask small = visitor().ask(1);
-    small.queued();
-    visitor.change(Action.ADD, -1);
+  void waiterAboveAReducedCapacity_isRefused_andTheNextIsServed() {
+    session.changePermits(Action.SET, 3);
+    TestRequest two = session.request(2);
+    TestRequest large = newSession().request(3);
+    TestRequest small = newSession().request(1);
+    small.assertQueued();
+    session.changePermits(Action.ADD, -1);
     assertThat(large.awaitRefusal()).isEqualTo(new TooLarge(2));
     two.release();
     small.awaitGrant();
-    assertThat(visitor.inspect().queue()).isEmpty();
+    assertThat(session.inspect().queue()).isEmpty();
   }
 
   @Test
-  void deleted_waitersAreRefused_holdersKeepTheirs_untilTheyReleaseThem() {
-    visitor.change(Action.SET, 2);
-    Ask holder = visitor.ask(2);
-    Ask waiter = visitor().ask(1);
-    waiter.queued();
-    assertThat(visitor.change(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(CHANGED, 0));
+  void delete_refusesWaiters_andHoldersKeepTheirPermits() {
+    session.changePermits(Action.SET, 2);
+    TestRequest holder = session.request(2);
+    TestRequest waiter = newSession().request(1);
+    waiter.assertQueued();
+    assertThat(session.changePermits(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(CHANGED, 0));
     assertThat(waiter.awaitRefusal()).isEqualTo(new NotSet());
-    assertThat(visitor.permits()).isEmpty();
-    holder.grantedNow();
-    assertThat(visitor.change(Action.SET, 1)).isEqualTo(new PermitsAnswer(CHANGED, 1));
-    assertThat(visitor.askAtOnce(1).answer()).isEqualTo(new Refused());
+    assertThat(session.permits()).isEmpty();
+    holder.assertGrantedOnResend();
+    assertThat(session.changePermits(Action.SET, 1)).isEqualTo(new PermitsAnswer(CHANGED, 1));
+    assertThat(session.requestNoWait(1).answer()).isEqualTo(new Refused());
     holder.release();
-    visitor.askAtOnce(1).granted();
+    session.requestNoWait(1).assertGranted();
   }
 
   @Test
   @Tag("slow")
-  void deletedWhileManyWait_isTold_andNobodyWaitsOn() {
-    visitor.change(Action.SET, 1);
-    Ask holder = visitor.ask(1);
-    Visitor crowd = visitor();
+  void delete_withManyWaiters_emptiesTheQueue() {
+    session.changePermits(Action.SET, 1);
+    TestRequest holder = session.request(1);
+    TestSession waiters = newSession();
     for (int number = 0; number < MANY; number++) {
-      crowd.ask(1).queued();
+      waiters.request(1).assertQueued();
     }
-    assertThat(visitor.change(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(CHANGED, 0));
-    assertThat(visitor.inspect().queue()).isEmpty();
+    assertThat(session.changePermits(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(CHANGED, 0));
+    assertThat(session.inspect().queue()).isEmpty();
     holder.release();
   }
 }

@@ -1,17 +1,17 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.SessionLog.Event;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,42 +23,42 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class QueueContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  QueueContract(Arena arena) {
-    this.arena = arena;
+  QueueContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
-  void waiters_areServedInTheOrderInWhichTheyCame_eachByOneMessage() {
-    Ask holder = arena.visitor().ask();
-    List<Visitor> visitors = List.of(arena.visitor(), arena.visitor(), arena.visitor());
-    List<Ask> queue = new ArrayList<>();
+  void waiters_areServedInFifoOrder_withOneNotificationEach() {
+    TestRequest holder = fixture.session().request();
+    List<TestSession> sessions = List.of(fixture.session(), fixture.session(), fixture.session());
+    List<TestRequest> queue = new ArrayList<>();
     for (int round = 0; round < 2; round++) {
-      visitors.forEach(visitor -> queue.add(visitor.ask()));
+      sessions.forEach(session -> queue.add(session.request()));
     }
-    long sequence = holder.granted().sequence();
-    for (Ask next : queue) {
+    long sequence = holder.assertGranted().sequence();
+    for (TestRequest next : queue) {
       holder.release();
       Grant grant = next.awaitGrant();
       assertThat(grant.sequence()).isGreaterThan(sequence);
-      assertThat(next.grantedNow().sequence()).isEqualTo(grant.sequence());
+      assertThat(next.assertGrantedOnResend().sequence()).isEqualTo(grant.sequence());
       sequence = grant.sequence();
       holder = next;
     }
-    for (Visitor visitor : visitors) {
-      assertThat(visitor.log().grants()).hasSize(2);
+    for (TestSession session : sessions) {
+      assertThat(session.log().grants()).hasSize(2);
     }
   }
 
   @Test
-  void fairAndOtherRequests_waitInOneQueue() {
-    Ask holder = arena.visitor().ask();
-    Ask fair = arena.visitor().askFair();
-    Ask other = arena.visitor().ask();
+  void fairAndPlainRequests_shareOneQueue() {
+    TestRequest holder = fixture.session().request();
+    TestRequest fair = fixture.session().requestFair();
+    TestRequest other = fixture.session().request();
     holder.release();
     fair.awaitGrant();
-    assertThat(other.queued()).isNotNull();
+    assertThat(other.assertQueued()).isNotNull();
     fair.release();
     other.awaitGrant();
   }
@@ -66,85 +66,87 @@ final class QueueContract {
   @Test
   @Needs(Capability.END_SESSION)
   void deadWaiter_isSkipped() {
-    Ask holder = arena.visitor().ask();
-    Visitor dead = arena.visitor();
-    dead.ask().queued();
-    Ask waiter = arena.visitor().ask();
-    arena.store().endSession(dead.session().id());
+    TestRequest holder = fixture.session().request();
+    TestSession dead = fixture.session();
+    dead.request().assertQueued();
+    TestRequest waiter = fixture.session().request();
+    fixture.store().endSession(dead.storeSession().id());
     holder.release();
     waiter.awaitGrant();
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void deadHolder_isFoundByTheWaiterThatAsksAgain() {
-    Visitor dead = arena.visitor();
-    Ask holder = dead.ask();
-    Ask waiter = arena.visitor().ask();
-    arena.store().endSession(dead.session().id());
-    assertThat(waiter.grantedNow().sequence()).isGreaterThan(holder.granted().sequence());
+  void deadHolder_isDetectedWhenAWaiterResends() {
+    TestSession dead = fixture.session();
+    TestRequest holder = dead.request();
+    TestRequest waiter = fixture.session().request();
+    fixture.store().endSession(dead.storeSession().id());
+    assertThat(waiter.assertGrantedOnResend().sequence())
+        .isGreaterThan(holder.assertGranted().sequence());
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void deadHolder_isFoundByANewcomer_whoDoesNotOvertake() {
-    Visitor dead = arena.visitor();
-    dead.ask().granted();
-    Ask waiter = arena.visitor().ask();
-    arena.store().endSession(dead.session().id());
-    arena.visitor().ask().queued();
+  void deadHolder_isDetectedByANewRequest_whichDoesNotOvertake() {
+    TestSession dead = fixture.session();
+    dead.request().assertGranted();
+    TestRequest waiter = fixture.session().request();
+    fixture.store().endSession(dead.storeSession().id());
+    fixture.session().request().assertQueued();
     waiter.awaitGrant();
   }
 
   @Test
-  void vanishedHolder_losesItWhenItsTtlHasPassed() {
-    Visitor vanishing = arena.visitor(Duration.ofSeconds(2));
-    vanishing.ask().granted();
-    Ask waiter = arena.visitor().ask();
-    vanishing.vanish();
-    await("the dead holder's end").until(() -> waiter.again() instanceof Granted);
+  void crashedHolder_losesTheLockAfterItsTtl() {
+    TestSession crashing = fixture.session(Duration.ofSeconds(2));
+    crashing.request().assertGranted();
+    TestRequest waiter = fixture.session().request();
+    crashing.crash();
+    await("the dead holder's end").until(() -> waiter.resend() instanceof Granted);
   }
 
   @Test
   @Needs(Capability.PLACES)
-  void holder_isToldWhenAnotherSessionBeginsToWait_andAgainWhenThatOneAsks() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    assertThat(holder.granted().othersWait()).isFalse();
-    Ask waiter = arena.visitor().ask();
-    Event told = new Event.OthersWait(holder.id());
+  void holder_isNotifiedWhenAWaiterQueues_andWhenItResends() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    assertThat(holder.assertGranted().othersWait()).isFalse();
+    TestRequest waiter = fixture.session().request();
+    Event expected = new Event.OthersWait(holder.id());
     await("the message")
-        .untilAsserted(() -> assertThat(holding.log().events()).containsExactly(told));
-    waiter.again();
+        .untilAsserted(() -> assertThat(holderSession.log().events()).containsExactly(expected));
+    waiter.resend();
     await("the message again")
-        .untilAsserted(() -> assertThat(holding.log().events()).containsExactly(told, told));
-    assertThat(holder.grantedNow().othersWait()).isTrue();
+        .untilAsserted(
+            () -> assertThat(holderSession.log().events()).containsExactly(expected, expected));
+    assertThat(holder.assertGrantedOnResend().othersWait()).isTrue();
   }
 
   @Test
   @Needs(Capability.PLACES)
-  void nextHolder_isToldWithItsGrantThatOthersWait() {
-    Ask holder = arena.visitor().ask();
-    Ask next = arena.visitor().ask();
-    Ask last = arena.visitor().ask();
+  void grant_reportsWhetherOthersWait() {
+    TestRequest holder = fixture.session().request();
+    TestRequest next = fixture.session().request();
+    TestRequest last = fixture.session().request();
     holder.release();
     assertThat(next.awaitGrant().othersWait()).isTrue();
     next.release();
     boolean othersWait = last.awaitGrant().othersWait();
-    if (arena.store().capabilities().contains(Capability.EXACT_RELEASE)) {
+    if (fixture.store().capabilities().contains(Capability.EXACT_RELEASE)) {
       assertThat(othersWait).isFalse();
     }
   }
 
   @Test
   @Needs(Capability.PLACES)
-  void nextHolder_isToldOfWhoeverComesLater() {
-    Ask holder = arena.visitor().ask();
-    Visitor second = arena.visitor();
-    Ask next = second.ask();
+  void nextHolder_isNotifiedOfLaterWaiters() {
+    TestRequest holder = fixture.session().request();
+    TestSession second = fixture.session();
+    TestRequest next = second.request();
     holder.release();
     next.awaitGrant();
-    arena.visitor().ask().queued();
+    fixture.session().request().assertQueued();
     await("the message")
         .untilAsserted(
             () -> assertThat(second.log().events()).contains(new Event.OthersWait(next.id())));

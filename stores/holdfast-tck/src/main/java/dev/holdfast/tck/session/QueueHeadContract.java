@@ -9,10 +9,10 @@ import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -24,44 +24,45 @@ final class QueueHeadContract {
 
   private static final int MANY = 40;
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  QueueHeadContract(Arena arena) {
-    this.arena = arena;
+  QueueHeadContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
-  private static QueueHead head(Visitor visitor) {
-    return Visitor.await(visitor.store().inspectHead(visitor.resource()));
+  private static QueueHead head(TestSession session) {
+    return TestSession.await(session.store().inspectHead(session.resource()));
   }
 
   @Test
   void aShortQueueIsComplete() {
-    Visitor visitor = arena.visitor();
-    assertThat(head(visitor).holders()).isZero();
+    TestSession session = fixture.session();
+    assertThat(head(session).holders()).isZero();
 
-    visitor.ask().granted();
+    session.request().assertGranted();
 
-    QueueHead head = head(visitor);
+    QueueHead head = head(session);
     assertThat(head.isComplete()).isTrue();
     assertThat(head.view().holders())
         .extracting(LockView.Holder::fencingToken)
-        .containsExactly(visitor.inspect().holders().get(0).fencingToken());
+        .containsExactly(session.inspect().holders().get(0).fencingToken());
   }
 
   @Test
   @Needs({Capability.UNITS, Capability.QUEUE})
   void aLongQueueIsTruncatedAndCounted() {
-    Visitor visitor = arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
-    visitor.change(Action.SET, 2 * MANY + 1);
+    TestSession session = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
+    session.changePermits(Action.SET, 2 * MANY + 1);
     for (int i = 0; i < MANY; i++) {
-      Ask ask = visitor.ask(2);
-      if (ask.answer() instanceof RequestAnswer.Queued) {
-        ask.awaitGrant();
+      TestRequest request = session.request(2);
+      if (request.answer() instanceof RequestAnswer.Queued) {
+        request.awaitGrant();
       }
     }
-    List<String> waiters = Stream.generate(() -> visitor.ask(2).id().value()).limit(MANY).toList();
+    List<String> waiters =
+        Stream.generate(() -> session.request(2).id().value()).limit(MANY).toList();
 
-    QueueHead head = head(visitor);
+    QueueHead head = head(session);
 
     assertThat(head.isComplete()).isFalse();
     assertThat(head.holders()).isEqualTo(MANY);
@@ -72,6 +73,6 @@ final class QueueHeadContract {
     assertThat(head.view().queue())
         .extracting(LockView.Waiter::requestId)
         .isEqualTo(waiters.subList(0, QueueHead.LISTED_MAX));
-    assertThat(visitor.permits()).contains(new Permits(2 * MANY + 1, 1));
+    assertThat(session.permits()).contains(new Permits(2 * MANY + 1, 1));
   }
 }

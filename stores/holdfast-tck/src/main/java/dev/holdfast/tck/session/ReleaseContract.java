@@ -6,10 +6,10 @@ import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -17,60 +17,60 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class ReleaseContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  ReleaseContract(Arena arena) {
-    this.arena = arena;
+  ReleaseContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
   void holder_isReleased_andNothingIsLeft() {
-    Visitor visitor = arena.visitor();
-    Ask ask = visitor.ask();
-    assertThat(ask.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
-    assertThat(visitor.inspect().holders()).isEmpty();
-    arena.awaitNothingKept();
+    TestSession session = fixture.session();
+    TestRequest request = session.request();
+    assertThat(request.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
+    assertThat(session.inspect().holders()).isEmpty();
+    fixture.awaitEmptyStore();
   }
 
   @Test
-  void releaseSentAgain_findsNothing_andAffectsNobodyElse() {
-    Ask first = arena.visitor().ask();
+  void resentRelease_isNotHolding_andDoesNotAffectTheNextHolder() {
+    TestRequest first = fixture.session().request();
     first.release();
-    Visitor other = arena.visitor();
-    Ask next = other.ask();
-    next.granted();
+    TestSession other = fixture.session();
+    TestRequest next = other.request();
+    next.assertGranted();
     assertThat(first.release()).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
-    assertThat(next.grantedNow().sequence()).isEqualTo(next.granted().sequence());
+    assertThat(next.assertGrantedOnResend().sequence()).isEqualTo(next.assertGranted().sequence());
   }
 
   @Test
-  void requestThatWasNeverSeen_isNotHolding_andLeavesNothing() {
-    Visitor visitor = arena.visitor();
-    Ask ask = visitor.ask();
-    ask.release();
-    assertThat(ask.release()).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, false));
-    arena.awaitNothingKept();
+  void unknownRequest_isNotHolding_andLeavesNothing() {
+    TestSession session = fixture.session();
+    TestRequest request = session.request();
+    request.release();
+    assertThat(request.release()).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, false));
+    fixture.awaitEmptyStore();
   }
 
   @Test
   @Needs(Capability.QUEUE)
   void waiter_isCancelled_andLeavesNothing() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    Ask waiter = arena.visitor().ask();
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    TestRequest waiter = fixture.session().request();
     assertThat(waiter.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
-    assertThat(holding.inspect().queue()).isEmpty();
+    assertThat(holderSession.inspect().queue()).isEmpty();
     holder.release();
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void cancelledWaiter_isPassedOver() {
-    Ask holder = arena.visitor().ask();
-    Visitor leaving = arena.visitor();
-    Ask cancelled = leaving.ask();
-    Ask next = arena.visitor().ask();
+  void cancelledWaiter_isSkipped() {
+    TestRequest holder = fixture.session().request();
+    TestSession leaving = fixture.session();
+    TestRequest cancelled = leaving.request();
+    TestRequest next = fixture.session().request();
     cancelled.release();
     holder.release();
     next.awaitGrant();
@@ -79,10 +79,10 @@ final class ReleaseContract {
 
   @Test
   @Needs(Capability.QUEUE)
-  void grantThatCrossedTheCancellation_isGivenBack() {
-    Ask holder = arena.visitor().ask();
-    Ask waiter = arena.visitor().ask();
-    Ask behind = arena.visitor().ask();
+  void grantRacingWithTheCancellation_isReleased() {
+    TestRequest holder = fixture.session().request();
+    TestRequest waiter = fixture.session().request();
+    TestRequest behind = fixture.session().request();
     holder.release();
     assertThat(waiter.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
     behind.awaitGrant();
@@ -90,12 +90,12 @@ final class ReleaseContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void endedSession_isGone_andTheAnswerTellsIfAnotherHoldsIt() {
-    Visitor visitor = arena.visitor();
-    Ask ask = visitor.ask();
-    arena.store().endSession(visitor.session().id());
-    assertThat(ask.release().outcome()).isEqualTo(Outcome.GONE);
-    arena.visitor().ask().granted();
-    assertThat(ask.release()).isEqualTo(new ReleaseAnswer(Outcome.GONE, true));
+  void endedSession_answersGone_andReportsAnotherHolder() {
+    TestSession session = fixture.session();
+    TestRequest request = session.request();
+    fixture.store().endSession(session.storeSession().id());
+    assertThat(request.release().outcome()).isEqualTo(Outcome.GONE);
+    fixture.session().request().assertGranted();
+    assertThat(request.release()).isEqualTo(new ReleaseAnswer(Outcome.GONE, true));
   }
 }

@@ -7,10 +7,10 @@ import dev.holdfast.spi.RequestAnswer.Queued;
 import dev.holdfast.spi.RequestAnswer.Refused;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -19,77 +19,79 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class RequestContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  RequestContract(Arena arena) {
-    this.arena = arena;
+  RequestContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
-  void freeLock_isGrantedAtOnce() {
-    Ask ask = arena.visitor().ask();
-    Grant grant = ask.granted();
+  void freeLock_isGrantedImmediately() {
+    TestRequest request = fixture.session().request();
+    Grant grant = request.assertGranted();
     assertThat(grant.sequence()).isPositive().isLessThan(1L << 53);
     // Who does not know says that somebody waits.
     assertThat(grant.othersWait())
-        .isNotEqualTo(arena.store().capabilities().contains(Capability.PLACES));
+        .isNotEqualTo(fixture.store().capabilities().contains(Capability.PLACES));
   }
 
   @Test
-  void requestSentAgain_isTheSameRequest_neverAReentry() {
-    Ask ask = arena.visitor().ask();
-    assertThat(ask.grantedNow().sequence()).isEqualTo(ask.granted().sequence());
-    ask.release();
-    assertThat(arena.visitor().ask().granted().sequence()).isGreaterThan(ask.granted().sequence());
+  void resentRequest_isIdempotent_notAReentry() {
+    TestRequest request = fixture.session().request();
+    assertThat(request.assertGrantedOnResend().sequence())
+        .isEqualTo(request.assertGranted().sequence());
+    request.release();
+    assertThat(fixture.session().request().assertGranted().sequence())
+        .isGreaterThan(request.assertGranted().sequence());
   }
 
   @Test
   void anotherRequestOfTheSameSession_isExcludedLikeAnyOther() {
-    Visitor visitor = arena.visitor();
-    visitor.ask().granted();
-    Ask second = visitor.askAtOnce();
+    TestSession session = fixture.session();
+    session.request().assertGranted();
+    TestRequest second = session.requestNoWait();
     assertThat(second.answer()).isEqualTo(new Refused());
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void heldLock_queuesOnce_howeverOftenItIsAsked() {
-    arena.visitor().ask().granted();
-    Visitor waiting = arena.visitor();
-    Ask waiter = waiting.ask();
-    waiter.queued();
-    assertThat(waiter.again()).isInstanceOf(Queued.class);
+  void resentRequest_isQueuedOnlyOnce() {
+    fixture.session().request().assertGranted();
+    TestSession waiting = fixture.session();
+    TestRequest waiter = waiting.request();
+    waiter.assertQueued();
+    assertThat(waiter.resend()).isInstanceOf(Queued.class);
     assertThat(waiting.inspect().queue()).hasSize(1);
   }
 
   @Test
-  void heldLock_requestThatMayNotWait_isRefusedWithoutATrace() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    assertThat(arena.visitor().askAtOnce().answer()).isEqualTo(new Refused());
-    assertThat(holding.inspect().queue()).isEmpty();
+  void noWaitRequest_forAHeldLock_isRefused_andLeavesNothing() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    assertThat(fixture.session().requestNoWait().answer()).isEqualTo(new Refused());
+    assertThat(holderSession.inspect().queue()).isEmpty();
     holder.release();
-    arena.awaitNothingKept();
+    fixture.awaitEmptyStore();
   }
 
   @Test
   @Needs({Capability.QUEUE, Capability.END_SESSION})
-  void requestThatMayNotWait_overtakesNobodyWhoWaits() {
-    Visitor dead = arena.visitor();
-    dead.ask().granted();
-    Ask waiter = arena.visitor().ask();
-    waiter.queued();
-    arena.store().endSession(dead.session().id());
-    Ask hasty = arena.visitor().askAtOnce();
-    assertThat(hasty.answer()).isEqualTo(new Refused());
+  void noWaitRequest_doesNotOvertakeWaiters() {
+    TestSession dead = fixture.session();
+    dead.request().assertGranted();
+    TestRequest waiter = fixture.session().request();
+    waiter.assertQueued();
+    fixture.store().endSession(dead.storeSession().id());
+    TestRequest noWait = fixture.session().requestNoWait();
+    assertThat(noWait.answer()).isEqualTo(new Refused());
     waiter.awaitGrant();
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void queuedAnswer_tellsWhenToAskAgain_notLaterThanTheHoldersEnd() {
-    arena.visitor(Duration.ofSeconds(5)).ask().granted();
-    Queued answer = arena.visitor().ask().queued();
+  void queuedAnswer_suggestsAPollNoLaterThanTheHoldersExpiry() {
+    fixture.session(Duration.ofSeconds(5)).request().assertGranted();
+    Queued answer = fixture.session().request().assertQueued();
     assertThat(answer.checkAgainIn()).isPositive().isLessThanOrEqualTo(Duration.ofSeconds(5));
     assertThat(answer.place()).isIn(0, 1);
   }

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
@@ -11,10 +11,10 @@ import dev.holdfast.spi.RevokeAnswer.NotHeld;
 import dev.holdfast.spi.RevokeAnswer.Noted;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -24,146 +24,149 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.OPERATOR)
 final class RevokeContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  RevokeContract(Arena arena) {
-    this.arena = arena;
+  RevokeContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
-  private static void awaitTold(Visitor visitor, int times) {
+  private static void awaitRevocations(TestSession session, int times) {
     await("a revocation told " + times + " times")
-        .until(() -> visitor.log().revocations().size() >= times);
+        .until(() -> session.log().revocations().size() >= times);
   }
 
   @Test
-  void holder_isTold_andHoldsUntilItReleases() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    Ask next = arena.visitor().ask();
-    RevokeAnswer answer = arena.visitor().revoke(holder.granted().sequence());
+  void holder_isNotified_andHoldsUntilItReleases() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    TestRequest next = fixture.session().request();
+    RevokeAnswer answer = fixture.session().revoke(holder.assertGranted().sequence());
     assertThat(answer).isEqualTo(new Noted(holder.id(), false));
-    awaitTold(holding, 1);
-    Revocation told = holding.log().revocations().get(0);
-    assertThat(told.id()).isEqualTo(holder.id());
-    assertThat(told.resource()).isEqualTo(arena.resource());
-    assertThat(told.token()).isEmpty();
-    assertThat(told.by().client()).isEqualTo("visitor-3");
-    assertThat(told.by().host()).isEqualTo("tck-host");
-    assertThat(holding.inspect().holders()).hasSize(1);
+    awaitRevocations(holderSession, 1);
+    Revocation revocation = holderSession.log().revocations().get(0);
+    assertThat(revocation.id()).isEqualTo(holder.id());
+    assertThat(revocation.resource()).isEqualTo(fixture.resource());
+    assertThat(revocation.token()).isEmpty();
+    assertThat(revocation.by().client()).isEqualTo("visitor-3");
+    assertThat(revocation.by().host()).isEqualTo("tck-host");
+    assertThat(holderSession.inspect().holders()).hasSize(1);
     assertThat(holder.release().outcome()).isEqualTo(Outcome.RELEASED);
     next.awaitGrant();
   }
 
   @Test
-  void token_isHandedOverAsItIs() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
+  void token_isDeliveredUnchanged() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
     OptionalLong token = OptionalLong.of(Long.MAX_VALUE);
-    Visitor.await(
-        arena
-            .visitor()
+    TestSession.await(
+        fixture
+            .session()
             .store()
-            .revoke(arena.resource(), holder.granted().sequence(), token, false));
-    awaitTold(holding, 1);
-    assertThat(holding.log().revocations().get(0).token()).isEqualTo(token);
-    assertThat(holding.log().revocations().get(0).force()).isFalse();
+            .revoke(fixture.resource(), holder.assertGranted().sequence(), token, false));
+    awaitRevocations(holderSession, 1);
+    assertThat(holderSession.log().revocations().get(0).token()).isEqualTo(token);
+    assertThat(holderSession.log().revocations().get(0).force()).isFalse();
   }
 
   @Test
-  void revocation_comesWithEveryRenewal_untilItIsAcknowledged() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    arena.visitor().revoke(holder.granted().sequence());
-    awaitTold(holding, 1);
-    assertThat(holding.renew()).isEqualTo(RenewAnswer.RENEWED);
-    awaitTold(holding, 2);
-    assertThat(holding.renew()).isEqualTo(RenewAnswer.RENEWED);
-    awaitTold(holding, 3);
+  void revocation_isRedeliveredWithEveryRenewal_untilAcknowledged() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    fixture.session().revoke(holder.assertGranted().sequence());
+    awaitRevocations(holderSession, 1);
+    assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
+    awaitRevocations(holderSession, 2);
+    assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
+    awaitRevocations(holderSession, 3);
     holder.acknowledge();
     holder.acknowledge();
-    assertThat(holding.renew()).isEqualTo(RenewAnswer.RENEWED);
+    assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
     // Whatever the renewal brought came before its answer, and so before the answer to this.
-    assertThat(holding.renew()).isEqualTo(RenewAnswer.RENEWED);
-    assertThat(holding.log().revocations()).hasSize(3);
-    assertThat(holding.inspect().holders()).hasSize(1);
+    assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
+    assertThat(holderSession.log().revocations()).hasSize(3);
+    assertThat(holderSession.inspect().holders()).hasSize(1);
   }
 
   @Test
-  void askedAgain_isThatOfBefore_andAfterTheAcknowledgementAnotherOne() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    long sequence = holder.granted().sequence();
-    Visitor operator = arena.visitor();
+  void repeatedRevocation_isADuplicate_untilAcknowledged() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    long sequence = holder.assertGranted().sequence();
+    TestSession operator = fixture.session();
     assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), false));
-    awaitTold(holding, 1);
+    awaitRevocations(holderSession, 1);
     assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), true));
-    awaitTold(holding, 2);
+    awaitRevocations(holderSession, 2);
     holder.acknowledge();
     assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), false));
-    awaitTold(holding, 3);
+    awaitRevocations(holderSession, 3);
   }
 
   @Test
-  void severalOfOneSession_areAcknowledgedOneByOne() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    Visitor operator = arena.visitor();
-    long sequence = holder.granted().sequence();
+  void revocationsOfOneSession_areAcknowledgedIndividually() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    TestSession operator = fixture.session();
+    long sequence = holder.assertGranted().sequence();
     operator.revoke(sequence);
     holder.release();
-    Ask again = holding.ask();
-    operator.revoke(again.granted().sequence());
-    awaitTold(holding, 2);
+    TestRequest second = holderSession.request();
+    operator.revoke(second.assertGranted().sequence());
+    awaitRevocations(holderSession, 2);
     holder.acknowledge();
-    int before = holding.log().revocations().size();
-    holding.renew();
-    await("the one that is left").until(() -> holding.log().revocations().size() == before + 1);
-    assertThat(holding.log().revocations().get(before).id()).isEqualTo(again.id());
+    int before = holderSession.log().revocations().size();
+    holderSession.renew();
+    await("the one that is left")
+        .until(() -> holderSession.log().revocations().size() == before + 1);
+    assertThat(holderSession.log().revocations().get(before).id()).isEqualTo(second.id());
   }
 
   @Test
-  void whatNobodyHolds_isNotHeld_andLeavesNothing() {
-    Visitor operator = arena.visitor();
+  void sequenceWithoutAHolder_isNotHeld_andLeavesNothing() {
+    TestSession operator = fixture.session();
     assertThat(operator.revoke(7)).isEqualTo(new NotHeld());
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    long sequence = holder.granted().sequence();
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    long sequence = holder.assertGranted().sequence();
     assertThat(operator.revoke(sequence - 1)).isEqualTo(new NotHeld());
     holder.release();
     assertThat(operator.revoke(sequence)).isEqualTo(new NotHeld());
-    assertThat(holding.log().revocations()).isEmpty();
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(holderSession.log().revocations()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
   @Needs(Capability.END_SESSION)
   void deadHolder_isNotHeld_andMayBeReplaced() {
-    Visitor dead = arena.visitor();
-    Ask holder = dead.ask();
-    arena.store().endSession(dead.session().id());
-    Visitor other = arena.visitor();
-    assertThat(other.revoke(holder.granted().sequence())).isEqualTo(new NotHeld());
+    TestSession dead = fixture.session();
+    TestRequest holder = dead.request();
+    fixture.store().endSession(dead.storeSession().id());
+    TestSession other = fixture.session();
+    assertThat(other.revoke(holder.assertGranted().sequence())).isEqualTo(new NotHeld());
     holder.acknowledge();
-    other.ask().granted();
+    other.request().assertGranted();
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void releaseByAnotherSession_isByForce_andServesTheNext() {
-    Visitor holding = arena.visitor();
-    Ask holder = holding.ask();
-    Ask next = arena.visitor().ask();
-    Visitor operator = arena.visitor();
-    operator.revoke(holder.granted().sequence());
+  void forcedReleaseByAnotherSession_servesTheNextWaiter() {
+    TestSession holderSession = fixture.session();
+    TestRequest holder = holderSession.request();
+    TestRequest next = fixture.session().request();
+    TestSession operator = fixture.session();
+    operator.revoke(holder.assertGranted().sequence());
     // A store may deliver only the later of two revocations that follow each other closely.
-    awaitTold(holding, 1);
-    Visitor.await(
+    awaitRevocations(holderSession, 1);
+    TestSession.await(
         operator
             .store()
-            .revoke(arena.resource(), holder.granted().sequence(), OptionalLong.empty(), true));
-    awaitTold(holding, 2);
-    assertThat(holding.log().revocations().get(1).force()).isTrue();
-    var answer = Visitor.await(operator.session().release(arena.resource(), holder.id()));
+            .revoke(
+                fixture.resource(), holder.assertGranted().sequence(), OptionalLong.empty(), true));
+    awaitRevocations(holderSession, 2);
+    assertThat(holderSession.log().revocations().get(1).force()).isTrue();
+    var answer =
+        TestSession.await(operator.storeSession().release(fixture.resource(), holder.id()));
     assertThat(answer.outcome()).isEqualTo(Outcome.RELEASED);
     next.awaitGrant();
     assertThat(holder.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);

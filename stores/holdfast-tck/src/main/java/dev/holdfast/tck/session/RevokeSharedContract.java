@@ -1,6 +1,6 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
@@ -14,10 +14,10 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.Token;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -29,39 +29,39 @@ final class RevokeSharedContract {
 
   private static final int CAPACITY = 4;
 
-  private final Arena arena;
+  private final ContractFixture fixture;
   private final LockClient operator;
 
-  RevokeSharedContract(Arena arena) {
-    this.arena = arena;
-    this.operator = arena.client();
+  RevokeSharedContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.operator = fixture.client();
   }
 
-  private RevokeOutcome revoke(Ask holder, RevokeMode mode) throws InterruptedException {
-    long token = Token.of(holder.granted().sequence(), 0);
-    return operator.revoke(arena.name(), token, mode, Duration.ZERO);
+  private RevokeOutcome revoke(TestRequest holder, RevokeMode mode) throws InterruptedException {
+    long token = Token.of(holder.assertGranted().sequence(), 0);
+    return operator.revoke(fixture.name(), token, mode, Duration.ZERO);
   }
 
   private LockSummary listed() {
-    return operator.list(arena.name()).findFirst().orElseThrow();
+    return operator.list(fixture.name()).findFirst().orElseThrow();
   }
 
   private LockView shown() {
-    return operator.inspect(arena.name()).get(0);
+    return operator.inspect(fixture.name()).get(0);
   }
 
-  private static void awaitTold(Visitor visitor) {
-    await("a revocation").until(() -> !visitor.log().revocations().isEmpty());
+  private static void awaitRevocation(TestSession session) {
+    await("a revocation").until(() -> !session.log().revocations().isEmpty());
   }
 
   @Test
-  void readers_areShownBesideEachOther_andOneIsTold() throws Exception {
-    Visitor reading = arena.visitor();
-    Ask reader = reading.ask(1);
-    Visitor alsoReading = arena.visitor();
-    Ask other = alsoReading.ask(1);
-    other.granted();
-    Ask writer = arena.visitor().ask();
+  void readers_areAllListed_andOnlyTheRevokedOneIsNotified() throws Exception {
+    TestSession reading = fixture.session();
+    TestRequest reader = reading.request(1);
+    TestSession alsoReading = fixture.session();
+    TestRequest other = alsoReading.request(1);
+    other.assertGranted();
+    TestRequest writer = fixture.session().request();
     assertThat(listed().kind()).isEqualTo(LockKind.LOCK);
     assertThat(listed().holders()).isEqualTo(2);
     assertThat(listed().waiting()).isEqualTo(1);
@@ -69,7 +69,7 @@ final class RevokeSharedContract {
     assertThat(shown().holders()).hasSize(2).allMatch(holder -> holder.units() == 1);
     assertThat(shown().queue()).singleElement().matches(w -> w.units() == LockView.ALL_UNITS);
     assertThat(revoke(reader, RevokeMode.HOLDER)).isEqualTo(RevokeOutcome.PENDING);
-    awaitTold(reading);
+    awaitRevocation(reading);
     assertThat(reading.log().revocations().get(0).id()).isEqualTo(reader.id());
     assertThat(alsoReading.log().revocations()).isEmpty();
     assertThat(reader.release().outcome()).isEqualTo(Outcome.RELEASED);
@@ -78,35 +78,35 @@ final class RevokeSharedContract {
   }
 
   @Test
-  void oneOfManyReaders_losesItByForce_andTheOthersKeepIt() throws Exception {
-    Ask reader = arena.visitor().ask(1);
-    Ask other = arena.visitor().ask(1);
-    other.granted();
+  void forcedRevocationOfOneReader_keepsTheOthers() throws Exception {
+    TestRequest reader = fixture.session().request(1);
+    TestRequest other = fixture.session().request(1);
+    other.assertGranted();
     assertThat(revoke(reader, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
     assertThat(shown().holders())
         .singleElement()
-        .matches(holder -> holder.fencingToken() == Token.of(other.granted().sequence(), 0));
+        .matches(holder -> holder.fencingToken() == Token.of(other.assertGranted().sequence(), 0));
     assertThat(revoke(reader, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.NOT_HELD);
     assertThat(reader.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
   }
 
   @Test
-  void permits_areShownWithWhoHasThem_andGivenBackByForce() throws Exception {
-    Visitor visitor = arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
-    visitor.change(Action.SET, CAPACITY);
-    assertThat(operator.list(arena.name())).isEmpty();
-    Ask three = visitor.ask(3);
-    three.granted();
-    Ask two = arena.visitor(Arena.VISITOR_TTL, arena.semaphore()).ask(2);
+  void permits_areListedWithTheirHolders_andCanBeRevokedByForce() throws Exception {
+    TestSession session = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
+    session.changePermits(Action.SET, CAPACITY);
+    assertThat(operator.list(fixture.name())).isEmpty();
+    TestRequest three = session.request(3);
+    three.assertGranted();
+    TestRequest two = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore()).request(2);
     assertThat(listed().kind()).isEqualTo(LockKind.SEMAPHORE);
     assertThat(shown().capacity()).isEqualTo(CAPACITY);
     assertThat(shown().holders()).singleElement().matches(holder -> holder.units() == 3);
     assertThat(shown().queue()).singleElement().matches(waiter -> waiter.units() == 2);
     assertThat(revoke(three, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
     two.awaitGrant();
-    awaitTold(visitor);
-    assertThat(visitor.log().revocations().get(0).resource()).isEqualTo(arena.semaphore());
+    awaitRevocation(session);
+    assertThat(session.log().revocations().get(0).resource()).isEqualTo(fixture.semaphore());
     two.release();
-    visitor.change(Action.DELETE, 0);
+    session.changePermits(Action.DELETE, 0);
   }
 }

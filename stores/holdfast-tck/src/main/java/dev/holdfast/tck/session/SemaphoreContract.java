@@ -1,6 +1,6 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockView;
@@ -12,10 +12,10 @@ import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestAnswer.Refused;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,122 +29,123 @@ final class SemaphoreContract {
 
   private static final int CAPACITY = 4;
 
-  private final Arena arena;
-  private final Visitor visitor;
+  private final ContractFixture fixture;
+  private final TestSession session;
 
-  SemaphoreContract(Arena arena) {
-    this.arena = arena;
-    this.visitor = visitor();
+  SemaphoreContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.session = newSession();
   }
 
-  private Visitor visitor() {
-    return arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
+  private TestSession newSession() {
+    return fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
   }
 
   private int available() {
-    return visitor.permits().map(Permits::available).orElseThrow();
+    return session.permits().map(Permits::available).orElseThrow();
   }
 
   @BeforeEach
   void setPermits() {
-    visitor.change(Action.SET, CAPACITY);
+    session.changePermits(Action.SET, CAPACITY);
   }
 
   @AfterEach
-  void forget() {
-    visitor.change(Action.DELETE, 0);
+  void deleteSemaphore() {
+    session.changePermits(Action.DELETE, 0);
   }
 
   @Test
-  void permits_areGivenWhileThereAreSome() {
-    visitor.ask(3).granted();
+  void permits_areGrantedUntilExhausted() {
+    session.request(3).assertGranted();
     assertThat(available()).isEqualTo(1);
-    visitor().ask(1).granted();
+    newSession().request(1).assertGranted();
     assertThat(available()).isZero();
-    assertThat(visitor().askAtOnce(1).answer()).isEqualTo(new Refused());
+    assertThat(newSession().requestNoWait(1).answer()).isEqualTo(new Refused());
   }
 
   @Test
   void releasedTwice_addsNoPermit() {
-    Ask ask = visitor.ask(2);
-    assertThat(ask.release().outcome()).isEqualTo(Outcome.RELEASED);
-    assertThat(ask.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
-    assertThat(visitor().ask(1).release().outcome()).isEqualTo(Outcome.RELEASED);
+    TestRequest request = session.request(2);
+    assertThat(request.release().outcome()).isEqualTo(Outcome.RELEASED);
+    assertThat(request.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
+    assertThat(newSession().request(1).release().outcome()).isEqualTo(Outcome.RELEASED);
     assertThat(available()).isEqualTo(CAPACITY);
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
-  void requestSentAgain_takesNoMore() {
-    Ask ask = visitor.ask(2);
-    assertThat(ask.grantedNow().sequence()).isEqualTo(ask.granted().sequence());
+  void resentRequest_acquiresNoFurtherPermits() {
+    TestRequest request = session.request(2);
+    assertThat(request.assertGrantedOnResend().sequence())
+        .isEqualTo(request.assertGranted().sequence());
     assertThat(available()).isEqualTo(2);
   }
 
   @Test
   void largeRequestAtTheHead_isNotOvertakenBySmallOnes() {
-    Ask three = visitor.ask(3);
-    Ask large = visitor().ask(2);
-    Ask small = visitor().ask(1);
-    large.queued();
-    small.queued();
-    assertThat(visitor().askAtOnce(1).answer()).isEqualTo(new Refused());
+    TestRequest three = session.request(3);
+    TestRequest large = newSession().request(2);
+    TestRequest small = newSession().request(1);
+    large.assertQueued();
+    small.assertQueued();
+    assertThat(newSession().requestNoWait(1).answer()).isEqualTo(new Refused());
     three.release();
     assertThat(large.awaitGrant().sequence()).isLessThan(small.awaitGrant().sequence());
     assertThat(available()).isEqualTo(1);
   }
 
   @Test
-  void largeRequestThatIsCancelled_letsSmallOnesIn() {
-    visitor.ask(3).granted();
-    Ask large = visitor().ask(2);
-    Ask small = visitor().ask(1);
+  void cancelledLargeRequest_unblocksSmallOnes() {
+    session.request(3).assertGranted();
+    TestRequest large = newSession().request(2);
+    TestRequest small = newSession().request(1);
     large.release();
     small.awaitGrant();
   }
 
   @Test
-  void whatIsFree_isTakenAtOnce_andNeverWaitedFor() {
-    visitor.ask(1).granted();
-    Ask drained = visitor().ask(Request.WHAT_IS_FREE);
+  void drain_acquiresAllAvailable_andNeverQueues() {
+    session.request(1).assertGranted();
+    TestRequest drained = newSession().request(Request.WHAT_IS_FREE);
     assertThat(drained.units()).isEqualTo(3);
-    assertThat(drained.again()).isEqualTo(new Granted(drained.granted(), 3));
+    assertThat(drained.resend()).isEqualTo(new Granted(drained.assertGranted(), 3));
     assertThat(available()).isZero();
-    assertThat(visitor().ask(Request.WHAT_IS_FREE).answer()).isEqualTo(new Refused());
-    assertThat(visitor.inspect().queue()).isEmpty();
+    assertThat(newSession().request(Request.WHAT_IS_FREE).answer()).isEqualTo(new Refused());
+    assertThat(session.inspect().queue()).isEmpty();
     drained.release();
     assertThat(available()).isEqualTo(3);
   }
 
   @Test
-  void whatIsFree_isNotTakenFromThoseWhoWait() {
-    visitor.ask(3).granted();
-    visitor().ask(2).queued();
-    assertThat(visitor().ask(Request.WHAT_IS_FREE).answer()).isEqualTo(new Refused());
+  void drain_doesNotOvertakeWaiters() {
+    session.request(3).assertGranted();
+    newSession().request(2).assertQueued();
+    assertThat(newSession().request(Request.WHAT_IS_FREE).answer()).isEqualTo(new Refused());
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void permitsOfADeadSession_areFree_andFoundByWhoeverAsks() {
-    Visitor dead = visitor();
-    dead.ask(2).granted();
-    dead.ask(1).granted();
-    visitor.ask(1).granted();
-    Ask waiter = visitor().ask(3);
-    arena.store().endSession(dead.session().id());
-    boolean served = arena.store().capabilities().contains(Capability.SERVES_AT_END);
+  void permitsOfADeadSession_areReclaimedByTheNextRequest() {
+    TestSession dead = newSession();
+    dead.request(2).assertGranted();
+    dead.request(1).assertGranted();
+    session.request(1).assertGranted();
+    TestRequest waiter = newSession().request(3);
+    fixture.store().endSession(dead.storeSession().id());
+    boolean served = fixture.store().capabilities().contains(Capability.SERVES_AT_END);
     assertThat(available()).isEqualTo(served ? 0 : 3);
-    waiter.grantedNow();
-    assertThat(visitor().askAtOnce(1).answer()).isEqualTo(new Refused());
+    waiter.assertGrantedOnResend();
+    assertThat(newSession().requestNoWait(1).answer()).isEqualTo(new Refused());
   }
 
   @Test
-  void leaseTime_endsByItself_andSetsThePermitsFree() {
+  void expiredLeaseTime_freesThePermits() {
     long startNanos = System.nanoTime();
-    visitor.askFor(2, Duration.ofSeconds(1)).granted();
-    visitor.ask(2).granted();
-    Ask waiter = visitor().ask(2);
-    await("the lease to end").until(() -> waiter.again() instanceof Granted);
+    session.requestWithLeaseTime(2, Duration.ofSeconds(1)).assertGranted();
+    session.request(2).assertGranted();
+    TestRequest waiter = newSession().request(2);
+    await("the lease to end").until(() -> waiter.resend() instanceof Granted);
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
         .isGreaterThan(Duration.ofMillis(950));
     assertThat(available()).isZero();
@@ -152,9 +153,9 @@ final class SemaphoreContract {
 
   @Test
   void holdersAndQueue_areShownWithTheirPermits() {
-    visitor.ask(3).granted();
-    Ask waiter = visitor().ask(2);
-    LockView view = visitor.inspect();
+    session.request(3).assertGranted();
+    TestRequest waiter = newSession().request(2);
+    LockView view = session.inspect();
     assertThat(view.capacity()).isEqualTo(CAPACITY);
     assertThat(view.holders()).extracting(LockView.Holder::units).containsExactly(3);
     assertThat(view.queue())

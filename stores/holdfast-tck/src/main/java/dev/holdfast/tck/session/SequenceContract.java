@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.spi.Token;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -16,38 +16,38 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class SequenceContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  SequenceContract(Arena arena) {
-    this.arena = arena;
+  SequenceContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
-  void sequences_riseFromGrantToGrant_whoeverGetsIt() {
-    Visitor one = arena.visitor();
-    Visitor other = arena.visitor();
+  void sequences_increaseWithEachGrant_acrossSessions() {
+    TestSession one = fixture.session();
+    TestSession other = fixture.session();
     long last = 0;
     for (int round = 0; round < 50; round++) {
-      Ask ask = (round % 2 == 0 ? one : other).ask();
-      assertThat(ask.granted().sequence()).isGreaterThan(last);
-      last = ask.granted().sequence();
-      ask.release();
+      TestRequest request = (round % 2 == 0 ? one : other).request();
+      assertThat(request.assertGranted().sequence()).isGreaterThan(last);
+      last = request.assertGranted().sequence();
+      request.release();
     }
   }
 
   @Test
   @Needs({Capability.FORGET, Capability.PLACES})
-  void sequences_riseOverALostRecord() {
-    Visitor visitor = arena.visitor();
-    Ask first = visitor.ask();
-    long sequence = first.granted().sequence();
-    arena.store().forget(visitor.resource());
-    assertThat(visitor.ask().granted().sequence()).isGreaterThan(sequence);
+  void sequences_increaseAfterALostRecord() {
+    TestSession session = fixture.session();
+    TestRequest first = session.request();
+    long sequence = first.assertGranted().sequence();
+    fixture.store().forget(session.resource());
+    assertThat(session.request().assertGranted().sequence()).isGreaterThan(sequence);
   }
 
   @Test
   void sequences_leaveRoomForHandoffs() {
-    long sequence = arena.visitor().ask().granted().sequence();
+    long sequence = fixture.session().request().assertGranted().sequence();
     assertThat(Token.of(sequence, Token.HANDOFFS_MAX)).isPositive();
     assertThat(sequence).isLessThanOrEqualTo(Token.SEQUENCE_MAX);
   }

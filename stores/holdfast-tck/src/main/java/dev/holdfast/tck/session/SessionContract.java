@@ -1,6 +1,6 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.RenewAnswer;
@@ -9,11 +9,11 @@ import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.SessionLog.Event;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -22,87 +22,88 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class SessionContract {
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  SessionContract(Arena arena) {
-    this.arena = arena;
+  SessionContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
   @Needs(Capability.SESSIONS)
-  void opened_livesAtLeastAsLongAsAskedFor() {
-    Duration asked = Duration.ofMillis(12_345);
-    Visitor visitor = arena.visitor(asked);
-    assertThat(visitor.session().ttl()).isGreaterThanOrEqualTo(asked);
-    assertThat(arena.store().sessions()).contains(visitor.session().id());
+  void opened_hasAtLeastTheRequestedTtl() {
+    Duration requestedTtl = Duration.ofMillis(12_345);
+    TestSession session = fixture.session(requestedTtl);
+    assertThat(session.storeSession().ttl()).isGreaterThanOrEqualTo(requestedTtl);
+    assertThat(fixture.store().sessions()).contains(session.storeSession().id());
   }
 
   @Test
-  void everySession_hasAnIdOfItsOwn() {
-    assertThat(arena.visitor().session().id()).isNotEqualTo(arena.visitor().session().id());
+  void everySession_hasAUniqueId() {
+    assertThat(fixture.session().storeSession().id())
+        .isNotEqualTo(fixture.session().storeSession().id());
   }
 
   @Test
-  void renewed_livesOn() {
-    Visitor visitor = arena.visitor(Duration.ofSeconds(3));
-    Ask ask = visitor.ask();
+  void renewed_outlivesItsTtl() {
+    TestSession session = fixture.session(Duration.ofSeconds(3));
+    TestRequest request = session.request();
     long start = System.nanoTime();
     await("time to pass")
         .pollInterval(Duration.ofMillis(100))
         .until(
             () -> {
-              assertThat(visitor.renew()).isEqualTo(RenewAnswer.RENEWED);
+              assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
               return System.nanoTime() - start > Duration.ofSeconds(5).toNanos();
             });
-    ask.grantedNow();
+    request.assertGrantedOnResend();
   }
 
   @Test
-  void notRenewed_ends_andNeverComesBack() {
-    Visitor visitor = arena.visitor(Duration.ofSeconds(2));
-    Ask ask = visitor.ask();
-    Ask waiter = arena.visitor().ask();
-    await("the session's end").until(() -> waiter.again() instanceof Granted);
-    assertGone(visitor, ask);
+  void notRenewed_expiresPermanently() {
+    TestSession session = fixture.session(Duration.ofSeconds(2));
+    TestRequest request = session.request();
+    TestRequest waiter = fixture.session().request();
+    await("the session's end").until(() -> waiter.resend() instanceof Granted);
+    assertGone(session, request);
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void ended_everyCallSaysSo_andTheListenerHearsItOnce() {
-    Visitor visitor = arena.visitor();
-    Ask ask = visitor.ask();
-    arena.store().endSession(visitor.session().id());
-    assertGone(visitor, ask);
-    assertThat(arena.store().sessions()).doesNotContain(visitor.session().id());
+  void ended_everyCallAnswersGone_andTheListenerIsNotifiedOnce() {
+    TestSession session = fixture.session();
+    TestRequest request = session.request();
+    fixture.store().endSession(session.storeSession().id());
+    assertGone(session, request);
+    assertThat(fixture.store().sessions()).doesNotContain(session.storeSession().id());
   }
 
-  private void assertGone(Visitor visitor, Ask ask) {
-    assertThat(visitor.renew()).isEqualTo(RenewAnswer.GONE);
-    assertThat(ask.again()).isEqualTo(new Gone());
-    assertThat(visitor.ask().answer()).isEqualTo(new Gone());
-    assertThat(ask.settle(Duration.ofSeconds(1))).isEqualTo(SettleAnswer.NOT_HOLDING);
-    assertThat(visitor.renew()).isEqualTo(RenewAnswer.GONE);
-    await("the listener to hear").until(() -> visitor.log().count(Event.Gone.class) == 1);
-    assertThat(visitor.log().events()).endsWith(new Event.Gone());
+  private void assertGone(TestSession session, TestRequest request) {
+    assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
+    assertThat(request.resend()).isEqualTo(new Gone());
+    assertThat(session.request().answer()).isEqualTo(new Gone());
+    assertThat(request.settle(Duration.ofSeconds(1))).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
+    await("the listener to hear").until(() -> session.log().count(Event.Gone.class) == 1);
+    assertThat(session.log().events()).endsWith(new Event.Gone());
   }
 
   @Test
-  void closed_whatItHeldHasNoForce() {
-    Visitor visitor = arena.visitor();
-    visitor.ask().granted();
-    Ask waiter = arena.visitor().ask();
-    visitor.close();
-    assertThat(arena.store().sessions()).doesNotContain(visitor.session().id());
-    waiter.grantedNow();
-    assertThat(visitor.log().count(Event.Gone.class)).isZero();
+  void closed_freesItsLocks() {
+    TestSession session = fixture.session();
+    session.request().assertGranted();
+    TestRequest waiter = fixture.session().request();
+    session.close();
+    assertThat(fixture.store().sessions()).doesNotContain(session.storeSession().id());
+    waiter.assertGrantedOnResend();
+    assertThat(session.log().count(Event.Gone.class)).isZero();
   }
 
   @Test
   @Needs(Capability.SESSIONS)
-  void vanished_isGoneFromTheStoreAfterItsTtl() {
-    Visitor visitor = arena.visitor(Duration.ofMillis(500));
-    String id = visitor.session().id();
-    visitor.vanish();
-    await("the session to be gone").until(() -> !arena.store().sessions().contains(id));
+  void crashed_isRemovedFromTheStoreAfterItsTtl() {
+    TestSession session = fixture.session(Duration.ofMillis(500));
+    String id = session.storeSession().id();
+    session.crash();
+    await("the session to be gone").until(() -> !fixture.store().sessions().contains(id));
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockView;
@@ -12,11 +12,11 @@ import dev.holdfast.spi.RequestAnswer.Refused;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.SessionLog.Event;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,71 +31,72 @@ final class ShareContract {
   private static final int READ = 1;
   private static final Duration SHORT = Duration.ofSeconds(1);
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  ShareContract(Arena arena) {
-    this.arena = arena;
+  ShareContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
-  private static int unitsHeld(Visitor visitor) {
-    return visitor.inspect().holders().stream().mapToInt(LockView.Holder::units).sum();
+  private static int unitsHeld(TestSession session) {
+    return session.inspect().holders().stream().mapToInt(LockView.Holder::units).sum();
   }
 
   @Test
-  void readers_holdItTogether_eachWithASequenceOfItsOwn() {
-    Visitor visitor = arena.visitor();
-    Ask first = visitor.ask(READ);
-    Ask second = visitor.ask(READ);
-    Ask third = arena.visitor().ask(READ);
-    assertThat(first.granted().sequence()).isLessThan(second.granted().sequence());
-    assertThat(second.granted().sequence()).isLessThan(third.granted().sequence());
+  void readers_shareTheLock_withDistinctSequences() {
+    TestSession session = fixture.session();
+    TestRequest first = session.request(READ);
+    TestRequest second = session.request(READ);
+    TestRequest third = fixture.session().request(READ);
+    assertThat(first.assertGranted().sequence()).isLessThan(second.assertGranted().sequence());
+    assertThat(second.assertGranted().sequence()).isLessThan(third.assertGranted().sequence());
     assertThat(first.units()).isEqualTo(READ);
-    assertThat(unitsHeld(visitor)).isEqualTo(3);
+    assertThat(unitsHeld(session)).isEqualTo(3);
   }
 
   @Test
-  void readerSentAgain_isTheSameReader() {
-    Visitor visitor = arena.visitor();
-    Ask reader = visitor.ask(READ);
-    assertThat(reader.grantedNow().sequence()).isEqualTo(reader.granted().sequence());
-    assertThat(unitsHeld(visitor)).isEqualTo(1);
+  void resentReadRequest_isIdempotent() {
+    TestSession session = fixture.session();
+    TestRequest reader = session.request(READ);
+    assertThat(reader.assertGrantedOnResend().sequence())
+        .isEqualTo(reader.assertGranted().sequence());
+    assertThat(unitsHeld(session)).isEqualTo(1);
     assertThat(reader.release().outcome()).isEqualTo(Outcome.RELEASED);
     assertThat(reader.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
-  void writer_excludesReaders_andReadersAWriter() {
-    Ask writer = arena.visitor().ask();
+  void writerAndReaders_excludeEachOther() {
+    TestRequest writer = fixture.session().request();
     assertThat(writer.units()).isEqualTo(Request.ALL);
-    assertThat(arena.visitor().askAtOnce(READ).answer()).isEqualTo(new Refused());
+    assertThat(fixture.session().requestNoWait(READ).answer()).isEqualTo(new Refused());
     writer.release();
-    Ask reader = arena.visitor().askAtOnce(READ);
-    assertThat(arena.visitor().askAtOnce().answer()).isEqualTo(new Refused());
+    TestRequest reader = fixture.session().requestNoWait(READ);
+    assertThat(fixture.session().requestNoWait().answer()).isEqualTo(new Refused());
     reader.release();
-    arena.visitor().askAtOnce().granted();
+    fixture.session().requestNoWait().assertGranted();
   }
 
   @Test
   void writer_isGrantedWhenTheLastReaderLeaves() {
-    Ask first = arena.visitor().ask(READ);
-    Ask second = arena.visitor().ask(READ);
-    Visitor writing = arena.visitor();
-    Ask writer = writing.ask();
-    writer.queued();
+    TestRequest first = fixture.session().request(READ);
+    TestRequest second = fixture.session().request(READ);
+    TestSession writing = fixture.session();
+    TestRequest writer = writing.request();
+    writer.assertQueued();
     first.release();
     assertThat(writing.log().grants()).isEmpty();
     second.release();
-    assertThat(writer.awaitGrant().sequence()).isGreaterThan(second.granted().sequence());
+    assertThat(writer.awaitGrant().sequence()).isGreaterThan(second.assertGranted().sequence());
   }
 
   @Test
   void waitingWriter_isNotOvertakenByLaterReaders() {
-    Ask reader = arena.visitor().ask(READ);
-    Ask writer = arena.visitor().ask();
-    Ask late = arena.visitor().ask(READ);
-    assertThat(arena.visitor().askAtOnce(READ).answer()).isEqualTo(new Refused());
-    late.queued();
+    TestRequest reader = fixture.session().request(READ);
+    TestRequest writer = fixture.session().request();
+    TestRequest late = fixture.session().request(READ);
+    assertThat(fixture.session().requestNoWait(READ).answer()).isEqualTo(new Refused());
+    late.assertQueued();
     reader.release();
     writer.awaitGrant();
     writer.release();
@@ -103,135 +104,136 @@ final class ShareContract {
   }
 
   @Test
-  void readersAtTheHead_areLetInTogether_andNoneBehindTheNextWriter() {
-    Ask writer = arena.visitor().ask();
-    List<Visitor> visitors = List.of(arena.visitor(), arena.visitor());
-    List<Ask> readers = new ArrayList<>();
+  void readersAtTheHead_areGrantedTogether_upToTheNextWriter() {
+    TestRequest writer = fixture.session().request();
+    List<TestSession> sessions = List.of(fixture.session(), fixture.session());
+    List<TestRequest> readers = new ArrayList<>();
     for (int round = 0; round < 2; round++) {
-      visitors.forEach(visitor -> readers.add(visitor.ask(READ)));
+      sessions.forEach(session -> readers.add(session.request(READ)));
     }
-    Ask next = arena.visitor().ask();
-    Ask behind = arena.visitor().ask(READ);
+    TestRequest next = fixture.session().request();
+    TestRequest behind = fixture.session().request(READ);
     writer.release();
-    long sequence = writer.granted().sequence();
-    for (Ask reader : readers) {
+    long sequence = writer.assertGranted().sequence();
+    for (TestRequest reader : readers) {
       Grant grant = reader.awaitGrant();
       assertThat(grant.sequence()).isGreaterThan(sequence);
       assertThat(grant.othersWait()).isTrue();
-      assertThat(reader.grantedNow().sequence()).isEqualTo(grant.sequence());
+      assertThat(reader.assertGrantedOnResend().sequence()).isEqualTo(grant.sequence());
       sequence = grant.sequence();
     }
-    next.queued();
-    assertThat(behind.again()).isNotInstanceOf(Granted.class);
-    readers.forEach(Ask::release);
+    next.assertQueued();
+    assertThat(behind.resend()).isNotInstanceOf(Granted.class);
+    readers.forEach(TestRequest::release);
     next.awaitGrant();
   }
 
   @Test
-  void cancelledWriter_letsTheReadersBehindItIn() {
-    arena.visitor().ask(READ).granted();
-    Ask writer = arena.visitor().ask();
-    Ask reader = arena.visitor().ask(READ);
-    Visitor hasty = arena.visitor();
-    assertThat(hasty.askAtOnce(READ).answer()).isEqualTo(new Refused());
+  void cancelledWriter_unblocksTheReadersBehindIt() {
+    fixture.session().request(READ).assertGranted();
+    TestRequest writer = fixture.session().request();
+    TestRequest reader = fixture.session().request(READ);
+    TestSession noWait = fixture.session();
+    assertThat(noWait.requestNoWait(READ).answer()).isEqualTo(new Refused());
     writer.release();
     reader.awaitGrant();
-    hasty.askAtOnce(READ).granted();
+    noWait.requestNoWait(READ).assertGranted();
   }
 
   @Test
-  void everyReader_isToldThatAWriterWaits() {
-    Visitor one = arena.visitor();
-    Visitor other = arena.visitor();
-    Ask first = one.ask(READ);
-    Ask second = other.ask(READ);
-    Ask writer = arena.visitor().ask();
+  void everyReader_isNotifiedThatAWriterWaits() {
+    TestSession one = fixture.session();
+    TestSession other = fixture.session();
+    TestRequest first = one.request(READ);
+    TestRequest second = other.request(READ);
+    TestRequest writer = fixture.session().request();
     await("the messages")
         .untilAsserted(
             () -> {
               assertThat(one.log().events()).contains(new Event.OthersWait(first.id()));
               assertThat(other.log().events()).contains(new Event.OthersWait(second.id()));
             });
-    assertThat(first.grantedNow().othersWait()).isTrue();
+    assertThat(first.assertGrantedOnResend().othersWait()).isTrue();
     long before = one.log().count(Event.OthersWait.class);
-    writer.again();
+    writer.resend();
     await("the message again").until(() -> one.log().count(Event.OthersWait.class) > before);
   }
 
   @Test
   @Needs(Capability.END_SESSION)
-  void deadReaders_areFoundByTheWriterThatAsksAgain() {
-    Visitor dead = arena.visitor();
-    Ask first = dead.ask(READ);
-    dead.ask(READ).granted();
-    Ask live = arena.visitor().ask(READ);
-    Ask writer = arena.visitor().ask();
-    arena.store().endSession(dead.session().id());
-    assertThat(writer.again()).isNotInstanceOf(Granted.class);
+  void deadReaders_areDetectedWhenTheWriterResends() {
+    TestSession dead = fixture.session();
+    TestRequest first = dead.request(READ);
+    dead.request(READ).assertGranted();
+    TestRequest live = fixture.session().request(READ);
+    TestRequest writer = fixture.session().request();
+    fixture.store().endSession(dead.storeSession().id());
+    assertThat(writer.resend()).isNotInstanceOf(Granted.class);
     live.release();
-    assertThat(writer.grantedNow().sequence()).isGreaterThan(first.granted().sequence());
+    assertThat(writer.assertGrantedOnResend().sequence())
+        .isGreaterThan(first.assertGranted().sequence());
   }
 
   @Test
   @Needs(Capability.END_SESSION)
   void deadReader_isNotShown_andDoesNotStopANewcomer() {
-    Visitor dead = arena.visitor();
-    dead.ask(READ).granted();
-    arena.store().endSession(dead.session().id());
-    Visitor other = arena.visitor();
+    TestSession dead = fixture.session();
+    dead.request(READ).assertGranted();
+    fixture.store().endSession(dead.storeSession().id());
+    TestSession other = fixture.session();
     assertThat(other.inspect().holders()).isEmpty();
-    other.askAtOnce().granted();
+    other.requestNoWait().assertGranted();
   }
 
   @Test
   @Needs(Capability.END_SESSION)
   void deadWriterInTheQueue_doesNotStopTheReadersBehindIt() {
-    Ask reader = arena.visitor().ask(READ);
-    Visitor dead = arena.visitor();
-    dead.ask().queued();
-    Ask late = arena.visitor().ask(READ);
-    late.queued();
-    arena.store().endSession(dead.session().id());
-    late.grantedNow();
-    reader.grantedNow();
+    TestRequest reader = fixture.session().request(READ);
+    TestSession dead = fixture.session();
+    dead.request().assertQueued();
+    TestRequest late = fixture.session().request(READ);
+    late.assertQueued();
+    fixture.store().endSession(dead.storeSession().id());
+    late.assertGrantedOnResend();
+    reader.assertGrantedOnResend();
   }
 
   @Test
-  void leaseTimeOfAReader_isItsOwn() {
-    Visitor visitor = arena.visitor();
-    Ask lasting = visitor.ask(READ);
-    Ask bounded = arena.visitor().askFor(READ, SHORT);
-    bounded.granted();
-    Ask writer = arena.visitor().ask();
-    await("the bounded lease to end").until(() -> visitor.inspect().holders().size() == 1);
+  void readers_haveIndependentLeaseTimes() {
+    TestSession session = fixture.session();
+    TestRequest renewed = session.request(READ);
+    TestRequest bounded = fixture.session().requestWithLeaseTime(READ, SHORT);
+    bounded.assertGranted();
+    TestRequest writer = fixture.session().request();
+    await("the bounded lease to end").until(() -> session.inspect().holders().size() == 1);
     assertThat(bounded.settle(SHORT)).isEqualTo(SettleAnswer.NOT_HOLDING);
-    assertThat(writer.again()).isNotInstanceOf(Granted.class);
-    lasting.grantedNow();
-    assertThat(lasting.release().outcome()).isEqualTo(Outcome.RELEASED);
-    await("the writer's turn").until(() -> writer.again() instanceof Granted);
+    assertThat(writer.resend()).isNotInstanceOf(Granted.class);
+    renewed.assertGrantedOnResend();
+    assertThat(renewed.release().outcome()).isEqualTo(Outcome.RELEASED);
+    await("the writer's turn").until(() -> writer.resend() instanceof Granted);
   }
 
   @Test
-  void readerThroughTheQueue_isBoundedBySettling() {
-    Ask writer = arena.visitor().ask();
-    Visitor visitor = arena.visitor();
-    Ask reader = visitor.askFor(READ, SHORT);
-    Ask other = visitor.ask(READ);
+  void queuedReader_startsItsLeaseTimeAtSettle() {
+    TestRequest writer = fixture.session().request();
+    TestSession session = fixture.session();
+    TestRequest reader = session.requestWithLeaseTime(READ, SHORT);
+    TestRequest other = session.request(READ);
     writer.release();
     reader.awaitGrant();
     other.awaitGrant();
     assertThat(reader.settle(SHORT)).isEqualTo(SettleAnswer.SETTLED);
-    await("the bounded lease to end").until(() -> unitsHeld(visitor) == 1);
+    await("the bounded lease to end").until(() -> unitsHeld(session) == 1);
     assertThat(reader.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
     assertThat(other.release().outcome()).isEqualTo(Outcome.RELEASED);
   }
 
   @Test
-  void queue_isShownWithWhatEachAsksFor() {
-    arena.visitor().ask(READ).granted();
-    Ask writer = arena.visitor().ask();
-    Ask reader = arena.visitor().ask(READ);
-    LockView view = arena.visitor().inspect();
+  void queue_showsTheUnitsOfEachRequest() {
+    fixture.session().request(READ).assertGranted();
+    TestRequest writer = fixture.session().request();
+    TestRequest reader = fixture.session().request(READ);
+    LockView view = fixture.session().inspect();
     assertThat(view.capacity()).isEqualTo(LockView.ALL_UNITS);
     assertThat(view.holders()).extracting(LockView.Holder::units).containsExactly(READ);
     assertThat(view.queue())

@@ -11,10 +11,10 @@ import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.Token;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
-import dev.holdfast.tck.arena.Arena;
-import dev.holdfast.tck.arena.Ask;
-import dev.holdfast.tck.arena.ContractExtension;
-import dev.holdfast.tck.arena.Visitor;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestRequest;
+import dev.holdfast.tck.fixture.TestSession;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -26,77 +26,77 @@ final class ShrinkContract {
 
   private static final int READ = 1;
 
-  private final Arena arena;
+  private final ContractFixture fixture;
 
-  ShrinkContract(Arena arena) {
-    this.arena = arena;
+  ShrinkContract(ContractFixture fixture) {
+    this.fixture = fixture;
   }
 
   @Test
-  void writerBecomesAReader_keepingItsSequence_andReadersAreLetIn() {
-    Visitor visitor = arena.visitor();
-    Ask writer = visitor.ask();
-    Ask reader = arena.visitor().ask(READ);
-    reader.queued();
+  void downgrade_keepsTheSequence_andAdmitsReaders() {
+    TestSession session = fixture.session();
+    TestRequest writer = session.request();
+    TestRequest reader = fixture.session().request(READ);
+    reader.assertQueued();
     assertThat(writer.shrink(READ)).isEqualTo(ShrinkAnswer.SHRUNK);
     reader.awaitGrant();
-    assertThat(writer.again())
+    assertThat(writer.resend())
         .isInstanceOfSatisfying(
             Granted.class,
-            now -> {
-              assertThat(now.units()).isEqualTo(READ);
-              assertThat(now.grant().sequence()).isEqualTo(writer.granted().sequence());
+            granted -> {
+              assertThat(granted.units()).isEqualTo(READ);
+              assertThat(granted.grant().sequence()).isEqualTo(writer.assertGranted().sequence());
             });
-    assertThat(visitor.inspect().holders())
+    assertThat(session.inspect().holders())
         .extracting(LockView.Holder::fencingToken)
-        .contains(Token.of(writer.granted().sequence(), 0));
-    assertThat(arena.visitor().askAtOnce().answer()).isEqualTo(new Refused());
+        .contains(Token.of(writer.assertGranted().sequence(), 0));
+    assertThat(fixture.session().requestNoWait().answer()).isEqualTo(new Refused());
     assertThat(writer.release().outcome()).isEqualTo(Outcome.RELEASED);
   }
 
   @Test
-  void writersThatWait_areNotLetInByIt() {
-    Ask writer = arena.visitor().ask();
-    Visitor other = arena.visitor();
-    Ask next = other.ask();
-    Ask reader = arena.visitor().ask(READ);
+  void downgrade_doesNotAdmitAWaitingWriter() {
+    TestRequest writer = fixture.session().request();
+    TestSession other = fixture.session();
+    TestRequest next = other.request();
+    TestRequest reader = fixture.session().request(READ);
     writer.shrink(READ);
-    assertThat(next.again()).isNotInstanceOf(Granted.class);
-    assertThat(reader.again()).isNotInstanceOf(Granted.class);
+    assertThat(next.resend()).isNotInstanceOf(Granted.class);
+    assertThat(reader.resend()).isNotInstanceOf(Granted.class);
     writer.release();
     next.awaitGrant();
   }
 
   @Test
-  void sentAgain_orToMore_changesNothing() {
-    Visitor visitor = arena.visitor();
-    Ask writer = visitor.ask();
+  void resentOrLargerShrink_changesNothing() {
+    TestSession session = fixture.session();
+    TestRequest writer = session.request();
     writer.shrink(READ);
-    LockView before = visitor.inspect();
+    LockView before = session.inspect();
     assertThat(writer.shrink(READ)).isEqualTo(ShrinkAnswer.SHRUNK);
     assertThat(writer.shrink(5)).isEqualTo(ShrinkAnswer.SHRUNK);
-    assertThat(visitor.inspect().holders())
+    assertThat(session.inspect().holders())
         .extracting(LockView.Holder::units)
         .isEqualTo(before.holders().stream().map(LockView.Holder::units).toList());
   }
 
   @Test
-  void whatDoesNotHold_isNotHolding() {
-    Ask writer = arena.visitor().ask();
-    Ask waiter = arena.visitor().ask();
+  void queuedOrReleasedRequest_isNotHolding() {
+    TestRequest writer = fixture.session().request();
+    TestRequest waiter = fixture.session().request();
     assertThat(waiter.shrink(READ)).isEqualTo(ShrinkAnswer.NOT_HOLDING);
     waiter.release();
     writer.release();
     assertThat(writer.shrink(READ)).isEqualTo(ShrinkAnswer.NOT_HOLDING);
-    assertThat(arena.store().leftovers()).isEmpty();
+    assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
-  void boundOfTheLease_staysWhatItWas() {
-    Visitor visitor = arena.visitor();
-    Ask writer = visitor.askFor(Duration.ofSeconds(20));
+  void downgrade_keepsTheLeaseTime() {
+    TestSession session = fixture.session();
+    TestRequest writer = session.requestWithLeaseTime(Duration.ofSeconds(20));
     writer.shrink(READ);
-    assertThat(visitor.inspect().holders())
+    assertThat(session.inspect().holders())
         .singleElement()
         .satisfies(
             holder ->
@@ -106,17 +106,17 @@ final class ShrinkContract {
   }
 
   @Test
-  void permits_areReturnedInPart() {
-    Visitor visitor = arena.visitor(Arena.VISITOR_TTL, arena.semaphore());
-    visitor.change(Action.SET, 5);
-    Ask big = visitor.ask(5);
-    Ask waiter = visitor.ask(2);
-    Ask next = visitor.ask(2);
+  void partialRelease_servesWaiters() {
+    TestSession session = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
+    session.changePermits(Action.SET, 5);
+    TestRequest big = session.request(5);
+    TestRequest waiter = session.request(2);
+    TestRequest next = session.request(2);
     assertThat(big.shrink(3)).isEqualTo(ShrinkAnswer.SHRUNK);
     waiter.awaitGrant();
-    assertThat(next.again()).isNotInstanceOf(Granted.class);
+    assertThat(next.resend()).isNotInstanceOf(Granted.class);
     assertThat(big.shrink(1)).isEqualTo(ShrinkAnswer.SHRUNK);
     next.awaitGrant();
-    assertThat(visitor.permits().orElseThrow().available()).isZero();
+    assertThat(session.permits().orElseThrow().available()).isZero();
   }
 }

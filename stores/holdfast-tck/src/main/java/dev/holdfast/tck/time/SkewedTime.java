@@ -10,19 +10,19 @@ import java.time.Duration;
  */
 public final class SkewedTime implements TimeSource, Scheduler {
 
-  private final VirtualTime world;
+  private final VirtualTime reference;
   private final int perMille;
   private final long wallOffsetMillis;
 
   /**
    * Makes a machine's time.
    *
-   * @param world the true time
+   * @param reference the true time
    * @param perMille by how many thousandths its clocks are faster; negative if slower
    * @param wallOffset by how much its wall clock is ahead
    */
-  public SkewedTime(VirtualTime world, int perMille, Duration wallOffset) {
-    this.world = world;
+  public SkewedTime(VirtualTime reference, int perMille, Duration wallOffset) {
+    this.reference = reference;
     this.perMille = perMille;
     this.wallOffsetMillis = wallOffset.toMillis();
   }
@@ -30,12 +30,12 @@ public final class SkewedTime implements TimeSource, Scheduler {
   @Override
   public long nanos() {
     // Relative to the beginning, where all machines agree: the true clock itself may wrap around.
-    return world.nanos() + world.elapsedNanos() / 1_000 * perMille;
+    return reference.nanos() + reference.elapsedNanos() / 1_000 * perMille;
   }
 
   @Override
   public long wallMillis() {
-    return world.wallMillis() + wallOffsetMillis;
+    return reference.wallMillis() + wallOffsetMillis;
   }
 
   @Override
@@ -43,6 +43,6 @@ public final class SkewedTime implements TimeSource, Scheduler {
     // Never early by its own clock, or a task that looks whether it is time would go round and
     // round.
     long trueNanos = delayNanos <= 0 ? 0 : (delayNanos / (1_000 + perMille) + 1) * 1_000 + 1_000;
-    return world.schedule(task, trueNanos);
+    return reference.schedule(task, trueNanos);
   }
 }

@@ -28,11 +28,11 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
 
   private static final long ORIGIN_NANOS = Long.MAX_VALUE - Duration.ofSeconds(10).toNanos();
   private static final long ORIGIN_WALL_MILLIS = 1_700_000_000_000L;
-  private static final int TASKS_AT_ONE_MOMENT_MAX = 1_000_000;
+  private static final int MAX_TASKS_PER_INSTANT = 1_000_000;
 
   private record Task(Runnable work, long dueNanos, long rank) {}
 
-  private final ReentrantLock guard = new ReentrantLock();
+  private final ReentrantLock mutex = new ReentrantLock();
   private final LongSupplier ranks;
 
   // Guarded by the guard.
@@ -51,7 +51,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   private final AtomicLong wallStepMillis = new AtomicLong();
 
   /** How many tasks have run without time passing. For the thread that moves time. */
-  private int tasksAtThisMoment;
+  private int tasksAtThisInstant;
 
   /** Makes a world in which tasks of one moment run in the order in which they were scheduled. */
   public VirtualTime() {
@@ -100,19 +100,19 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
    *
    * @param step forward, or backward if negative
    */
-  public void stepWall(Duration step) {
+  public void stepWallClock(Duration step) {
     wallStepMillis.addAndGet(step.toMillis());
   }
 
   @Override
   public Timer schedule(Runnable work, long delayNanos) {
-    guard.lock();
+    mutex.lock();
     try {
       Task task = new Task(work, elapsedNanos + Math.max(0, delayNanos), ranks.getAsLong());
       tasks.add(task);
       return () -> cancel(task);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -122,11 +122,11 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   }
 
   private void cancel(Task task) {
-    guard.lock();
+    mutex.lock();
     try {
       tasks.remove(task);
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
@@ -136,16 +136,16 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
    * @return the number, those of later moments included
    */
   public int pending() {
-    guard.lock();
+    mutex.lock();
     try {
       return tasks.size();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 
   /** Runs what is due now, and what becomes due by that, without time passing. */
-  public void settle() {
+  public void runDueTasks() {
     advance(Duration.ZERO);
   }
 
@@ -191,8 +191,8 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
       return false;
     }
     moveTo(task.dueNanos);
-    tasksAtThisMoment++;
-    if (tasksAtThisMoment > TASKS_AT_ONE_MOMENT_MAX) {
+    tasksAtThisInstant++;
+    if (tasksAtThisInstant > MAX_TASKS_PER_INSTANT) {
       throw new AssertionError("Tasks go on and on without time passing");
     }
     try {
@@ -203,20 +203,20 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
     return true;
   }
 
-  private void moveTo(long moment) {
-    if (moment > elapsedNanos) {
-      elapsedNanos = moment;
-      tasksAtThisMoment = 0;
+  private void moveTo(long nanos) {
+    if (nanos > elapsedNanos) {
+      elapsedNanos = nanos;
+      tasksAtThisInstant = 0;
     }
   }
 
   private @Nullable Task next(long endNanos) {
-    guard.lock();
+    mutex.lock();
     try {
       Task task = tasks.peek();
       return task == null || task.dueNanos > endNanos ? null : tasks.remove();
     } finally {
-      guard.unlock();
+      mutex.unlock();
     }
   }
 

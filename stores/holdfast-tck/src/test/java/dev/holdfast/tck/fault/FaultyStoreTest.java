@@ -15,7 +15,7 @@ import dev.holdfast.spi.RequestAnswer.Queued;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.tck.VirtualSession;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ class FaultyStoreTest {
 
   private final VirtualTime time = new VirtualTime(7);
   private final String uri = "memory://faulty-" + UUID.randomUUID();
-  private final BadNetwork network = BadNetwork.before(uri, Faults.onlyOrdered());
+  private final FaultyNetwork network = FaultyNetwork.to(uri, Faults.scriptedOnly());
   private final VirtualSession a = new VirtualSession(time, network.uri(), "a");
   private final VirtualSession b = new VirtualSession(time, uri, "b");
 
@@ -52,63 +52,71 @@ class FaultyStoreTest {
   }
 
   @Test
-  void lostCall_isGivenUp_andChangesNothing() {
-    network.faults().next(Call.REQUEST, Fate.LOST);
+  void lostRequest_timesOut_andChangesNothing() {
+    network.faults().injectNext(CallType.REQUEST, DeliveryFault.REQUEST_LOST);
     var answer = a.session.request(request("a1")).toCompletableFuture();
-    time.advance(FaultyStore.LOST_CALL.minusNanos(1));
+    time.advance(FaultyStore.LOST_CALL_TIMEOUT.minusNanos(1));
     assertThat(answer).isNotDone();
     time.advance(Duration.ofNanos(1));
     assertUnavailable(answer);
-    assertThat(b.ask("b1")).isInstanceOf(Granted.class);
+    assertThat(b.send("b1")).isInstanceOf(Granted.class);
   }
 
   @Test
-  void lostAnswer_isGivenUp_butTheCallHadItsEffect() {
-    network.faults().next(Call.REQUEST, Fate.ANSWER_LOST);
+  void lostResponse_timesOut_butTheRequestTakesEffect() {
+    network.faults().injectNext(CallType.REQUEST, DeliveryFault.RESPONSE_LOST);
     var answer = a.session.request(request("a1")).toCompletableFuture();
     time.advance(a.store.commandTimeout());
     assertUnavailable(answer);
-    assertThat(b.ask("b1")).isInstanceOf(Queued.class);
-    assertThat(a.ask("a1")).isInstanceOf(Granted.class);
+    assertThat(b.send("b1")).isInstanceOf(Queued.class);
+    assertThat(a.send("a1")).isInstanceOf(Granted.class);
   }
 
   @Test
-  void lateCall_keepsItsPlaceBeforeLaterOnes() {
-    network.faults().next(Call.REQUEST, Fate.late(Duration.ofSeconds(1)));
-    var asked = a.session.request(request("a1")).toCompletableFuture();
+  void delayedCall_isNotOvertaken() {
+    network
+        .faults()
+        .injectNext(CallType.REQUEST, DeliveryFault.delayRequest(Duration.ofSeconds(1)));
+    var pending = a.session.request(request("a1")).toCompletableFuture();
     var released = a.session.release(resource("k"), A1).toCompletableFuture();
-    time.settle();
+    time.runDueTasks();
     assertThat(released).isNotDone();
     time.advance(Duration.ofSeconds(1));
-    assertThat(asked.join()).isInstanceOf(Granted.class);
+    assertThat(pending.join()).isInstanceOf(Granted.class);
     assertThat(released.join()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
   }
 
   @Test
   void disconnect_failsEverything_untilAttached() {
-    network.faults().next(Call.REQUEST, Fate.answeredLate(Duration.ofSeconds(1)));
+    network
+        .faults()
+        .injectNext(CallType.REQUEST, DeliveryFault.delayResponse(Duration.ofSeconds(1)));
     var inFlight = a.session.request(request("a1"));
     network.store().disconnect();
-    time.settle();
+    time.runDueTasks();
     assertUnavailable(inFlight);
     var afterwards = a.session.renew();
-    time.settle();
+    time.runDueTasks();
     assertUnavailable(afterwards);
 
     time.advance(Duration.ofSeconds(5));
     long sent = time.nanos();
     network.store().reconnect();
-    time.settle();
+    time.runDueTasks();
     assertThat(a.log.events())
         .containsExactly(new Event.Detached(), new Event.Attached(sent, false, Set.of()));
     assertThat(a.await(a.session.renew())).isEqualTo(RenewAnswer.RENEWED);
   }
 
   @Test
-  void leftByAnOldConnection_mayArriveUntilTheNewOne_notAfterwards() {
+  void callsOfABrokenConnection_mayArriveOnlyBeforeTheReconnect() {
     network.faults().arriveLate(1);
-    network.faults().next(Call.REQUEST, Fate.late(Duration.ofMillis(100)));
-    network.faults().next(Call.REQUEST, Fate.late(Duration.ofMillis(300)));
+    network
+        .faults()
+        .injectNext(CallType.REQUEST, DeliveryFault.delayRequest(Duration.ofMillis(100)));
+    network
+        .faults()
+        .injectNext(CallType.REQUEST, DeliveryFault.delayRequest(Duration.ofMillis(300)));
     var first = a.session.request(request("a1"));
     var second = a.session.request(request("a2"));
     network.store().disconnect(Duration.ofMillis(200));
@@ -121,32 +129,32 @@ class FaultyStoreTest {
   }
 
   @Test
-  void messageSentWhileDisconnected_isLost_theTruthIsInTheStore() {
-    b.ask("b1");
-    a.ask("a1");
+  void notificationWhileDisconnected_isLost_butTheGrantStands() {
+    b.send("b1");
+    a.send("a1");
     network.store().disconnect();
     b.await(b.session.release(resource("k"), B1));
     network.store().reconnect();
-    time.settle();
+    time.runDueTasks();
     assertThat(a.log.grants()).isEmpty();
-    assertThat(a.ask("a1")).isInstanceOf(Granted.class);
+    assertThat(a.send("a1")).isInstanceOf(Granted.class);
   }
 
   @Test
-  void messages_getLostOrComeTwice() {
-    b.ask("b1");
-    a.ask("a1");
-    network.faults().spoilMessages(0, 1);
+  void notifications_canBeLostOrDuplicated() {
+    b.send("b1");
+    a.send("a1");
+    network.faults().loseOrDuplicateMessages(0, 1);
     b.await(b.session.release(resource("k"), B1));
     assertThat(a.log.grants()).hasSize(2);
 
-    network.faults().spoilMessages(1, 0);
-    b.ask("b2");
+    network.faults().loseOrDuplicateMessages(1, 0);
+    b.send("b2");
     assertThat(a.log.count(Event.OthersWait.class)).isZero();
   }
 
   @Test
-  void sessionEndedInTheStore_isToldOnce() {
+  void sessionEndedInTheStore_isReportedOnce() {
     try (MemorySpaceView view = MemorySpaceView.open(uri.substring("memory://".length()), time)) {
       view.endSession(a.session.id());
     }
@@ -157,17 +165,17 @@ class FaultyStoreTest {
   }
 
   @Test
-  void sessionEndedWhileDisconnected_isToldAtTheReconnect() {
+  void sessionEndedWhileDisconnected_isReportedOnReconnect() {
     network.store().disconnect(TTL);
     time.advance(TTL.plusSeconds(1));
     assertThat(a.log.events()).containsExactly(new Event.Detached(), new Event.Gone());
   }
 
   @Test
-  void dataLoss_namesWhatIsMissing_andFreesIt() {
-    a.ask("a1");
-    b.ask("b1");
-    a.log.claim(new Known(A1, resource("k"), true));
+  void dataLoss_reportsAndReleasesTheMissingRequests() {
+    a.send("a1");
+    b.send("b1");
+    a.log.setKnown(new Known(A1, resource("k"), true));
     network.store().loseData(1);
     time.advance(Duration.ofSeconds(1));
     assertThat(a.log.events())
@@ -184,22 +192,23 @@ class FaultyStoreTest {
   }
 
   @Test
-  void changedProcess_freesWhatTheClientDoesNotKnow() {
-    a.ask("a1");
+  void serverRestart_releasesRequestsUnknownToTheClient() {
+    a.send("a1");
     network.store().loseData(0);
     time.advance(Duration.ofSeconds(1));
-    assertThat(b.ask("b1")).isInstanceOf(Granted.class);
+    assertThat(b.send("b1")).isInstanceOf(Granted.class);
   }
 
   @Test
-  void unansweredRenewal_failsEarly_andTheConnectionIsReplaced() {
-    VirtualSession quick = new VirtualSession(time, network.uri(), "quick", Duration.ofSeconds(3));
-    network.faults().next(Call.RENEW, Fate.LOST);
-    var renewal = quick.session.renew();
+  void lostRenewal_timesOutEarly_andTheConnectionIsReplaced() {
+    VirtualSession shortLived =
+        new VirtualSession(time, network.uri(), "quick", Duration.ofSeconds(3));
+    network.faults().injectNext(CallType.RENEW, DeliveryFault.REQUEST_LOST);
+    var renewal = shortLived.session.renew();
     time.advance(Duration.ofMillis(500));
     assertUnavailable(renewal);
     time.advance(Duration.ofMillis(20));
-    assertThat(quick.log.count(Event.Attached.class)).isEqualTo(1);
+    assertThat(shortLived.log.count(Event.Attached.class)).isEqualTo(1);
   }
 
   @Test
@@ -212,18 +221,19 @@ class FaultyStoreTest {
     VirtualTime time = new VirtualTime(seed);
     Faults faults = new Faults(seed).loseCalls(0.1, 0.1).delay(Duration.ofMillis(50));
     List<String> history = new ArrayList<>();
-    try (BadNetwork network = BadNetwork.before("memory://history-" + UUID.randomUUID(), faults)) {
-      faults.next(Call.CONNECT, Fate.GOOD);
-      faults.next(Call.OPEN, Fate.GOOD);
+    try (FaultyNetwork network =
+        FaultyNetwork.to("memory://history-" + UUID.randomUUID(), faults)) {
+      faults.injectNext(CallType.CONNECT, DeliveryFault.NONE);
+      faults.injectNext(CallType.OPEN, DeliveryFault.NONE);
       VirtualSession session = new VirtualSession(time, network.uri(), "a");
       for (int i = 0; i < 100; i++) {
         CompletableFuture<?> answer =
             session.session.request(request("r" + i)).toCompletableFuture();
-        var noted =
+        var recorded =
             answer.whenComplete(
                 (result, failure) -> history.add(time.elapsedNanos() + " " + result));
         time.advance(Duration.ofMillis(10));
-        assertThat(noted).isNotNull();
+        assertThat(recorded).isNotNull();
       }
       time.advance(Duration.ofSeconds(5));
     }

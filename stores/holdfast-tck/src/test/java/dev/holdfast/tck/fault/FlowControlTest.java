@@ -10,7 +10,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.tck.arena.Patience;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,8 +30,8 @@ class FlowControlTest {
 
   private final VirtualTime time = new VirtualTime();
   private final String uri = "memory://flow-" + UUID.randomUUID();
-  private final Faults faults = Faults.onlyOrdered();
-  private final BadNetwork network = BadNetwork.before(uri, faults);
+  private final Faults faults = Faults.scriptedOnly();
+  private final FaultyNetwork network = FaultyNetwork.to(uri, faults);
   private final LockClient other = client(uri, 100_000);
 
   private LockClient client(String address, int maxBacklog) {
@@ -53,7 +53,7 @@ class FlowControlTest {
 
   @AfterEach
   void close() {
-    assertThat(network.store().complaints()).isEmpty();
+    assertThat(network.store().violations()).isEmpty();
     network.close();
   }
 
@@ -76,29 +76,29 @@ class FlowControlTest {
   }
 
   @Test
-  void fullBacklog_refusesAtOnce_andAcceptsAgainWhenAWaiterLeaves() {
+  void fullBacklog_rejectsImmediately_andAcceptsAgainWhenAWaiterLeaves() {
     LockClient client = client(3);
     get(other.lock("k").acquireAsync());
     List<CompletableFuture<Lease>> waiting = start(3, i -> client.lock("k").acquireAsync(LONG));
     time.advance(SHORT);
-    int requests = faults.count(Call.REQUEST);
+    int requests = faults.count(CallType.REQUEST);
 
     CompletableFuture<Lease> refused = client.lock("free").acquireAsync(LONG);
     CompletableFuture<Void> refusedAwait = client.countDownLatch("l").awaitAsync();
-    time.settle();
+    time.runDueTasks();
 
     assertThat(failure(refused))
         .isInstanceOf(ClientOverloadedException.class)
         .hasMessageContainingAll("'free'", "limit of 3", "maxBacklog");
     assertThat(failure(refusedAwait)).isInstanceOf(ClientOverloadedException.class);
-    assertThat(faults.count(Call.REQUEST)).isEqualTo(requests);
+    assertThat(faults.count(CallType.REQUEST)).isEqualTo(requests);
     waiting.get(1).cancel(false);
-    time.settle();
+    time.runDueTasks();
     assertThat(get(client.lock("free").acquireAsync()).isHeld()).isTrue();
   }
 
   @Test
-  void everyWayToEndAWait_freesItsPlaceInTheBacklog() {
+  void everyOutcomeOfAWait_freesItsBacklogSlot() {
     LockClient client = client(1);
     DistributedLock busy = client.lock("busy");
     get(other.lock("busy").acquireAsync());
@@ -111,16 +111,16 @@ class FlowControlTest {
           .isInstanceOf(LockNotAcquiredException.class);
       busy.acquireAsync(LONG).cancel(false);
       latch.awaitAsync().cancel(false);
-      time.settle();
+      time.runDueTasks();
       assertThat(get(latch.awaitAsync(SHORT))).isTrue();
       get(latch.countDownAsync());
-      time.settle();
+      time.runDueTasks();
       assertThat(get(client.lock("k" + i).acquireAsync()).isHeld()).isTrue();
     }
   }
 
   @Test
-  void countdowns_haveABacklogOfTheirOwn() {
+  void countdowns_haveASeparateBacklog() {
     LockClient client = client(2);
     get(other.lock("k").acquireAsync());
     start(2, i -> client.lock("k").acquireAsync(LONG));
@@ -172,7 +172,7 @@ class FlowControlTest {
   }
 
   @Test
-  void waitThatEndsBehindOtherCalls_isOverload_andSendsNothing() {
+  void timeoutInTheCallQueue_reportsOverload_andSendsNothing() {
     LockClient client = client(100_000);
     faults.delay(Duration.ofMillis(400));
     List<CompletableFuture<Lease>> burst =
@@ -184,12 +184,12 @@ class FlowControlTest {
     assertThat(failure(late)).isInstanceOf(ClientOverloadedException.class);
     time.advance(Duration.ofMinutes(5));
     assertThat(burst).allMatch(call -> call.join().isHeld());
-    assertThat(faults.count(Call.REQUEST)).isEqualTo(1 + 2_000);
-    assertThat(faults.count(Call.RELEASE)).isZero();
+    assertThat(faults.count(CallType.REQUEST)).isEqualTo(1 + 2_000);
+    assertThat(faults.count(CallType.RELEASE)).isZero();
   }
 
   @Test
-  void queryBehindOtherCalls_isOverload_andIsNeverSent() {
+  void queryTimingOutInTheCallQueue_reportsOverload_andIsNeverSent() {
     LockClient client = client(100_000);
     faults.delay(Duration.ofMillis(400));
     start(20_000, i -> client.lock("k" + i).acquireAsync(LONG));
@@ -197,16 +197,16 @@ class FlowControlTest {
 
     CompletableFuture<Boolean> query =
         CompletableFuture.supplyAsync(client.lock("k")::isLocked, task -> new Thread(task).start());
-    Patience.await("the query is queued").until(() -> time.pending() > timers);
+    Waits.await("the query is queued").until(() -> time.pending() > timers);
     time.advance(Duration.ofSeconds(3));
 
     assertThat(query.handle((value, failure) -> failure).join())
         .hasCauseInstanceOf(ClientOverloadedException.class);
-    assertThat(faults.count(Call.INSPECT)).isZero();
+    assertThat(faults.count(CallType.INSPECT)).isZero();
   }
 
   @Test
-  void sustainedOverload_keepsServingWhatTheStoreCanTake() {
+  void sustainedOverload_stillServesSomeRequests() {
     LockClient client = client(100_000);
     faults.delay(Duration.ofMillis(400));
     List<CompletableFuture<Lease>> calls = new ArrayList<>();
@@ -222,11 +222,11 @@ class FlowControlTest {
         .hasSizeGreaterThan(100);
     assertThat(calls)
         .allMatch(it -> failure(it) == null || failure(it) instanceof ClientOverloadedException);
-    assertThat(faults.count(Call.RELEASE)).as("calls sent in vain").isZero();
+    assertThat(faults.count(CallType.RELEASE)).as("calls sent in vain").isZero();
   }
 
   @Test
-  void latchWaitBehindOtherCalls_isOverload_butACountdownGoesAhead() {
+  void fullCallQueue_failsALatchWait_butACountdownHasPriority() {
     LockClient client = client(100_000);
     faults.delay(Duration.ofMillis(400));
     start(2_000, i -> client.lock("k" + i).acquireAsync(LONG));
@@ -240,7 +240,7 @@ class FlowControlTest {
   void reconnect_keepsTheOrderOfFairWaitersThatWereNotSent() {
     LockClient client = client(100_000);
     network.store().disconnect();
-    time.settle();
+    time.runDueTasks();
     List<Integer> served = new ArrayList<>();
     start(
         100,
@@ -268,12 +268,13 @@ class FlowControlTest {
         start(2_000, i -> client.lock("k" + i).acquireAsync(LONG)).stream()
             .map(CompletableFuture::join)
             .toList();
-    leases.forEach(lease -> faults.next(Call.RELEASE, Fate.answeredLate(SHORT)));
+    leases.forEach(
+        lease -> faults.injectNext(CallType.RELEASE, DeliveryFault.delayResponse(SHORT)));
     start(leases.size(), i -> leases.get(i).closeAsync());
 
     client.shutdown(Duration.ZERO);
 
-    assertThat(faults.count(Call.RELEASE)).isGreaterThanOrEqualTo(2_000);
+    assertThat(faults.count(CallType.RELEASE)).isGreaterThanOrEqualTo(2_000);
   }
 
   @Test
@@ -283,15 +284,15 @@ class FlowControlTest {
     start(10_000, i -> client.lock("k" + i).acquireAsync(LONG)).forEach(call -> call.cancel(false));
     time.advance(SHORT);
 
-    assertThat(faults.count(Call.REQUEST)).isLessThan(600);
-    assertThat(faults.count(Call.RELEASE)).isEqualTo(faults.count(Call.REQUEST) - 1);
+    assertThat(faults.count(CallType.REQUEST)).isLessThan(600);
+    assertThat(faults.count(CallType.RELEASE)).isEqualTo(faults.count(CallType.REQUEST) - 1);
     assertThat(client.status().waiting()).isEmpty();
   }
 
   @Test
   void outage_keepsAtMostAThousandRequestsInDoubt_onAFewTimers() {
     LockClient client = client(100_000);
-    faults.swallow(call -> call == Call.REQUEST || call == Call.RELEASE);
+    faults.dropCalls(call -> call == CallType.REQUEST || call == CallType.RELEASE);
     List<CompletableFuture<?>> calls = new ArrayList<>();
 
     for (int i = 0; i < 2_000; i++) {
@@ -301,28 +302,28 @@ class FlowControlTest {
     time.advance(Duration.ofSeconds(10));
 
     assertThat(calls).allMatch(call -> failure(call) instanceof StoreUnavailableException);
-    assertThat(faults.count(Call.REQUEST)).isLessThanOrEqualTo(1 + 1_000 + 64);
+    assertThat(faults.count(CallType.REQUEST)).isLessThanOrEqualTo(1 + 1_000 + 64);
     assertThat(time.pending()).isLessThan(100);
-    faults.calm();
+    faults.clear();
     time.advance(Duration.ofSeconds(5));
     assertThat(get(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
   }
 
   @Test
-  void callsThatFailAtOnce_stopBeingSentAtAThousandInDoubt() {
+  void callsThatFailImmediately_stopBeingSentAtAThousandInDoubt() {
     LockClient client = client(100_000);
     network.store().disconnect();
-    time.settle();
+    time.runDueTasks();
 
     for (int i = 0; i < 5_000; i++) {
       CompletableFuture<?> call = client.lock("k" + i).acquireAsync(Duration.ZERO);
-      time.settle();
+      time.runDueTasks();
       assertThat(failure(call)).isInstanceOf(StoreUnavailableException.class);
     }
     network.store().reconnect();
     time.advance(SHORT);
 
-    assertThat(faults.count(Call.RELEASE)).isEqualTo(1_000);
+    assertThat(faults.count(CallType.RELEASE)).isEqualTo(1_000);
     assertThat(get(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
   }
 
@@ -332,24 +333,24 @@ class FlowControlTest {
     get(other.fairLock("k").acquireAsync());
     start(2_000, i -> client.fairLock("k").acquireAsync(LONG));
     time.advance(SHORT);
-    int enqueued = faults.count(Call.REQUEST);
+    int enqueued = faults.count(CallType.REQUEST);
 
     time.advance(Duration.ofMinutes(10));
 
     assertThat(enqueued).isEqualTo(1 + 2_000);
-    assertThat(faults.count(Call.REQUEST) - enqueued)
+    assertThat(faults.count(CallType.REQUEST) - enqueued)
         .as("two per third of a TTL")
         .isBetween(12, 16);
   }
 
   @Test
-  void lostNotifications_areMadeUpForByOnePoll() {
+  void lostNotifications_areRecoveredByOnePoll() {
     LockClient client = client(100_000);
     get(other.readWriteLock("k").writeLock().leaseTime(Duration.ofSeconds(10)).acquireAsync());
     List<CompletableFuture<Lease>> readers =
         start(500, i -> client.readWriteLock("k").readLock().acquireAsync(LONG));
     time.advance(SHORT);
-    faults.spoilMessages(1, 0);
+    faults.loseOrDuplicateMessages(1, 0);
 
     time.advance(Duration.ofSeconds(15));
 

@@ -24,13 +24,13 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 class LateGrantTest {
 
   private static final Duration LEASE_TIME = Duration.ofSeconds(1);
-  private static final Duration LATE = Duration.ofMillis(1_300);
+  private static final Duration RESPONSE_DELAY = Duration.ofMillis(1_300);
   private static final Duration LONG = Duration.ofSeconds(20);
 
   private final VirtualTime time = new VirtualTime(7);
   private final String name = "late-grant-" + UUID.randomUUID();
   private final MemorySpaceView space = MemorySpaceView.open(name, time);
-  private final BadNetwork network = BadNetwork.before("memory://" + name, Faults.onlyOrdered());
+  private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, Faults.scriptedOnly());
   private final LockClient client =
       LockClient.builder(network.uri())
           .sessionTtl(Duration.ofSeconds(30))
@@ -42,21 +42,21 @@ class LateGrantTest {
   private final DistributedLock lock = client.lock("k").leaseTime(LEASE_TIME);
 
   /** What is asked for. */
-  enum Way {
+  enum Primitive {
     LOCK,
     FAIR,
     READ,
     PERMITS,
-    SEVERAL
+    MULTI_LOCK
   }
 
-  private CompletableFuture<?> acquire(Way way, Duration wait) {
-    return switch (way) {
+  private CompletableFuture<?> acquire(Primitive primitive, Duration wait) {
+    return switch (primitive) {
       case LOCK -> lock.acquireAsync(wait);
       case FAIR -> lock.fair().acquireAsync(wait);
       case READ -> client.readWriteLock("k").readLock().leaseTime(LEASE_TIME).acquireAsync(wait);
       case PERMITS -> client.semaphore("s").leaseTime(LEASE_TIME).acquireAsync(1, wait);
-      case SEVERAL ->
+      case MULTI_LOCK ->
           client.multiLock(lock, client.lock("l")).leaseTime(LEASE_TIME).acquireAsync(wait);
     };
   }
@@ -73,62 +73,62 @@ class LateGrantTest {
   }
 
   @AfterEach
-  void end() {
-    assertThat(network.store().complaints()).isEmpty();
+  void close() {
+    assertThat(network.store().violations()).isEmpty();
     network.close();
     space.close();
   }
 
-  private void answerLate(int times) {
+  private void delayResponses(int times) {
     for (int i = 0; i < times; i++) {
-      network.faults().next(Call.REQUEST, Fate.answeredLate(LATE));
-      network.faults().next(Call.TOGETHER, Fate.answeredLate(LATE));
+      network.faults().injectNext(CallType.REQUEST, DeliveryFault.delayResponse(RESPONSE_DELAY));
+      network.faults().injectNext(CallType.TOGETHER, DeliveryFault.delayResponse(RESPONSE_DELAY));
     }
   }
 
-  private void assertNotAcquired(CompletableFuture<?> asked) {
-    assertThat(time.runUntil(asked::isDone, LONG)).isTrue();
-    assertThat(asked)
+  private void assertNotAcquired(CompletableFuture<?> pending) {
+    assertThat(time.runUntil(pending::isDone, LONG)).isTrue();
+    assertThat(pending)
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .withCauseInstanceOf(LockNotAcquiredException.class);
-    time.advance(LATE);
-    assertThat(network.store().isQuiet()).isTrue();
+    time.advance(RESPONSE_DELAY);
+    assertThat(network.store().isIdle()).isTrue();
     assertThat(client.status().held()).isEmpty();
   }
 
   @ParameterizedTest
   @EnumSource
-  void withoutAWait_isNotAcquired(Way way) {
-    answerLate(1);
-    assertNotAcquired(acquire(way, Duration.ZERO));
+  void withoutAWait_isNotAcquired(Primitive primitive) {
+    delayResponses(1);
+    assertNotAcquired(acquire(primitive, Duration.ZERO));
   }
 
   /** Several locks that are waited for are bounded when all are held, and so never late. */
   @ParameterizedTest
-  @EnumSource(mode = Mode.EXCLUDE, names = "SEVERAL")
-  void waitThatIsOverMeanwhile_isNotAcquired(Way way) {
-    answerLate(1);
-    assertNotAcquired(acquire(way, LEASE_TIME));
+  @EnumSource(mode = Mode.EXCLUDE, names = "MULTI_LOCK")
+  void waitThatTimesOutMeanwhile_isNotAcquired(Primitive primitive) {
+    delayResponses(1);
+    assertNotAcquired(acquire(primitive, LEASE_TIME));
   }
 
   @Test
   void tryLock_returnsFalse() throws Exception {
-    answerLate(1);
+    delayResponses(1);
     FutureTask<Boolean> trying = new FutureTask<>(() -> lock.tryLock(Duration.ZERO, LEASE_TIME));
     Thread caller = new Thread(trying);
     caller.start();
     await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
-    time.advance(LATE);
+    time.advance(RESPONSE_DELAY);
     assertThat(trying.get()).isFalse();
   }
 
   @ParameterizedTest
   @EnumSource
-  void withTimeLeft_isAskedForAnew_andHeldThoughTheStoreStaysSlow(Way way) {
-    answerLate(100);
-    CompletableFuture<?> asked = acquire(way, LONG);
-    assertThat(time.runUntil(asked::isDone, LATE.multipliedBy(2))).isTrue();
+  void withTimeLeft_isRequestedAgain_andAcquiredAlthoughTheStoreStaysSlow(Primitive primitive) {
+    delayResponses(100);
+    CompletableFuture<?> pending = acquire(primitive, LONG);
+    assertThat(time.runUntil(pending::isDone, RESPONSE_DELAY.multipliedBy(2))).isTrue();
     assertThat(client.status().held())
         .isNotEmpty()
         .allMatch(held -> held.remaining().compareTo(LEASE_TIME.dividedBy(2)) > 0);
@@ -137,12 +137,12 @@ class LateGrantTest {
   }
 
   @Test
-  void neighbourWithTimeLeft_getsWhatTheImpatientOneDidNot() {
-    answerLate(1);
-    CompletableFuture<Lease> impatient = lock.acquireAsync(LEASE_TIME);
-    CompletableFuture<Lease> patient = lock.acquireAsync(LONG);
-    assertThat(time.runUntil(patient::isDone, LATE)).isTrue();
-    assertThat(patient.join().isHeld()).isTrue();
-    assertNotAcquired(impatient);
+  void localWaiterWithTimeLeft_acquiresAfterTheFirstTimesOut() {
+    delayResponses(1);
+    CompletableFuture<Lease> shortWait = lock.acquireAsync(LEASE_TIME);
+    CompletableFuture<Lease> longWait = lock.acquireAsync(LONG);
+    assertThat(time.runUntil(longWait::isDone, RESPONSE_DELAY)).isTrue();
+    assertThat(longWait.join().isHeld()).isTrue();
+    assertNotAcquired(shortWait);
   }
 }

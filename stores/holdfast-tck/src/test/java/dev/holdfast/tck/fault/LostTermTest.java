@@ -22,7 +22,7 @@ class LostTermTest {
 
   private final VirtualTime time = new VirtualTime(7);
   private final String uri = "memory://lost-term-" + UUID.randomUUID();
-  private final BadNetwork network = BadNetwork.before(uri, Faults.onlyOrdered());
+  private final FaultyNetwork network = FaultyNetwork.to(uri, Faults.scriptedOnly());
 
   private LockClient client(String address, int perMille) {
     SkewedTime machine = new SkewedTime(time, perMille, Duration.ZERO);
@@ -40,27 +40,27 @@ class LostTermTest {
     network.close();
   }
 
-  private Lease get(CompletableFuture<Lease> asked) {
-    assertThat(time.runUntil(asked::isDone, Duration.ofSeconds(5))).isTrue();
-    return asked.join();
+  private Lease get(CompletableFuture<Lease> pending) {
+    assertThat(time.runUntil(pending::isDone, Duration.ofSeconds(5))).isTrue();
+    return pending.join();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {-9, 0, 9})
-  void leaderThatIsCutOff_isToldBeforeTheNextOneLeads_whateverItsClockRunsLike(int perMille) {
+  void partitionedLeader_isNotifiedBeforeTheNextIsElected_despiteClockDrift(int perMille) {
     LeaderElection next = client(uri, 0).election("e");
     LeaderElection first = client(network.uri(), perMille).election("e");
     Lease term = get(first.campaignAsync());
-    AtomicLong toldNanos = new AtomicLong();
-    term.onLost(() -> toldNanos.set(time.elapsedNanos()));
+    AtomicLong notifiedNanos = new AtomicLong();
+    term.onLost(() -> notifiedNanos.set(time.elapsedNanos()));
     CompletableFuture<Lease> elected = next.campaignAsync();
     time.advance(TTL);
 
     network.store().disconnect();
     assertThat(time.runUntil(elected::isDone, TTL.multipliedBy(2))).isTrue();
 
-    assertThat(toldNanos.get()).isPositive();
-    assertThat(Duration.ofNanos(time.elapsedNanos() - toldNanos.get()))
+    assertThat(notifiedNanos.get()).isPositive();
+    assertThat(Duration.ofNanos(time.elapsedNanos() - notifiedNanos.get()))
         .isGreaterThanOrEqualTo(Duration.ofMillis(500));
     assertThat(first.isLeader()).isFalse();
     assertThat(next.isLeader()).isTrue();

@@ -1,6 +1,6 @@
 package dev.holdfast.tck.fault;
 
-import static dev.holdfast.tck.arena.Patience.await;
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,7 +22,7 @@ class MinimumHoldFaultTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
   private final String uri = "memory://hold-" + UUID.randomUUID();
-  private final BadNetwork network = BadNetwork.before(uri, Faults.onlyOrdered());
+  private final FaultyNetwork network = FaultyNetwork.to(uri, Faults.scriptedOnly());
   private final LockClient client = LockClient.connect(network.uri());
   private final LockClient other = LockClient.connect(uri);
   private final DistributedLock job = client.lock("a").atLeast(HOUR);
@@ -37,7 +37,7 @@ class MinimumHoldFaultTest {
   @Test
   void interruptWhileItIsStored_leavesNoHold() throws Exception {
     Thread caller = Thread.currentThread();
-    whenStoring(1, caller::interrupt);
+    onNthHoldCall(1, caller::interrupt);
     assertThatThrownBy(job::lockInterruptibly).isInstanceOf(InterruptedException.class);
     assertThat(job.getHoldCount()).isZero();
     // The removal must reach the store before the session ends.
@@ -50,20 +50,20 @@ class MinimumHoldFaultTest {
     Lease busy = other.lock("a").acquire(WAIT);
     CompletableFuture<Lease> both =
         client.multiLock(job, client.lock("b")).atLeast(HOUR).acquireAsync(WAIT);
-    whenStoring(2, () -> both.cancel(false));
+    onNthHoldCall(2, () -> both.cancel(false));
     busy.close();
     await("the cancellation").until(both::isCancelled);
     other.multiLock(other.lock("a"), other.lock("b")).acquire(WAIT).close();
   }
 
-  private void whenStoring(int nth, Runnable action) {
+  private void onNthHoldCall(int nth, Runnable action) {
     AtomicInteger calls = new AtomicInteger();
     network.faults().delay(Duration.ofMillis(20));
     network
         .faults()
-        .swallow(
+        .dropCalls(
             call -> {
-              if (call == Call.SETTLE && calls.incrementAndGet() == nth) {
+              if (call == CallType.SETTLE && calls.incrementAndGet() == nth) {
                 action.run();
               }
               return false;

@@ -24,7 +24,7 @@ class SilentStoreTest {
 
   private final VirtualTime time = new VirtualTime(7);
   private final String uri = "memory://silent-" + UUID.randomUUID();
-  private final BadNetwork network = BadNetwork.before(uri, Faults.onlyOrdered());
+  private final FaultyNetwork network = FaultyNetwork.to(uri, Faults.scriptedOnly());
   private final LockClient other = client(uri);
   private final LockClient client = client(network.uri());
 
@@ -43,79 +43,79 @@ class SilentStoreTest {
     network.close();
   }
 
-  private Lease get(CompletableFuture<Lease> asked) {
-    assertThat(time.runUntil(asked::isDone, Duration.ofSeconds(5))).isTrue();
-    return asked.join();
+  private Lease get(CompletableFuture<Lease> pending) {
+    assertThat(time.runUntil(pending::isDone, Duration.ofSeconds(5))).isTrue();
+    return pending.join();
   }
 
-  private static void assertUnavailable(CompletableFuture<Lease> asked) {
-    assertThat(asked)
+  private static void assertUnavailable(CompletableFuture<Lease> pending) {
+    assertThat(pending)
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .withCauseInstanceOf(StoreUnavailableException.class);
   }
 
   @Test
-  void waitingInTheStore_isToldAfterThirtySecondsWithoutAConnection() {
-    Lease theirs = get(other.lock("k").acquireAsync());
-    CompletableFuture<Lease> asked = client.lock("k").acquireAsync(WITHOUT_LIMIT);
+  void queuedWaiter_failsAfterThirtySecondsWithoutAConnection() {
+    Lease otherLease = get(other.lock("k").acquireAsync());
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(WITHOUT_LIMIT);
     time.advance(Duration.ofSeconds(1));
 
     network.store().disconnect();
     time.advance(Duration.ofSeconds(29));
-    assertThat(asked).isNotDone();
+    assertThat(pending).isNotDone();
     time.advance(Duration.ofSeconds(7));
 
-    assertUnavailable(asked);
-    assertThat(theirs.isHeld()).isTrue();
+    assertUnavailable(pending);
+    assertThat(otherLease.isHeld()).isTrue();
   }
 
   @Test
-  void askingWithoutAConnection_isToldAfterThirtySeconds() {
+  void requestWhileDisconnected_failsAfterThirtySeconds() {
     get(client.lock("warm-up").acquireAsync());
     network.store().disconnect();
     time.advance(Duration.ofSeconds(3));
 
-    CompletableFuture<Lease> asked = client.lock("k").acquireAsync(WITHOUT_LIMIT);
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(WITHOUT_LIMIT);
     time.advance(Duration.ofSeconds(29));
-    assertThat(asked).isNotDone();
+    assertThat(pending).isNotDone();
     time.advance(Duration.ofSeconds(7));
 
-    assertUnavailable(asked);
+    assertUnavailable(pending);
   }
 
   @Test
-  void connectionThatComesBack_endsTheSilence() {
+  void reconnect_resetsTheTimeout() {
     DistributedLock bounded = other.lock("k").leaseTime(Duration.ofMinutes(5));
-    Lease theirs = get(bounded.acquireAsync());
-    CompletableFuture<Lease> asked = client.lock("k").acquireAsync(WITHOUT_LIMIT);
+    Lease otherLease = get(bounded.acquireAsync());
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(WITHOUT_LIMIT);
     time.advance(Duration.ofSeconds(1));
-    for (int breaks = 0; breaks < 3; breaks++) {
+    for (int disconnects = 0; disconnects < 3; disconnects++) {
       network.store().disconnect();
       time.advance(Duration.ofSeconds(20));
       network.store().reconnect();
       time.advance(Duration.ofSeconds(1));
     }
-    assertThat(asked).isNotDone();
-    assertThat(theirs.isHeld()).isTrue();
+    assertThat(pending).isNotDone();
+    assertThat(otherLease.isHeld()).isTrue();
 
     time.advance(Duration.ofMinutes(5));
 
-    assertThat(get(asked).isHeld()).isTrue();
+    assertThat(get(pending).isHeld()).isTrue();
   }
 
   @Test
-  void silenceOfLongAgo_doesNotCountForALaterCaller() {
+  void earlierOutage_doesNotCountForALaterCaller() {
     Lease held = get(client.fairLock("k").acquireAsync());
     network.store().disconnect();
     time.advance(Duration.ofSeconds(20));
     network.store().reconnect();
     time.advance(Duration.ofMinutes(5));
     network.store().disconnect();
-    CompletableFuture<Lease> asked = client.fairLock("k").acquireAsync(WITHOUT_LIMIT);
+    CompletableFuture<Lease> pending = client.fairLock("k").acquireAsync(WITHOUT_LIMIT);
     time.advance(Duration.ofSeconds(20));
 
-    assertThat(asked).isNotDone();
+    assertThat(pending).isNotDone();
     assertThat(held.isHeld()).isTrue();
   }
 }

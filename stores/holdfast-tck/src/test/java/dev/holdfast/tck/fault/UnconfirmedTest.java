@@ -32,7 +32,7 @@ class UnconfirmedTest {
   private final VirtualTime time = new VirtualTime(7);
   private final String name = "unconfirmed-" + UUID.randomUUID();
   private final MemorySpaceView space = MemorySpaceView.open(name, time);
-  private final BadNetwork network = BadNetwork.before("memory://" + name, Faults.onlyOrdered());
+  private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, Faults.scriptedOnly());
   private final LockClient client =
       LockClient.builder(network.uri())
           .time(time, time)
@@ -42,7 +42,7 @@ class UnconfirmedTest {
           .connect();
 
   @AfterEach
-  void end() {
+  void close() {
     network.close();
     space.close();
   }
@@ -50,7 +50,7 @@ class UnconfirmedTest {
   @Test
   void multiLockThatCannotReleaseAMember_failsInsteadOfReportingNotAcquired() {
     assertThat(time.runUntil(client.lock("b").acquireAsync()::isDone, LONG)).isTrue();
-    network.faults().swallow(call -> call == Call.RELEASE);
+    network.faults().dropCalls(call -> call == CallType.RELEASE);
 
     CompletableFuture<Lease> both =
         client.multiLock(client.lock("a"), client.lock("b")).acquireAsync(Duration.ofSeconds(1));
@@ -69,7 +69,7 @@ class UnconfirmedTest {
       Future<?> locked = owner.submit(() -> lock.lock());
       await().until(() -> time.runUntil(locked::isDone, Duration.ZERO));
       time.advance(Duration.ofSeconds(1));
-      time.stepWall(Duration.ofSeconds(2));
+      time.stepWallClock(Duration.ofSeconds(2));
       Future<Boolean> held = owner.submit(lock::isHeldByCurrentThread);
       await().until(() -> time.runUntil(held::isDone, Duration.ZERO));
 
@@ -86,7 +86,7 @@ class UnconfirmedTest {
     try {
       Future<?> locked = owner.submit(() -> lock.lock());
       await().until(() -> time.runUntil(locked::isDone, Duration.ZERO));
-      time.stepWall(Duration.ofHours(1));
+      time.stepWallClock(Duration.ofHours(1));
       assertThat(owner.submit(lock::isHeldByCurrentThread).get()).isFalse();
 
       CompletableFuture<Lease> next = lock.acquireAsync(LONG);
@@ -99,13 +99,13 @@ class UnconfirmedTest {
 
   @Test
   void unconfirmedMinimumHold_failsTheAcquisition_andIsRemoved() {
-    network.faults().next(Call.SETTLE, Fate.ANSWER_LOST);
-    network.faults().swallow(call -> call == Call.SETTLE);
+    network.faults().injectNext(CallType.SETTLE, DeliveryFault.RESPONSE_LOST);
+    network.faults().dropCalls(call -> call == CallType.SETTLE);
     CompletableFuture<Lease> job = client.lock("k").atLeast(Duration.ofDays(1)).acquireAsync();
     assertThat(time.runUntil(job::isDone, LONG)).isTrue();
     assertThatThrownBy(job::join).hasCauseInstanceOf(StoreUnavailableException.class);
 
-    network.faults().calm();
+    network.faults().clear();
     CompletableFuture<Lease> next = client.lock("k").acquireAsync(LONG);
     assertThat(time.runUntil(next::isDone, LONG)).isTrue();
     assertThat(next).isCompleted();
@@ -115,18 +115,18 @@ class UnconfirmedTest {
   void grantFoundMissingBeforeTheSessionIsConfirmed_isRequestedAgain() {
     assertThat(time.runUntil(client.lock("other").acquireAsync()::isDone, LONG)).isTrue();
     time.advance(Duration.ofSeconds(1));
-    network.faults().next(Call.RENEW, Fate.late(Duration.ofMillis(200)));
+    network.faults().injectNext(CallType.RENEW, DeliveryFault.delayRequest(Duration.ofMillis(200)));
     CompletableFuture<Lease> lease = client.lock("k").acquireAsync(LONG);
-    time.stepWall(Duration.ofSeconds(2));
+    time.stepWallClock(Duration.ofSeconds(2));
     assertThat(time.runUntil(lease::isDone, Duration.ofMillis(50))).isFalse();
 
-    SessionListener events = ((FaultySession) network.store().sessions().get(0)).inner();
+    SessionListener events = ((FaultySession) network.store().sessions().get(0)).storeListener();
     events.known().stream()
         .filter(known -> known.resource().name().equals("k"))
         .forEach(known -> events.onMissing(Set.of(known.id())));
 
     assertThat(time.runUntil(lease::isDone, LONG)).isTrue();
-    assertThat(network.faults().count(Call.RELEASE)).isOne();
+    assertThat(network.faults().count(CallType.RELEASE)).isOne();
     assertThat(lease.join().isHeld()).isTrue();
   }
 
@@ -136,10 +136,11 @@ class UnconfirmedTest {
     assertThat(time.runUntil(acquired::isDone, LONG)).isTrue();
     Lease lease = acquired.join();
     // Each answer is in time, but the last call also waits for those before it.
-    Fate slow = Fate.answeredLate(network.store().commandTimeout().minusMillis(1));
+    DeliveryFault slow =
+        DeliveryFault.delayResponse(network.store().commandTimeout().minusMillis(1));
     List<FutureTask<Boolean>> calls = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      network.faults().next(Call.SETTLE, slow);
+      network.faults().injectNext(CallType.SETTLE, slow);
       calls.add(new FutureTask<>(() -> lease.holdAtLeast(LONG)));
       Thread caller = new Thread(calls.get(i));
       caller.start();

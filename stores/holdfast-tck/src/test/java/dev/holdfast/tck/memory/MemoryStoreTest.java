@@ -20,7 +20,7 @@ import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.tck.Stores;
 import dev.holdfast.tck.VirtualSession;
-import dev.holdfast.tck.arena.SessionLog.Event;
+import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,22 +40,22 @@ class MemoryStoreTest {
   }
 
   @Test
-  void answers_neverComeInsideTheCall() {
+  void calls_neverCompleteSynchronously() {
     VirtualSession a = open("memory://inside");
     CompletableFuture<RequestAnswer> answer =
         a.session.request(request("a1")).toCompletableFuture();
     assertThat(answer).isNotDone();
-    time.settle();
+    time.runDueTasks();
     assertThat(answer.join()).isInstanceOf(Granted.class);
   }
 
   @Test
   void answersAndMessages_keepTheirOrder() {
     for (int seed = 0; seed < 50; seed++) {
-      VirtualTime world = new VirtualTime(seed);
-      VirtualSession a = new VirtualSession(world, "memory://order-" + seed, "a");
-      VirtualSession b = new VirtualSession(world, "memory://order-" + seed, "b");
-      a.ask("a1");
+      VirtualTime seededTime = new VirtualTime(seed);
+      VirtualSession a = new VirtualSession(seededTime, "memory://order-" + seed, "a");
+      VirtualSession b = new VirtualSession(seededTime, "memory://order-" + seed, "b");
+      a.send("a1");
       List<String> order = new ArrayList<>();
       var unused =
           b.session
@@ -63,54 +63,54 @@ class MemoryStoreTest {
               .thenAccept(
                   answer -> order.add(answer.getClass().getSimpleName() + b.log.grants().size()));
       var released = a.session.release(resource("k"), new RequestId("a1"));
-      var again =
+      var resent =
           b.session
               .request(request("b1"))
               .thenAccept(
                   answer -> order.add(answer.getClass().getSimpleName() + b.log.grants().size()));
-      world.settle();
+      seededTime.runDueTasks();
       assertThat(order).as("seed %s", seed).containsExactly("Queued0", "Granted1");
       assertThat(released).isCompleted();
-      assertThat(again).isCompleted();
+      assertThat(resent).isCompleted();
       a.await(a.store.close());
       b.await(b.store.close());
     }
   }
 
   @Test
-  void stores_ofOneName_shareTheirLocks_othersDoNot() {
+  void onlyStoresWithTheSameName_shareLocks() {
     VirtualSession a = open("memory://shared");
     VirtualSession b = open("memory://shared");
     VirtualSession c = open("memory://other");
-    assertThat(a.ask("a1")).isInstanceOf(Granted.class);
-    assertThat(b.ask("b1")).isInstanceOf(Queued.class);
-    assertThat(c.ask("c1")).isInstanceOf(Granted.class);
+    assertThat(a.send("a1")).isInstanceOf(Granted.class);
+    assertThat(b.send("b1")).isInstanceOf(Queued.class);
+    assertThat(c.send("c1")).isInstanceOf(Granted.class);
   }
 
   @Test
   void bareAddress_isSharedToo() {
     VirtualSession a = open("memory:");
     VirtualSession b = open("memory:");
-    a.ask("a1");
-    assertThat(b.ask("b1")).isInstanceOf(Queued.class);
+    a.send("a1");
+    assertThat(b.send("b1")).isInstanceOf(Queued.class);
     a.await(a.session.close());
     b.await(b.session.close());
   }
 
   @Test
-  void end_isToldOnce_beforeTheAnswerThatFoundIt() {
+  void sessionEnd_isReportedOnce_beforeTheAnswerThatDetectsIt() {
     VirtualSession a = open("memory://end");
-    a.ask("a1");
+    a.send("a1");
     time.advance(TTL);
-    assertThat(a.ask("a1")).isEqualTo(new Gone());
+    assertThat(a.send("a1")).isEqualTo(new Gone());
     assertThat(a.await(a.session.renew())).isEqualTo(RenewAnswer.GONE);
     assertThat(a.log.events()).containsExactly(new Event.Gone());
   }
 
   @Test
-  void renewal_tellsWhatIsNotHeldAlthoughItIsSaidToBe() {
-    VirtualSession a = open("memory://look");
-    a.ask("a1");
+  void renewal_reportsMissingRequests() {
+    VirtualSession a = open("memory://missing");
+    a.send("a1");
     Known held = new Known(new RequestId("a1"), resource("k"), true);
     Known deleted = new Known(new RequestId("a2"), resource("m"), true);
     assertThat(a.await(a.session.renew(List.of(held)))).isEqualTo(RenewAnswer.RENEWED);
@@ -120,26 +120,26 @@ class MemoryStoreTest {
   }
 
   @Test
-  void closedSession_hearsNothing() {
+  void closedSession_getsNoEvents() {
     VirtualSession a = open("memory://silent");
     VirtualSession b = open("memory://silent");
-    a.ask("a1");
-    b.ask("b1");
+    a.send("a1");
+    b.send("b1");
     var closed = b.session.close();
     var released = a.session.release(resource("k"), new RequestId("a1"));
-    time.settle();
+    time.runDueTasks();
     assertThat(closed).isCompleted();
     assertThat(released).isCompleted();
     assertThat(b.log.events()).isEmpty();
   }
 
   @Test
-  void vanishedClient_holdsUntilItsTtl_thenTheSpaceIsForgotten() {
+  void crashedClient_holdsUntilItsTtl_thenItsDataIsRemoved() {
     VirtualSession a = open("memory://vanished");
-    a.ask("a1");
+    a.send("a1");
     a.await(a.store.close());
     VirtualSession b = open("memory://vanished");
-    assertThat(b.ask("b1")).isInstanceOf(Queued.class);
+    assertThat(b.send("b1")).isInstanceOf(Queued.class);
     b.await(b.session.close());
     b.await(b.store.close());
     time.advance(TTL);
@@ -150,28 +150,28 @@ class MemoryStoreTest {
   }
 
   @Test
-  void vanishedWaiter_isPassedOver() {
+  void crashedWaiter_isSkipped() {
     VirtualSession a = open("memory://passed");
     VirtualSession b = open("memory://passed");
     VirtualSession c = open("memory://passed");
-    a.ask("a1");
-    b.ask("b1");
-    c.ask("c1");
+    a.send("a1");
+    b.send("b1");
+    c.send("c1");
     b.await(b.store.close());
     a.await(a.session.release(resource("k"), new RequestId("a1")));
     assertThat(c.log.grants()).hasSize(1);
   }
 
   @Test
-  void vanishedWaiter_alone_leavesTheLockToWhoeverAsks() {
+  void crashedOnlyWaiter_leavesTheLockFree() {
     VirtualSession a = open("memory://left");
     VirtualSession b = open("memory://left");
     VirtualSession c = open("memory://left");
-    a.ask("a1");
-    b.ask("b1");
+    a.send("a1");
+    b.send("b1");
     b.await(b.store.close());
     a.await(a.session.release(resource("k"), new RequestId("a1")));
-    assertThat(c.ask("c1")).isInstanceOf(Granted.class);
+    assertThat(c.send("c1")).isInstanceOf(Granted.class);
   }
 
   @Test
@@ -181,33 +181,34 @@ class MemoryStoreTest {
     assertThatThrownBy(() -> a.session.renew().toCompletableFuture().join())
         .hasCauseInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("memory://closed was closed");
-    var fresh = Stores.create("memory://closed", new StoreContext("client", "host", 1, time, time));
-    assertThatThrownBy(() -> fresh.inspect(resource("k")).toCompletableFuture().join())
+    var unconnected =
+        Stores.create("memory://closed", new StoreContext("client", "host", 1, time, time));
+    assertThatThrownBy(() -> unconnected.inspect(resource("k")).toCompletableFuture().join())
         .hasCauseInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("not connected yet");
-    fresh.close().toCompletableFuture().join();
+    unconnected.close().toCompletableFuture().join();
   }
 
   @Test
-  void close_completesAfterAllAnswersThatWereOwed() {
+  void close_completesAfterAllPendingCalls() {
     VirtualSession a = open("memory://owed");
     var answer = a.session.renew().toCompletableFuture();
     var answered = a.store.close().thenApply(closed -> answer.isDone()).toCompletableFuture();
-    time.settle();
+    time.runDueTasks();
     assertThat(answered.join()).isTrue();
   }
 
   @Test
-  void sequencesUsedUp_isARefusal() {
+  void exhaustedSequences_throwStoreRefusedException() {
     VirtualSession a = open("memory://used-up");
-    time.stepWall(Duration.ofDays(300 * 365));
-    assertThatThrownBy(() -> a.ask("a1")).hasCauseInstanceOf(StoreRefusedException.class);
+    time.stepWallClock(Duration.ofDays(300 * 365));
+    assertThatThrownBy(() -> a.send("a1")).hasCauseInstanceOf(StoreRefusedException.class);
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"memory://user@x", "memory://u:p@x", "memory://x/path", "memory://x?colour=red"})
-  void address_withWhatAStoreInAProcessHasNot_isRefused(String uri) {
+  void address_withCredentialsPathOrUnknownOption_isRejected(String uri) {
     StoreContext context = new StoreContext("client", "host", 1, time, time);
     assertThat(StoreAddress.parse(uri).scheme()).isEqualTo("memory");
     assertThatThrownBy(() -> Stores.create(uri, context))

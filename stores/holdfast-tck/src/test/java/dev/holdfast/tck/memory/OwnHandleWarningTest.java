@@ -43,12 +43,12 @@ class OwnHandleWarningTest {
   private final DistributedLock lock = client.lock("x");
 
   @BeforeEach
-  void listen() {
+  void captureLog() {
     logger.addHandler(handler);
   }
 
   @AfterEach
-  void end() {
+  void close() {
     logger.removeHandler(handler);
     client.close();
   }
@@ -58,7 +58,7 @@ class OwnHandleWarningTest {
   }
 
   @Test
-  void handleThatAnotherThreadCloses_isNoReason() throws Exception {
+  void handleClosedByAnotherThread_logsNoWarning() throws Exception {
     Lease first = lock.acquire(LONG);
     CompletableFuture<Void> closing =
         CompletableFuture.runAsync(
@@ -77,7 +77,7 @@ class OwnHandleWarningTest {
   }
 
   @Test
-  void waitInVain_isTold() throws Exception {
+  void timeout_logsAWarning() throws Exception {
     try (Lease own = lock.acquire(LONG)) {
       assertThat(lock.tryAcquire(SHORT)).isEmpty();
       assertThat(warnings).singleElement().asString().contains("'x'", "its own handle");
@@ -89,7 +89,7 @@ class OwnHandleWarningTest {
   }
 
   @Test
-  void waitWithoutLimit_isToldWhenItBegins() {
+  void unboundedWait_logsAWarningAtTheStart() {
     CompletableFuture<Lease> own = new CompletableFuture<>();
     CompletableFuture<Boolean> entered = new CompletableFuture<>();
     Thread thread =

@@ -25,21 +25,21 @@ class CachedGrantTest {
 
   @Test
   void afterALongWait_aDeletedEntryIsNotGranted() {
-    new VirtualSession(time, server.uri(), "holder").ask("a");
+    new VirtualSession(time, server.uri(), "holder").send("a");
     VirtualSession waiter = new VirtualSession(time, server.uri(), "waiter");
-    waiter.ask("b");
-    waiter.ask("c");
+    waiter.send("b");
+    waiter.send("c");
     OrderedSession session = (OrderedSession) waiter.session;
     time.advance(Duration.ofSeconds(1));
 
     // The cache learns that b is first, but not that it was deleted.
     server.delete(LOCK, entry -> entry.id().value().equals("a"));
     server.entries(LOCK).pollFirstEntry();
-    time.settle();
+    time.runDueTasks();
     assertThat(session.held(new RequestId("b"))).isEmpty();
 
     ((FakeOrderedSession) session).entries.publish(LOCK);
-    time.settle();
+    time.runDueTasks();
     assertThat(session.held(new RequestId("c"))).isPresent();
   }
 }

@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
 class CloseAfterTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration SHORT = Duration.ofSeconds(5);
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private final VirtualTime time = new VirtualTime(7);
   private final String uri = "memory://close-after-" + UUID.randomUUID();
   private final MemorySpaceView space = MemorySpaceView.open(uri.substring(9), time);
-  private final List<String> told = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
   private final LockClient client = client();
   private final DistributedLock lock = client.lock("a");
 
@@ -39,109 +39,109 @@ class CloseAfterTest {
         .time(time, time)
         .shutdownHook(false)
         .callbackExecutor(time)
-        .listener(new Told())
+        .listener(new RecordingListener())
         .lazyConnect(true)
         .connect();
   }
 
-  private final class Told implements LockListener {
+  private final class RecordingListener implements LockListener {
 
     @Override
-    public void onRelease(LockKind kind, String name, Duration held, boolean handedOn) {
-      told.add("released after " + held.toSeconds());
+    public void onRelease(LockKind kind, String name, Duration held, boolean handedOff) {
+      events.add("released after " + held.toSeconds());
     }
 
     @Override
     public void onLost(
         LockKind kind, String name, long fencingToken, Duration held, LossReason reason) {
-      told.add("lost after " + held.toSeconds());
+      events.add("lost after " + held.toSeconds());
     }
   }
 
-  private Lease held(DistributedLock wanted) {
-    CompletableFuture<Lease> asked = wanted.acquireAsync(SOON);
-    assertThat(time.runUntil(asked::isDone, SOON)).isTrue();
-    return asked.join();
+  private Lease acquire(DistributedLock target) {
+    CompletableFuture<Lease> pending = target.acquireAsync(SHORT);
+    assertThat(time.runUntil(pending::isDone, SHORT)).isTrue();
+    return pending.join();
   }
 
-  private void pass(Duration duration) {
+  private void advance(Duration duration) {
     boolean unused = time.runUntil(() -> false, duration);
   }
 
   @AfterEach
-  void end() {
+  void close() {
     space.close();
   }
 
   @Test
-  void lease_isRenewedUntilItsTime_andThenReleasedWithoutItsHolder() {
-    Lease lease = held(lock);
-    lease.onLost(() -> told.add("lost"));
+  void lease_isRenewedUntilTheDeadline_andThenReleased() {
+    Lease lease = acquire(lock);
+    lease.onLost(() -> events.add("lost"));
 
     assertThat(lease.closeAfter(MINUTE)).isTrue();
-    pass(MINUTE.minusSeconds(1));
+    advance(MINUTE.minusSeconds(1));
     assertThat(lease.isHeld()).isTrue();
     assertThat(lease.remaining()).isPositive().isLessThanOrEqualTo(Duration.ofSeconds(1));
     assertThat(lock.isLocked()).isTrue();
 
-    pass(Duration.ofSeconds(2));
+    advance(Duration.ofSeconds(2));
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.remaining()).isZero();
     assertThat(lease.lossReason()).isEmpty();
-    assertThat(told).containsExactly("released after 60");
+    assertThat(events).containsExactly("released after 60");
     lease.close();
-    held(lock).closeAfter(Duration.ZERO);
+    acquire(lock).closeAfter(Duration.ZERO);
   }
 
   @Test
-  void aLaterCall_replacesTheTime_byAShorterOrALongerOne() {
-    Lease lease = held(lock);
-    assertThat(lease.closeAfter(SOON)).isTrue();
+  void laterCall_replacesTheDeadline() {
+    Lease lease = acquire(lock);
+    assertThat(lease.closeAfter(SHORT)).isTrue();
     assertThat(lease.closeAfter(MINUTE)).isTrue();
-    pass(SOON.multipliedBy(2));
+    advance(SHORT.multipliedBy(2));
     assertThat(lease.isHeld()).isTrue();
 
-    assertThat(lease.closeAfter(SOON)).isTrue();
-    pass(SOON);
+    assertThat(lease.closeAfter(SHORT)).isTrue();
+    advance(SHORT);
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.closeAfter(MINUTE)).isFalse();
-    pass(MINUTE);
-    assertThat(told).containsExactly("released after 15");
+    advance(MINUTE);
+    assertThat(events).containsExactly("released after 15");
   }
 
   @Test
-  void aLeaseThatIsOver_staysOver() {
-    Lease closed = held(lock);
+  void endedLease_cannotBeExtended() {
+    Lease closed = acquire(lock);
     assertThat(closed.closeAfter(Duration.ZERO)).isTrue();
     assertThat(closed.isHeld()).isFalse();
-    assertThat(closed.closeAfter(SOON)).isFalse();
-    pass(SOON);
+    assertThat(closed.closeAfter(SHORT)).isFalse();
+    advance(SHORT);
 
-    Lease bounded = held(lock.leaseTime(SOON));
+    Lease bounded = acquire(lock.leaseTime(SHORT));
     assertThat(bounded.closeAfter(MINUTE)).isTrue();
-    pass(SOON);
+    advance(SHORT);
     assertThat(bounded.isHeld()).isFalse();
     assertThat(bounded.closeAfter(MINUTE)).isFalse();
-    assertThat(told).containsExactly("released after 0", "lost after 4");
+    assertThat(events).containsExactly("released after 0", "lost after 4");
   }
 
   @Test
-  void severalLocks_endTogether() {
-    Lease lease = held(client.multiLock(lock, client.lock("b")));
+  void multiLock_releasesAllMembers() {
+    Lease lease = acquire(client.multiLock(lock, client.lock("b")));
 
-    assertThat(lease.closeAfter(SOON)).isTrue();
-    assertThatThrownBy(() -> lease.members().get(0).closeAfter(SOON))
+    assertThat(lease.closeAfter(SHORT)).isTrue();
+    assertThatThrownBy(() -> lease.members().get(0).closeAfter(SHORT))
         .isInstanceOf(UnsupportedOperationException.class);
-    pass(SOON);
+    advance(SHORT);
 
     assertThat(lease.isHeld()).isFalse();
-    assertThat(told).hasSize(2).allMatch("released after 5"::equals);
-    assertThat(lease.closeAfter(SOON)).isFalse();
+    assertThat(events).hasSize(2).allMatch("released after 5"::equals);
+    assertThat(lease.closeAfter(SHORT)).isFalse();
   }
 
   @Test
-  void aNegativeTime_isRefused() {
-    Lease lease = held(lock);
+  void negativeDelay_isRejected() {
+    Lease lease = acquire(lock);
 
     assertThatThrownBy(() -> lease.closeAfter(Duration.ofMillis(-1)))
         .isInstanceOf(IllegalArgumentException.class);

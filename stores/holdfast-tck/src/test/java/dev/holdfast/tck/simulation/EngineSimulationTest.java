@@ -47,66 +47,66 @@ class EngineSimulationTest {
       };
 
   @BeforeEach
-  void listenToTheLog() {
+  void captureLog() {
     logger.setUseParentHandlers(false);
     logger.addHandler(onlyErrors);
   }
 
   @AfterEach
-  void leaveTheLog() {
+  void restoreLog() {
     logger.removeHandler(onlyErrors);
     logger.setUseParentHandlers(true);
   }
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void everySeed_keepsThePromises() {
-    playAll(false, SEEDS);
+  void everySeed_preservesTheInvariants() {
+    runSeeds(false, SEEDS);
   }
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void orderedLayer_keepsThePromises() {
-    playAll(true, Math.max(1, SEEDS / 10));
+  void orderedLayer_preservesTheInvariants() {
+    runSeeds(true, Math.max(1, SEEDS / 10));
   }
 
   @Test
   void orderedLayer_overAMisorderedStore_isCaught() {
-    World world = new World(1, true, false);
-    ((EntryServer) world.space()).misordered = true;
+    Simulation simulation = new Simulation(1, true, false);
+    ((EntryServer) simulation.store()).misordered = true;
     try {
-      assertThatThrownBy(world::run).hasMessageContaining("says that it is held");
+      assertThatThrownBy(simulation::run).hasMessageContaining("says that it is held");
     } finally {
-      world.end();
+      simulation.close();
     }
   }
 
-  private void playAll(boolean ordered, int seeds) {
-    Long one = Long.getLong("seed");
-    if (one != null) {
-      play(one, ordered, true);
+  private void runSeeds(boolean ordered, int seeds) {
+    Long replaySeed = Long.getLong("seed");
+    if (replaySeed != null) {
+      runSeed(replaySeed, ordered, true);
       return;
     }
     int valid = 0;
     for (long seed = 1; seed <= seeds; seed++) {
-      valid += play(seed, ordered, false);
+      valid += runSeed(seed, ordered, false);
     }
     assertThat(valid).as("leases that were valid").isGreaterThan(seeds);
   }
 
-  private int play(long seed, boolean ordered, boolean talkative) {
-    World world = new World(seed, ordered, talkative);
+  private int runSeed(long seed, boolean ordered, boolean verbose) {
+    Simulation simulation = new Simulation(seed, ordered, verbose);
     if (seed % SEEDS_PER_OVERLOAD == 0) {
-      world.addBursts();
+      simulation.addBursts();
     }
     try {
-      world.run();
+      simulation.run();
       assertThat(errors).isEmpty();
-      return world.oracle().valid();
+      return simulation.checker().validLeases();
     } catch (RuntimeException | AssertionError failure) {
       throw new AssertionError("Seed " + seed + ", replay by -Dseed=" + seed, failure);
     } finally {
-      world.end();
+      simulation.close();
     }
   }
 }

@@ -51,7 +51,7 @@ final class EntryServer implements SimulatedStore {
   private final Map<ResourceId, NavigableMap<Long, QueueEntry>> queues = new LinkedHashMap<>();
   private final Map<ResourceId, PermitsText> permits = new HashMap<>();
   private final Map<ResourceId, Long> writtenAt = new HashMap<>();
-  private final Map<String, Long> cutOffUntilNanos = new HashMap<>();
+  private final Map<String, Long> partitionedUntilNanos = new HashMap<>();
   // The oracle inspects after every event.
   private final Map<ResourceId, LockView> views = new HashMap<>();
   private long revision = 1;
@@ -69,11 +69,11 @@ final class EntryServer implements SimulatedStore {
   void setFaults(Duration maxDelay, double lossRate) {
     maxDelayNanos = maxDelay.toNanos();
     loss = lossRate;
-    cutOffUntilNanos.clear();
+    partitionedUntilNanos.clear();
   }
 
-  void cutOff(String client, Duration duration) {
-    cutOffUntilNanos.put(client, time.elapsedNanos() + duration.toNanos());
+  void partition(String client, Duration duration) {
+    partitionedUntilNanos.put(client, time.elapsedNanos() + duration.toNanos());
   }
 
   /** Delivers a message late, in any order, or not at all. */
@@ -81,7 +81,7 @@ final class EntryServer implements SimulatedStore {
     if (client.equals("operator")) {
       var unused = time.schedule(message, 0);
     } else if (random.nextDouble() >= loss
-        && time.elapsedNanos() >= cutOffUntilNanos.getOrDefault(client, 0L)) {
+        && time.elapsedNanos() >= partitionedUntilNanos.getOrDefault(client, 0L)) {
       var unused =
           time.schedule(message, (long) (maxDelayNanos * Math.pow(random.nextDouble(), 3)));
     }
@@ -143,8 +143,8 @@ final class EntryServer implements SimulatedStore {
     changed(resource);
   }
 
-  boolean delete(ResourceId resource, Predicate<QueueEntry> which) {
-    boolean deleted = entries(resource).values().removeIf(which);
+  boolean delete(ResourceId resource, Predicate<QueueEntry> filter) {
+    boolean deleted = entries(resource).values().removeIf(filter);
     if (deleted) {
       changed(resource);
     }
@@ -192,7 +192,10 @@ final class EntryServer implements SimulatedStore {
         resource,
         same ->
             LockViews.of(
-                resource, queue(resource), session -> Optional.of(Player.TTL), time.wallMillis()));
+                resource,
+                queue(resource),
+                session -> Optional.of(SimulatedClient.TTL),
+                time.wallMillis()));
   }
 
   @Override

@@ -117,7 +117,7 @@ public final class EntryServerProvider implements LockStoreProvider {
 
     private RevokeAnswer notifyHolder(QueueEntry holder, String notice) {
       FakeOrderedSession session = Objects.requireNonNull(server.sessions.get(holder.session()));
-      session.entries.push(() -> session.revocations().written(holder.id(), notice, 1));
+      session.entries.push(() -> session.revocations().onWritten(holder.id(), notice, 1));
       return new RevokeAnswer.Noted(holder.id(), false);
     }
 

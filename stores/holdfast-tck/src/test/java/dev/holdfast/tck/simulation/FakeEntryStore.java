@@ -93,7 +93,7 @@ final class FakeEntryStore implements EntryStore {
         server.entries(resource).values().stream()
             .map(
                 e ->
-                    e.text().bound().isPresent()
+                    e.text().leaseTime().isPresent()
                         ? e
                         : QueueEntry.unloaded(e.id(), e.key(), e.session(), e.units()))
             .toList());

@@ -86,7 +86,7 @@ final class FakeOrderedSession extends OrderedSession {
 
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
-    revocations().deleted(id, Long.MAX_VALUE);
+    revocations().onDeleted(id, Long.MAX_VALUE);
     return completedFuture(null);
   }
 

@@ -23,38 +23,38 @@ class LatchSimulationTest {
 
   /** Each lost session is logged, which are many here. */
   @BeforeEach
-  void silenceTheLog() {
+  void silenceLog() {
     logger.setLevel(Level.SEVERE);
   }
 
   @AfterEach
-  void leaveTheLog() {
+  void restoreLog() {
     logger.setLevel(null);
   }
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void everySeed_keepsThePromises() {
-    Long one = Long.getLong("seed");
-    if (one != null) {
-      play(one, true);
+  void everySeed_preservesTheInvariants() {
+    Long replaySeed = Long.getLong("seed");
+    if (replaySeed != null) {
+      runSeed(replaySeed, true);
       return;
     }
     int ended = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
-      ended += play(seed, false);
+      ended += runSeed(seed, false);
     }
     assertThat(ended).as("rounds that have ended").isGreaterThan(SEEDS * 5);
   }
 
-  private static int play(long seed, boolean talkative) {
-    LatchWorld world = new LatchWorld(seed, talkative);
+  private static int runSeed(long seed, boolean verbose) {
+    LatchSimulation simulation = new LatchSimulation(seed, verbose);
     try {
-      return world.run();
+      return simulation.run();
     } catch (AssertionError failed) {
       throw new AssertionError("seed " + seed + ": " + failed.getMessage(), failed);
     } finally {
-      world.end();
+      simulation.close();
     }
   }
 }

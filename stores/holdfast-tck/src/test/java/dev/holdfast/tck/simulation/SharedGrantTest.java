@@ -7,8 +7,8 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.Token;
-import dev.holdfast.tck.fault.BadNetwork;
 import dev.holdfast.tck.fault.Faults;
+import dev.holdfast.tck.fault.FaultyNetwork;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
 import java.util.List;
@@ -22,18 +22,18 @@ import org.junit.jupiter.api.Test;
 class SharedGrantTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);
-  private static final Duration MOMENT = Duration.ofMillis(5);
+  private static final Duration SHORT = Duration.ofMillis(5);
 
   private final VirtualTime time = new VirtualTime(7);
   private final String name = "shared-grant-" + UUID.randomUUID();
   private final MemorySpaceView space = MemorySpaceView.open(name, time);
-  private final BadNetwork network = BadNetwork.before("memory://" + name, new Faults(1));
+  private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, new Faults(1));
   private final LockClient client = client(network.uri());
   private final DistributedLock read = client.readWriteLock("a").readLock();
   private final DistributedLock remoteWrite = client("memory://" + name).lock("a");
 
   @AfterEach
-  void end() {
+  void close() {
     network.close();
     space.close();
   }
@@ -87,16 +87,16 @@ class SharedGrantTest {
   void remoteWriter_isNotOvertakenOnceReported() {
     Lease first = acquire(read);
     CompletableFuture<Lease> writer = remoteWrite.acquireAsync(TTL);
-    pass(MOMENT);
+    advance(SHORT);
     assertWriterIsNext(first, writer);
   }
 
   @Test
   void unreportedWriter_isOvertakenForAThirdOfTheTtlAtMost() {
     Lease first = acquire(read);
-    network.faults().spoilMessages(1, 0);
+    network.faults().loseOrDuplicateMessages(1, 0);
     CompletableFuture<Lease> writer = remoteWrite.acquireAsync(TTL);
-    pass(TTL.dividedBy(3));
+    advance(TTL.dividedBy(3));
     assertWriterIsNext(first, writer);
   }
 
@@ -113,18 +113,18 @@ class SharedGrantTest {
   @Test
   void reconnect_endsSharing() {
     acquire(read);
-    network.store().disconnect(MOMENT);
-    pass(Duration.ofSeconds(1));
+    network.store().disconnect(SHORT);
+    advance(Duration.ofSeconds(1));
     acquire(read);
     assertThat(grants()).isEqualTo(2);
   }
 
   @Test
   void expiryOfOneLease_keepsTheGrantForTheOthers() {
-    var first = InsideHandle.of(acquire(read));
+    var first = HandleInternals.engineLease(acquire(read));
     Lease second = acquire(read);
     first.queue().expire(first);
-    pass(MOMENT);
+    advance(SHORT);
     assertThat(grants()).isEqualTo(1);
     release(second);
     assertThat(grants()).isZero();
@@ -160,9 +160,9 @@ class SharedGrantTest {
   }
 
   private void release(Lease handle) {
-    var lease = InsideHandle.of(handle);
+    var lease = HandleInternals.engineLease(handle);
     await(lease.queue().release(lease));
-    pass(MOMENT);
+    advance(SHORT);
   }
 
   private <T> T await(CompletableFuture<T> future) {
@@ -170,7 +170,7 @@ class SharedGrantTest {
     return future.join();
   }
 
-  private void pass(Duration duration) {
+  private void advance(Duration duration) {
     boolean unused = time.runUntil(() -> false, duration);
   }
 }

@@ -8,7 +8,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.codec.KeyValueText;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.CallException;
@@ -61,24 +61,31 @@ public final class Lister {
             });
   }
 
-  private CompletableFuture<Void> walk(List<String> at) {
-    if (!paths.curator() && at.size() == 3) {
-      visit(at, kindOf(at.get(0)).map(kind -> new ResourceId(kind, Words.plain(at.get(2)))));
+  private CompletableFuture<Void> walk(List<String> segments) {
+    if (!paths.curator() && segments.size() == 3) {
+      visit(
+          segments,
+          kindOf(segments.get(0))
+              .map(kind -> new ResourceId(kind, KeyValueText.decode(segments.get(2)))));
       return completedFuture(null);
     }
-    return children(at)
+    return children(segments)
         .thenCompose(
             names -> {
               boolean resumes =
-                  at.size() <= cursor.size() && cursor.subList(0, at.size()).equals(at);
+                  segments.size() <= cursor.size()
+                      && cursor.subList(0, segments.size()).equals(segments);
               if (!resumes) {
-                visit(at, curatorLock(at, names));
+                visit(segments, curatorLock(segments, names));
               }
-              String from = resumes && at.size() < cursor.size() ? cursor.get(at.size()) : "";
+              String from =
+                  resumes && segments.size() < cursor.size() ? cursor.get(segments.size()) : "";
               CompletableFuture<Void> done = completedFuture(null);
               for (String name :
                   names.stream()
-                      .filter(child -> child.compareTo(from) >= 0 && mayContainResources(at, child))
+                      .filter(
+                          child ->
+                              child.compareTo(from) >= 0 && mayContainResources(segments, child))
                       .sorted()
                       .limit(NODES_PER_PAGE + 1)
                       .toList()) {
@@ -87,23 +94,23 @@ public final class Lister {
                         previous ->
                             next.isPresent()
                                 ? completedFuture(null)
-                                : walk(Stream.concat(at.stream(), Stream.of(name)).toList()));
+                                : walk(Stream.concat(segments.stream(), Stream.of(name)).toList()));
               }
               return done;
             });
   }
 
-  private CompletableFuture<List<String>> children(List<String> at) {
+  private CompletableFuture<List<String>> children(List<String> segments) {
     String path =
-        at.isEmpty() && !paths.root().isEmpty()
+        segments.isEmpty() && !paths.root().isEmpty()
             ? paths.root()
-            : paths.root() + "/" + String.join("/", at);
+            : paths.root() + "/" + String.join("/", segments);
     // Curator's locks share the tree with other applications, whose nodes may be unreadable.
     return calls
         .children(path, calls.deadline())
         .exceptionallyCompose(
             failure ->
-                paths.curator() && !at.isEmpty() && CallException.isDenied(failure)
+                paths.curator() && !segments.isEmpty() && CallException.isDenied(failure)
                     ? completedFuture(List.of())
                     : failedFuture(failure));
   }
@@ -121,22 +128,22 @@ public final class Lister {
   }
 
   /** The leading slash is optional, so the name takes the form that the pattern asks for. */
-  private Optional<ResourceId> curatorLock(List<String> at, List<String> children) {
-    String name = String.join("/", at);
+  private Optional<ResourceId> curatorLock(List<String> segments, List<String> children) {
+    String name = String.join("/", segments);
     return paths.curator()
             && children.stream().anyMatch(child -> EntryName.parse(child).isPresent())
         ? Optional.of(new ResourceId(ResourceKind.LOCK, pattern.matches(name) ? name : "/" + name))
         : Optional.empty();
   }
 
-  private void visit(List<String> at, Optional<ResourceId> resource) {
-    if (at.equals(cursor)) {
+  private void visit(List<String> segments, Optional<ResourceId> resource) {
+    if (segments.equals(cursor)) {
       return;
     }
     resource.filter(id -> pattern.matches(id.name())).ifPresent(found::add);
     visited++;
     if (visited >= NODES_PER_PAGE || calls.context().time().nanos() - pageEndNanos > 0) {
-      next = Optional.of(String.join("/", at));
+      next = Optional.of(String.join("/", segments));
     }
   }
 }

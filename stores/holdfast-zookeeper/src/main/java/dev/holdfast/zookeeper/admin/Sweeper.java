@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Scheduler;
-import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.codec.KeyValueText;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.latch.LatchRound;
@@ -73,7 +73,7 @@ public final class Sweeper {
                         done =
                             done.thenCompose(
                                 previous ->
-                                    sweep(calls, new ResourceId(kind, Words.plain(name)))
+                                    sweep(calls, new ResourceId(kind, KeyValueText.decode(name)))
                                         .exceptionally(failure -> null));
                       }
                       return done;

@@ -182,18 +182,18 @@ public final class Calls {
   }
 
   private CompletableFuture<Map<String, Node>> getAll(
-      List<String> left, Map<String, Node> found, long deadlineNanos) {
-    int count = Math.min(left.size(), PIPELINE_MAX);
+      List<String> remaining, Map<String, Node> found, long deadlineNanos) {
+    int count = Math.min(remaining.size(), PIPELINE_MAX);
     return Futures.forEach(
-            left.subList(0, count),
+            remaining.subList(0, count),
             path ->
                 get(path, deadlineNanos)
                     .thenAccept(read -> read.ifPresent(node -> found.put(path, node))))
         .thenCompose(
             done ->
-                count == left.size()
+                count == remaining.size()
                     ? completedFuture(found)
-                    : getAll(left.subList(count, left.size()), found, deadline()));
+                    : getAll(remaining.subList(count, remaining.size()), found, deadline()));
   }
 
   /** Finds out atomically which of some childless nodes exist, and reads another node. */

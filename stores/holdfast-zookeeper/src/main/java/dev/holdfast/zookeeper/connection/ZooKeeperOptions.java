@@ -107,17 +107,18 @@ public final class ZooKeeperOptions {
     }
   }
 
-  private static void checkPath(String what, String path) {
+  private static void checkPath(String optionName, String path) {
     try {
       PathUtils.validatePath(path.isEmpty() ? "/" : path);
     } catch (IllegalArgumentException quotesThePath) {
       throw new IllegalArgumentException(
           "The "
-              + what
+              + optionName
               + " is not a valid ZooKeeper path; write it as apps/locks, without empty, '.' or '..' segments and without control characters");
     }
     require(
-        !(path + "/").startsWith("/zookeeper/"), "/zookeeper is reserved; choose another " + what);
+        !(path + "/").startsWith("/zookeeper/"),
+        "/zookeeper is reserved; choose another " + optionName);
   }
 
   private static int bytes(String text) {

@@ -96,7 +96,7 @@ public final class LatchOperation {
     Node node = round.node();
     List<Op> ops =
         List.of(
-            calls.create(round.tally(request.id()), "", CreateMode.PERSISTENT),
+            calls.create(round.countDownPath(request.id()), "", CreateMode.PERSISTENT),
             Op.check(round.marker(), Calls.ANY_VERSION),
             Calls.set(node.path(), node.text(), Calls.ANY_VERSION));
     return calls
@@ -129,7 +129,7 @@ public final class LatchOperation {
   private CompletableFuture<LatchAnswer> cleanUp(LatchRound round, LatchState state) {
     long waitNanos = (deadlineNanos - calls.context().time().nanos()) / 2;
     return Futures.within(
-            round.deleteTallies(calls),
+            round.deleteCountDowns(calls),
             calls.context().scheduler(),
             waitNanos,
             TimeoutException::new)

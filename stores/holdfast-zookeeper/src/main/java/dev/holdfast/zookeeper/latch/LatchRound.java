@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.spi.LatchState;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.codec.KeyValueText;
 import dev.holdfast.store.codec.LatchText;
-import dev.holdfast.store.codec.Words;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
@@ -75,7 +75,8 @@ public record LatchRound(Node node) {
 
   /** Waiters watch this node. A write to it means that the count has reached zero. */
   String marker() {
-    return sibling("round~" + NodePaths.escape(Words.read(node.text()).getOrDefault("marker", "")));
+    return sibling(
+        "round~" + NodePaths.escape(KeyValueText.parse(node.text()).getOrDefault("marker", "")));
   }
 
   String waiter(RequestId id) {
@@ -83,7 +84,7 @@ public record LatchRound(Node node) {
   }
 
   /** The node that makes a count-down idempotent. */
-  String tally(RequestId id) {
+  String countDownPath(RequestId id) {
     return sibling(
         "tally/"
             + NodePaths.bucket(id.value())
@@ -113,7 +114,7 @@ public record LatchRound(Node node) {
   public CompletableFuture<Void> deleteIfExpired(Calls calls) {
     return isOpen() || !calls.clock().hasPassed(node.stat().getMtime() + RETENTION.toMillis())
         ? completedFuture(null)
-        : deleteTallies(calls)
+        : deleteCountDowns(calls)
             .thenCompose(done -> calls.multi(deletion(), calls.deadline()))
             .thenAccept(result -> {});
   }
@@ -122,7 +123,7 @@ public record LatchRound(Node node) {
    * Deletes the count-downs of this round, which must be over, and of earlier ones, bucket by
    * bucket.
    */
-  CompletableFuture<Void> deleteTallies(Calls calls) {
+  CompletableFuture<Void> deleteCountDowns(Calls calls) {
     return calls
         .children(sibling("tally"), calls.deadline())
         .thenCompose(
@@ -130,13 +131,14 @@ public record LatchRound(Node node) {
               CompletableFuture<Void> done = completedFuture(null);
               for (String bucket : buckets) {
                 done =
-                    done.thenCompose(previous -> deleteTallies(calls, sibling("tally/" + bucket)));
+                    done.thenCompose(
+                        previous -> deleteCountDowns(calls, sibling("tally/" + bucket)));
               }
               return done;
             });
   }
 
-  private CompletableFuture<Void> deleteTallies(Calls calls, String bucket) {
+  private CompletableFuture<Void> deleteCountDowns(Calls calls, String bucket) {
     return calls
         .children(bucket, calls.deadline())
         .thenCompose(
@@ -150,8 +152,8 @@ public record LatchRound(Node node) {
                                     bucket + "/" + name, Calls.ANY_VERSION, deadlineNanos))));
   }
 
-  private boolean isObsolete(String tally) {
-    return tally.matches("\\d{1,18}~.*")
-        && Long.parseLong(tally, 0, tally.indexOf('~'), 10) <= number();
+  private boolean isObsolete(String nodeName) {
+    return nodeName.matches("\\d{1,18}~.*")
+        && Long.parseLong(nodeName, 0, nodeName.indexOf('~'), 10) <= number();
   }
 }

@@ -128,7 +128,7 @@ public final class LatchWaiters implements Watcher {
         .thenApply(
             deleted -> {
               if (waits.remove(id, wait)) {
-                budget.free(id);
+                budget.unreserve(id);
                 byMarker.computeIfPresent(
                     wait.marker(), (marker, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
               }

@@ -2,7 +2,7 @@ package dev.holdfast.zookeeper.layout;
 
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.codec.KeyValueText;
 import java.util.Optional;
 
 /**
@@ -76,7 +76,8 @@ public record EntryName(String name, RequestId id, long session, int units, int 
       int units = fields[2].equals("all") ? Request.ALL : Integer.parseInt(fields[2]);
       return units > 0
           ? Optional.of(
-              new EntryName(name, new RequestId(Words.plain(fields[3])), session, units, counter))
+              new EntryName(
+                  name, new RequestId(KeyValueText.decode(fields[3])), session, units, counter))
           : Optional.empty();
     } catch (NumberFormatException foreign) {
       return Optional.empty();

@@ -3,7 +3,7 @@ package dev.holdfast.zookeeper.layout;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.codec.KeyValueText;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -48,7 +48,7 @@ public record SessionText(String header, List<Notice> notices) {
 
   /** The session timeout that the server granted. */
   public Duration timeout() {
-    return Duration.ofMillis(Words.number(Words.read(header), "ttl"));
+    return Duration.ofMillis(KeyValueText.number(KeyValueText.parse(header), "ttl"));
   }
 
   /** Removes a request's notice. */

@@ -31,9 +31,9 @@ import java.util.function.Predicate;
  * <p>Confined to the serial of {@link QueueWatches}.
  */
 final class CachedListing {
-  private static final int REACH_MIN = 1;
+  private static final int PROBE_DEPTH_MIN = 1;
   // Beyond this many departures that no watch has reported, listing is faster.
-  private static final int REACH_MAX = 128;
+  private static final int PROBE_DEPTH_MAX = 128;
   private static final int CHANGES_MAX = 128;
   private static final int OP_OVERHEAD_BYTES = 20;
 
@@ -45,7 +45,7 @@ final class CachedListing {
   // Entries that may have been deleted since their last probe.
   private final Set<String> changed = new LinkedHashSet<>();
   // How many unwatched entries to probe at the head, and ahead of a changed entry.
-  private int reach = REACH_MIN;
+  private int probeDepth = PROBE_DEPTH_MIN;
 
   /**
    * The nodes that one request checks.
@@ -88,7 +88,7 @@ final class CachedListing {
 
   /** Whether probes can find out when a waiter holds, at less cost than a listing. */
   boolean covers(QueueEntry waiter) {
-    return reach <= REACH_MAX && indexes.containsKey(waiter.key());
+    return probeDepth <= PROBE_DEPTH_MAX && indexes.containsKey(waiter.key());
   }
 
   void mayBeDeleted(String path) {
@@ -105,7 +105,7 @@ final class CachedListing {
     int last = entries.stream().mapToInt(path -> indexes.getOrDefault(path, 0)).max().orElse(0);
     for (Collection<String> run :
         List.of(paths.values(), paths.headMap(last, false).descendingMap().values())) {
-      int left = reach;
+      int left = probeDepth;
       for (String path : run) {
         if (!watched.test(path) && entries.add(path) && --left == 0) {
           break;
@@ -130,7 +130,7 @@ final class CachedListing {
 
   /** Removes the entries that a probe did not find; false if the queue must be listed again. */
   boolean apply(Probe probe, Calls.Children found) {
-    if (!writeOf(found.node()).equals(writeOf(listing.permits()))) {
+    if (!lastWriteZxid(found.node()).equals(lastWriteZxid(listing.permits()))) {
       return false;
     }
     Set<String> existing = new HashSet<>(found.names());
@@ -146,17 +146,17 @@ final class CachedListing {
         unreported += i < probe.reported() ? 0 : 1;
       }
     }
-    reach = Math.max(REACH_MIN, 2 * unreported);
+    probeDepth = Math.max(PROBE_DEPTH_MIN, 2 * unreported);
     return true;
   }
 
-  private static Optional<Long> writeOf(Optional<Node> node) {
+  private static Optional<Long> lastWriteZxid(Optional<Node> node) {
     return node.map(read -> read.stat().getMzxid());
   }
 
   /** Whether another probe is likely to find more deletions. */
   boolean isBehind() {
-    return reach > REACH_MIN || !changed.isEmpty();
+    return probeDepth > PROBE_DEPTH_MIN || !changed.isEmpty();
   }
 
   /**

@@ -47,7 +47,7 @@ final class Enqueue {
   private final String data;
   private final String parent;
   private final String prefix;
-  private final boolean lists;
+  private final boolean needsListing;
   private final long deadlineNanos;
 
   Enqueue(
@@ -57,7 +57,7 @@ final class Enqueue {
       ResourceId resource,
       RequestId id,
       EntryText text,
-      boolean lists,
+      boolean needsListing,
       long deadlineNanos) {
     this.calls = calls;
     this.budget = budget;
@@ -69,7 +69,7 @@ final class Enqueue {
     this.parent = calls.paths().of(resource);
     this.prefix = parent + "/" + EntryName.prefix(calls.session(), text.units(), id);
     // Curator's layout needs the listing to detect an overflow.
-    this.lists = lists || calls.paths().curator();
+    this.needsListing = needsListing || calls.paths().curator();
     this.deadlineNanos = deadlineNanos;
   }
 
@@ -81,7 +81,7 @@ final class Enqueue {
     if (resource.kind() == ResourceKind.SEMAPHORE) {
       return createPermit();
     }
-    if (!lists) {
+    if (!needsListing) {
       return createAndCount(null);
     }
     // Curator's users own the parent's data.
@@ -100,7 +100,7 @@ final class Enqueue {
   }
 
   private CompletableFuture<Position> locate(Node own) {
-    return lists
+    return needsListing
         ? locate(own, reader().list())
         : calls
             .countChildren(parent, deadlineNanos)
@@ -131,7 +131,7 @@ final class Enqueue {
               if (children == 1) {
                 return onlyChild(node, last != null && last.isFollowedBy(node));
               }
-              return lists
+              return needsListing
                   ? locate(node)
                   : reader().capacity().thenApply(queue -> unlisted(node, children, queue));
             });
@@ -177,7 +177,7 @@ final class Enqueue {
     CompletableFuture<WriteResult> written =
         calls.multi(List.of(creation(), isSet, Calls.touch(parent)), deadlineNanos);
     Function<WriteResult, CompletableFuture<Position>> position;
-    if (lists) {
+    if (needsListing) {
       CompletableFuture<QueueListing> listing = reader().list();
       position = result -> locate(created(result), listing);
     } else {

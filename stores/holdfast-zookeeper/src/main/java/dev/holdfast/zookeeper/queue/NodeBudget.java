@@ -34,19 +34,19 @@ public final class NodeBudget {
 
   /** Registers a request that has no node yet; false if the session has too many. */
   public boolean reserve(RequestId id, String path) {
-    free(id);
+    unreserve(id);
     int bytes = bytes(path);
     paths.put(id, path);
     // A tenth is left for the session's own nodes and the transaction's header.
     if (total.addAndGet(bytes) > options.maxBuffer() * 9L / 10) {
-      free(id);
+      unreserve(id);
       return false;
     }
     return true;
   }
 
   /** Unregisters a request that has no node. */
-  public void free(RequestId id) {
+  public void unreserve(RequestId id) {
     String path = paths.remove(id);
     if (path != null) {
       total.addAndGet(-bytes(path));

@@ -299,10 +299,10 @@ final class QueueWatch {
                 .getNow(Optional.empty())
                 .ifPresent(node -> known.put(path, node)));
     // For a lock's only waiter, one listing is faster than catching up with the queue.
-    boolean recurs = waiters.size() > 1 || resource.kind() == ResourceKind.SEMAPHORE;
+    boolean readsRepeatedly = waiters.size() > 1 || resource.kind() == ResourceKind.SEMAPHORE;
     if (cache != null
         && !listingDue
-        && recurs
+        && readsRepeatedly
         && cache.covers(bySequence.firstEntry().getValue())) {
       probe(cache, known);
     } else {
@@ -336,13 +336,13 @@ final class QueueWatch {
     } else if (!cached.apply(probe, found)) {
       relist();
     } else if (!ended) {
-      boolean again = outdated || cached.isBehind();
+      boolean needsUpdate = outdated || cached.isBehind();
       if (cached.covers(bySequence.firstEntry().getValue())) {
         follow(cached.snapshot(known, this::isOwn), false, true);
       } else {
-        again = true;
+        needsUpdate = true;
       }
-      if (again) {
+      if (needsUpdate) {
         update();
       }
     }
@@ -353,10 +353,10 @@ final class QueueWatch {
     cache = null;
     List<QueueEntry> expected = List.copyOf(bySequence.values());
     // On a slow link, a long listing may need more than the timeout of a request.
-    long patienceNanos = calls.handle().sessionTimeout().toNanos();
+    long extraTimeoutNanos = calls.handle().sessionTimeout().toNanos();
     CompletableFuture<Optional<Listed>> read =
         isLong
-            ? longListings.submit(() -> read(known, calls.deadline() + patienceNanos))
+            ? longListings.submit(() -> read(known, calls.deadline() + extraTimeoutNanos))
             : calls.background(deadlineNanos -> read(known, deadlineNanos));
     var unused =
         read.exceptionally(failure -> Optional.empty())

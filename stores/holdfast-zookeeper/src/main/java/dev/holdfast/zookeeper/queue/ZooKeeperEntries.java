@@ -69,8 +69,9 @@ public final class ZooKeeperEntries implements EntryStore {
     if (budget.path(id).isEmpty()) {
       signalling.add(id);
     }
-    boolean lists = condition != ALWAYS || !watches.isLong(resource);
-    Enqueue enqueue = new Enqueue(calls, budget, history, resource, id, text, lists, deadlineNanos);
+    boolean needsListing = condition != ALWAYS || !watches.isLong(resource);
+    Enqueue enqueue =
+        new Enqueue(calls, budget, history, resource, id, text, needsListing, deadlineNanos);
     CompletableFuture<Position> position =
         findOwn(id, deadlineNanos)
             .thenCompose(path -> path.map(enqueue::adopt).orElseGet(enqueue::create));
@@ -139,7 +140,7 @@ public final class ZooKeeperEntries implements EntryStore {
 
   @Override
   public void finished(RequestId id) {
-    budget.free(id);
+    budget.unreserve(id);
     signalling.remove(id);
   }
 

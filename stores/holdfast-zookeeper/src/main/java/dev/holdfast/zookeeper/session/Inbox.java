@@ -74,7 +74,7 @@ final class Inbox implements Watcher {
   private void deliverNotices(Node node) {
     for (SessionText.Notice notice : SessionText.parse(node.text()).notices()) {
       if (notice.version() > noticesVersion) {
-        session.revocations().written(notice.id(), notice.text(), notice.version());
+        session.revocations().onWritten(notice.id(), notice.text(), notice.version());
       }
     }
     noticesVersion = Math.max(noticesVersion, node.version());
@@ -110,7 +110,7 @@ final class Inbox implements Watcher {
             result ->
                 result.ok()
                     ? CompletableFuture.runAsync(
-                        () -> session.revocations().deleted(id, result.lastStat().getVersion()),
+                        () -> session.revocations().onDeleted(id, result.lastStat().getVersion()),
                         serial::run)
                     : acknowledge(id, deadlineNanos));
   }

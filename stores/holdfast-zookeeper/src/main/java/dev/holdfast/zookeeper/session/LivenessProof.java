@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Called on the event thread and the timer; the monitor guards all state.
  */
 final class LivenessProof {
-  private record Activity(long sentNanos, long answeredNanos, long answeredWallMillis) {}
+  private record Activity(long sentNanos, long repliedNanos, long repliedWallMillis) {}
 
   private final TimeSource time;
   private final long timeoutNanos;
@@ -59,7 +59,7 @@ final class LivenessProof {
     provenNanos = later(provenNanos, reconnectNanos);
     Activity now = new Activity(sentNanos, time.nanos(), time.wallMillis());
     while (!unreported.isEmpty()
-        && sentNanos - unreported.getFirst().answeredNanos() >= timeoutNanos / 4) {
+        && sentNanos - unreported.getFirst().repliedNanos() >= timeoutNanos / 4) {
       Activity reported = unreported.removeFirst();
       if (!suspendedBetween(reported, now)) {
         provenNanos = later(provenNanos, reported.sentNanos());
@@ -71,8 +71,8 @@ final class LivenessProof {
   /** The monotonic clock stops during a suspend, which makes earlier activity look too recent. */
   private boolean suspendedBetween(Activity first, Activity second) {
     long wallNanos =
-        TimeUnit.MILLISECONDS.toNanos(second.answeredWallMillis() - first.answeredWallMillis());
-    return wallNanos - (second.answeredNanos() - first.answeredNanos()) > timeoutNanos / 20;
+        TimeUnit.MILLISECONDS.toNanos(second.repliedWallMillis() - first.repliedWallMillis());
+    return wallNanos - (second.repliedNanos() - first.repliedNanos()) > timeoutNanos / 20;
   }
 
   synchronized long provenNanos() {

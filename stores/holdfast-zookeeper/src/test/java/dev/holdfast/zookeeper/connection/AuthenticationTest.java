@@ -1,10 +1,10 @@
 package dev.holdfast.zookeeper.connection;
 
-import static dev.holdfast.zookeeper.connection.Clients.WAIT;
-import static dev.holdfast.zookeeper.connection.Clients.assertFails;
-import static dev.holdfast.zookeeper.connection.Clients.assertLocks;
-import static dev.holdfast.zookeeper.connection.Clients.createChroot;
-import static dev.holdfast.zookeeper.connection.Clients.patient;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.WAIT;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertFails;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertLocks;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.createChroot;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.withLongTimeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -84,7 +84,7 @@ class AuthenticationTest {
             "secureClientPortAddress=127.0.0.1",
             "secureClientPort=" + TLS_PORT,
             "ssl.keyStore.location=" + keys,
-            "ssl.trustStore.location=" + certificates.authority(),
+            "ssl.trustStore.location=" + certificates.caCertificate(),
             "ssl.trustStore.type=PEM",
             "-Dznode.container.checkIntervalMs=3600000");
     await()
@@ -104,7 +104,7 @@ class AuthenticationTest {
         ZooDefs.Perms.ALL, new Id("digest", DigestAuthenticationProvider.generateDigest(login)));
   }
 
-  private static String as(String login, String rest) {
+  private static String uriWithLogin(String login, String rest) {
     return "zookeeper://" + login + "@" + server.hostAndPort() + rest;
   }
 
@@ -120,7 +120,7 @@ class AuthenticationTest {
             host,
             TLS_PORT,
             chroot,
-            certificates.authority(),
+            certificates.caCertificate(),
             certificates.clientCertificate(),
             certificates.clientKey());
   }
@@ -130,8 +130,8 @@ class AuthenticationTest {
     ACL[] acl = {digest("a:s3cret"), digest("b:s3cret")};
     createChroot(server, "/digest", acl);
 
-    try (LockClient a = patient(as("a:s3cret", "/digest")).connect();
-        LockClient b = patient(as("b:s3cret", "/digest")).connect();
+    try (LockClient a = withLongTimeouts(uriWithLogin("a:s3cret", "/digest")).connect();
+        LockClient b = withLongTimeouts(uriWithLogin("b:s3cret", "/digest")).connect();
         ZooKeeper admin = admin("a:s3cret");
         Lease lease = a.lock("job").acquire(WAIT)) {
       a.semaphore("pool").trySetPermits(2);
@@ -142,7 +142,7 @@ class AuthenticationTest {
     }
     try (ZooKeeper admin = admin("a:s3cret")) {
       List<String> before = ZKUtil.listSubTreeBFS(admin, "/digest");
-      assertFails(as("a:s3cret-x", "/digest"), "no permission", "/digest", "credentials");
+      assertFails(uriWithLogin("a:s3cret-x", "/digest"), "no permission", "/digest", "credentials");
       assertFails(server.uri() + "/digest", "no permission", "user:password@");
       assertThat(ZKUtil.listSubTreeBFS(admin, "/digest")).hasSameElementsAs(before);
     }
@@ -150,9 +150,9 @@ class AuthenticationTest {
 
   @Test
   void creatorAcl_excludesOtherUsers() throws Exception {
-    assertLocks(patient(as("a:s3cret", "?prefix=own&acl=creator")));
+    assertLocks(withLongTimeouts(uriWithLogin("a:s3cret", "?prefix=own&acl=creator")));
 
-    assertThatThrownBy(() -> assertLocks(patient(as("b:s3cret", "?prefix=own"))))
+    assertThatThrownBy(() -> assertLocks(withLongTimeouts(uriWithLogin("b:s3cret", "?prefix=own"))))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("no permission");
   }
@@ -164,12 +164,12 @@ class AuthenticationTest {
         "/masked",
         new ACL(ZooDefs.Perms.ALL & ~ZooDefs.Perms.ADMIN, digest("a:s3cret").getId()));
 
-    assertFails(as("a:s3cret", "/masked"), "copy the chroot's ACL");
-    assertLocks(patient(as("a:s3cret", "/masked?acl=creator")));
+    assertFails(uriWithLogin("a:s3cret", "/masked"), "copy the chroot's ACL");
+    assertLocks(withLongTimeouts(uriWithLogin("a:s3cret", "/masked?acl=creator")));
   }
 
   @Test
-  void c137_rotatedPassword_keepsTheLease() throws Exception {
+  void rotatedPassword_keepsTheLease() throws Exception {
     createChroot(server, "/rotate", digest("app:old"), digest("app:new"));
     AtomicReference<String> password = new AtomicReference<>("old");
     AtomicInteger fetches = new AtomicInteger();
@@ -178,7 +178,10 @@ class AuthenticationTest {
           fetches.incrementAndGet();
           return Credentials.ofPassword(password.get());
         };
-    try (LockClient client = patient(as("app", "/rotate?ttl=4s")).credentials(supplier).connect();
+    try (LockClient client =
+            withLongTimeouts(uriWithLogin("app", "/rotate?ttl=4s"))
+                .credentials(supplier)
+                .connect();
         ZooKeeper admin = admin("app:new");
         Lease lease = client.lock("job").acquire(WAIT)) {
       password.set("new");
@@ -200,7 +203,8 @@ class AuthenticationTest {
 
     try (TcpProxy proxy = TcpProxy.ofBytes("127.0.0.1", server.port());
         LockClient alice =
-            patient("zookeeper://127.0.0.1:" + proxy.port() + "/sasl?sasl=Alice&ttl=1m").connect();
+            withLongTimeouts("zookeeper://127.0.0.1:" + proxy.port() + "/sasl?sasl=Alice&ttl=1m")
+                .connect();
         Lease lease = alice.lock("job").acquire(WAIT)) {
       assertFails(server.uri() + "/sasl?sasl=Bob", "no permission", "'Bob'");
       assertFails(server.uri() + "/sasl?sasl=Wrong", "authentication", "'Wrong'");
@@ -210,7 +214,7 @@ class AuthenticationTest {
       alice.lock("other").acquire(WAIT).close();
       assertThat(lease.isHeld()).isTrue();
     }
-    assertLocks(patient(tls("127.0.0.1", "/sasl") + "&sasl=Alice"));
+    assertLocks(withLongTimeouts(tls("127.0.0.1", "/sasl") + "&sasl=Alice"));
   }
 
   @Test
@@ -228,10 +232,10 @@ class AuthenticationTest {
     createChroot(
         server, "/x509", new ACL(ZooDefs.Perms.ALL, new Id("x509", "CN=holdfast-test-client")));
 
-    assertLocks(patient(tls("127.0.0.1", "/x509")));
+    assertLocks(withLongTimeouts(tls("127.0.0.1", "/x509")));
     assertLocks(
-        patient("zookeepers://127.0.0.1:" + TLS_PORT + "/x509")
-            .tls(certificates.clientKeys(), certificates.issuers()));
+        withLongTimeouts("zookeepers://127.0.0.1:" + TLS_PORT + "/x509")
+            .tls(certificates.clientKeyManagers(), certificates.trustManagers()));
   }
 
   @Test
@@ -239,7 +243,7 @@ class AuthenticationTest {
     String uri = "zookeepers://127.0.0.1:" + TLS_PORT;
 
     assertFails(uri, "failed the TLS handshake", "ca=");
-    assertFails(uri + "?ca=" + certificates.authority(), "client certificate");
+    assertFails(uri + "?ca=" + certificates.caCertificate(), "client certificate");
     assertFails(tls("localhost", ""), "failed the TLS handshake", "localhost");
     assertFails("zookeeper://127.0.0.1:" + TLS_PORT, "zookeepers://");
   }

@@ -1,10 +1,10 @@
 package dev.holdfast.zookeeper.connection;
 
-import static dev.holdfast.zookeeper.connection.Clients.WAIT;
-import static dev.holdfast.zookeeper.connection.Clients.assertFails;
-import static dev.holdfast.zookeeper.connection.Clients.assertLocks;
-import static dev.holdfast.zookeeper.connection.Clients.diagnose;
-import static dev.holdfast.zookeeper.connection.Clients.patient;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.WAIT;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertFails;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertLocks;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.diagnose;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.withLongTimeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -79,7 +79,7 @@ class ConnectionTest {
 
   @Test
   void doctor_warnsOfAClampedTtlAndAnOpenAcl_andLeavesNoNodes() throws Exception {
-    Clients.createChroot(SERVER, "/checked", ZooDefs.Ids.OPEN_ACL_UNSAFE.get(0));
+    ConnectionTestSupport.createChroot(SERVER, "/checked", ZooDefs.Ids.OPEN_ACL_UNSAFE.get(0));
 
     assertThat(diagnose("zookeeper://app:s3cret@" + SERVER.hostAndPort() + "/checked?ttl=1m"))
         .contains(
@@ -107,7 +107,7 @@ class ConnectionTest {
       follower.pause();
       for (int i = 0; i < 5; i++) {
         // The Apache client alone would wait a third of the TTL for the silent member.
-        assertLocks(patient(ensemble.uri() + "?ttl=5m"));
+        assertLocks(withLongTimeouts(ensemble.uri() + "?ttl=5m"));
       }
 
       ensemble.isolate(leader);
@@ -119,9 +119,9 @@ class ConnectionTest {
   }
 
   @Test
-  void c007_lease_survivesAServerRestart() throws Exception {
+  void lease_survivesAServerRestart() throws Exception {
     try (ZooKeeperNode server = ZooKeeperNode.start();
-        LockClient holder = patient(server.uri() + "?ttl=2m").connect()) {
+        LockClient holder = withLongTimeouts(server.uri() + "?ttl=2m").connect()) {
       Lease lease = holder.lock("job").acquire(WAIT);
 
       server.kill();
@@ -130,7 +130,7 @@ class ConnectionTest {
       // A release waits for three seconds, and the reconnect can take longer.
       await().atMost(WAIT).until(() -> holder.status().sessions().get(0).attached());
 
-      try (LockClient other = patient(server.uri()).connect()) {
+      try (LockClient other = withLongTimeouts(server.uri()).connect()) {
         assertThat(other.lock("job").tryLock()).isFalse();
         assertThat(lease.isHeld()).isTrue();
         lease.close();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.store.codec.Words;
+import dev.holdfast.store.codec.KeyValueText;
 import dev.holdfast.zookeeper.layout.SessionText.Notice;
 import java.util.List;
 import java.util.Locale;
@@ -51,7 +51,7 @@ class LayoutPropertiesTest {
 
     PathUtils.validatePath("/" + segment);
     assertThat(segment).doesNotContain("/", "~");
-    assertThat(Words.plain(segment)).isEqualTo(name);
+    assertThat(KeyValueText.decode(segment)).isEqualTo(name);
   }
 
   @Property(seed = "4")

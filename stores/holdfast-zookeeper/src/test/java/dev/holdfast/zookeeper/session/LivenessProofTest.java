@@ -37,7 +37,7 @@ class LivenessProofTest implements TimeSource {
   }
 
   @Test
-  void ensemble_countsOnlyWhatTheLeaderMustHaveHeardOf() {
+  void ensemble_countsOnlyActivityReportedToTheLeader() {
     assertThat(Stream.of(1, 2, 3, 4, 5, 11).map(second -> renewAt(second, ENSEMBLE_ZXID)))
         .containsExactly(0L, 0L, 0L, 1L, 2L, 5L);
   }

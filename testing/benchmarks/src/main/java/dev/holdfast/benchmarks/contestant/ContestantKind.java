@@ -71,11 +71,11 @@ public enum ContestantKind {
   /**
    * Whether it can take part in a case.
    *
-   * @param bench the case
+   * @param benchCase the case
    * @return false if it can't wait, or keeps its locks elsewhere
    */
-  public boolean suits(BenchCase bench) {
-    if (!(bench.scenario() instanceof Scenario.Cycles cycles)) {
+  public boolean supports(BenchCase benchCase) {
+    if (!(benchCase.scenario() instanceof Scenario.Cycles cycles)) {
       return this == HOLDFAST;
     }
     if (cycles.primitive() != Primitive.LOCK) {
@@ -83,13 +83,13 @@ public enum ContestantKind {
     }
     return switch (this) {
       case HOLDFAST, HOLDFAST_SESSIONS, HOLDFAST_LEASE -> true;
-      case HOLDFAST_FAIR -> bench.store() != BenchStore.REDLOCK;
+      case HOLDFAST_FAIR -> benchCase.store() != BenchStore.REDLOCK;
       case HOLDFAST_PLAIN ->
-          bench.store() == BenchStore.REDIS || bench.store() == BenchStore.REDLOCK;
-      case JETCD -> bench.store() == BenchStore.ETCD;
-      case CURATOR -> bench.store() == BenchStore.ZOOKEEPER;
-      case RAW -> bench.store() == BenchStore.REDIS && !cycles.contended();
-      case REDISSON, REDISSON_FAIR, SPRING -> bench.store() == BenchStore.REDIS;
+          benchCase.store() == BenchStore.REDIS || benchCase.store() == BenchStore.REDLOCK;
+      case JETCD -> benchCase.store() == BenchStore.ETCD;
+      case CURATOR -> benchCase.store() == BenchStore.ZOOKEEPER;
+      case RAW -> benchCase.store() == BenchStore.REDIS && !cycles.contended();
+      case REDISSON, REDISSON_FAIR, SPRING -> benchCase.store() == BenchStore.REDIS;
     };
   }
 
@@ -118,14 +118,14 @@ public enum ContestantKind {
       case JETCD -> new JetcdContestant(uri);
       case HOLDFAST -> HoldfastContestant.plain(uri);
       case HOLDFAST_FAIR -> HoldfastContestant.fair(uri);
-      case HOLDFAST_PLAIN -> HoldfastContestant.plain(first(uri));
+      case HOLDFAST_PLAIN -> HoldfastContestant.plain(firstNodeAsPlain(uri));
       case HOLDFAST_SESSIONS -> HoldfastContestant.sessions(uri);
       case HOLDFAST_LEASE -> HoldfastContestant.lease(uri);
     };
   }
 
   /** One server alone. */
-  private static String first(String uri) {
+  private static String firstNodeAsPlain(String uri) {
     return "redis-plain" + uri.substring(uri.indexOf("://")).split(",", 2)[0];
   }
 

@@ -14,37 +14,37 @@ import org.jspecify.annotations.Nullable;
 public final class HoldfastContestant implements Contestant {
 
   /** A smoke run may share the machine with many others; it matters for the start alone. */
-  private static final String PATIENT_START = "?connectTimeout=60s";
+  private static final String LONG_CONNECT_TIMEOUT = "?connectTimeout=60s";
 
   private final String uri;
-  private final boolean apart;
-  private final Function<DistributedLock, BenchLock> style;
+  private final boolean clientPerLock;
+  private final Function<DistributedLock, BenchLock> adapter;
   private final List<LockClient> clients = new ArrayList<>();
 
   private HoldfastContestant(
-      String uri, boolean apart, Function<DistributedLock, BenchLock> style) {
+      String uri, boolean clientPerLock, Function<DistributedLock, BenchLock> adapter) {
     this.uri = address(uri);
-    this.apart = apart;
-    this.style = style;
+    this.clientPerLock = clientPerLock;
+    this.adapter = adapter;
   }
 
   /** Adds the options that every benchmark client needs to a server's address. */
   public static String address(String uri) {
     // Fresh servers have no vote otherwise.
-    return uri + PATIENT_START + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
+    return uri + LONG_CONNECT_TIMEOUT + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
   }
 
   static Contestant plain(String uri) {
-    return new HoldfastContestant(uri, false, PlainLock::new);
+    return new HoldfastContestant(uri, false, JdkLockAdapter::new);
   }
 
   static Contestant fair(String uri) {
-    return new HoldfastContestant(uri, false, lock -> new PlainLock(lock.fair()));
+    return new HoldfastContestant(uri, false, lock -> new JdkLockAdapter(lock.fair()));
   }
 
   /** With a client for each lock that is asked for. */
   static Contestant sessions(String uri) {
-    return new HoldfastContestant(uri, true, PlainLock::new);
+    return new HoldfastContestant(uri, true, JdkLockAdapter::new);
   }
 
   static Contestant lease(String uri) {
@@ -53,12 +53,12 @@ public final class HoldfastContestant implements Contestant {
 
   @Override
   public BenchLock lock(String name) {
-    return style.apply(client().lock(name));
+    return adapter.apply(client().lock(name));
   }
 
   @Override
   public BenchLock readLock(String name) {
-    return style.apply(client().readWriteLock(name).readLock());
+    return adapter.apply(client().readWriteLock(name).readLock());
   }
 
   @Override
@@ -69,7 +69,7 @@ public final class HoldfastContestant implements Contestant {
   }
 
   private LockClient client() {
-    if (apart || clients.isEmpty()) {
+    if (clientPerLock || clients.isEmpty()) {
       clients.add(LockClient.connect(uri));
     }
     return clients.get(clients.size() - 1);

@@ -29,7 +29,7 @@ final class JetcdContestant implements Contestant {
   @Override
   public BenchLock lock(String name) {
     long lease = await(client.getLeaseClient().grant(TTL_SECONDS)).getID();
-    renewals.add(client.getLeaseClient().keepAlive(lease, new Unheard()));
+    renewals.add(client.getLeaseClient().keepAlive(lease, new IgnoringObserver()));
     return new ServerLock(bytes(name), lease);
   }
 
@@ -37,9 +37,9 @@ final class JetcdContestant implements Contestant {
     return ByteSequence.from(text, StandardCharsets.UTF_8);
   }
 
-  private static <T> T await(CompletableFuture<T> answer) {
+  private static <T> T await(CompletableFuture<T> future) {
     try {
-      return answer.get();
+      return future.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted while etcd was asked", e);
@@ -77,7 +77,7 @@ final class JetcdContestant implements Contestant {
   }
 
   /** Renewals go on by themselves. */
-  private static final class Unheard implements StreamObserver<LeaseKeepAliveResponse> {
+  private static final class IgnoringObserver implements StreamObserver<LeaseKeepAliveResponse> {
 
     @Override
     public void onNext(LeaseKeepAliveResponse renewed) {}

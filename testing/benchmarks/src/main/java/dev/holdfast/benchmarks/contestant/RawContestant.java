@@ -54,9 +54,9 @@ final class RawContestant implements Contestant {
     @Override
     public void acquire() {
       value = owner + ':' + ++acquisitions;
-      String answer = commands.set(keys[0], value, SetArgs.Builder.nx().px(TTL_MILLIS));
-      if (!"OK".equals(answer)) {
-        throw new IllegalStateException("SET NX was refused for " + keys[0] + ": " + answer);
+      String reply = commands.set(keys[0], value, SetArgs.Builder.nx().px(TTL_MILLIS));
+      if (!"OK".equals(reply)) {
+        throw new IllegalStateException("SET NX was refused for " + keys[0] + ": " + reply);
       }
     }
 

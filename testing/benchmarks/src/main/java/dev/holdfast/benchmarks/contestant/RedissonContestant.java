@@ -30,12 +30,12 @@ final class RedissonContestant implements Contestant {
 
   @Override
   public BenchLock lock(String name) {
-    return new PlainLock(locks.apply(client, name));
+    return new JdkLockAdapter(locks.apply(client, name));
   }
 
   @Override
   public BenchLock readLock(String name) {
-    return new PlainLock(client.getReadWriteLock(name).readLock());
+    return new JdkLockAdapter(client.getReadWriteLock(name).readLock());
   }
 
   @Override

@@ -26,7 +26,7 @@ final class SpringContestant implements Contestant {
 
   @Override
   public BenchLock lock(String name) {
-    return new PlainLock(registry.obtain(name));
+    return new JdkLockAdapter(registry.obtain(name));
   }
 
   @Override

@@ -3,7 +3,7 @@ package dev.holdfast.benchmarks.driver;
 import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.contestant.Primitive;
-import dev.holdfast.benchmarks.measure.Holds;
+import dev.holdfast.benchmarks.measure.HoldLog;
 import dev.holdfast.benchmarks.measure.SliceResult;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *                       run cycles from START to END (monotonic times), and write the holds to
  *                       the file HOLDS unless it is "-"; the result is a {@link SliceResult}
  * warm ...              the same, without holding or pausing
- * connect URI           connect a {@link Holder}
+ * connect URI           connect a {@link HoldingClient}
  * hold PREFIX COUNT     acquire that many locks; the result is the heap's growth in bytes
  * close                 close the holder; the result is the time that took in nanoseconds
  * (end of input)        close and end
@@ -41,7 +41,7 @@ public final class Driver {
 
   private final Map<ContestantKind, Contestant> contestants = new EnumMap<>(ContestantKind.class);
   private final Map<String, SliceRunner> runners = new HashMap<>();
-  private @Nullable Holder holder;
+  private @Nullable HoldingClient holder;
 
   private Driver() {}
 
@@ -53,70 +53,70 @@ public final class Driver {
   public static void main(String[] arguments) {
 
     // Answers go to the real standard output; whatever a library prints must not get between.
-    PrintStream answers = System.out;
+    PrintStream replies = System.out;
     System.setOut(System.err);
     int code = 0;
     try {
-      new Driver().serve(answers);
+      new Driver().serve(replies);
     } catch (Exception | Error e) {
       e.printStackTrace(System.err);
-      answers.println("failed " + oneLine(e));
+      replies.println("failed " + oneLine(e));
       code = 1;
     }
-    answers.flush();
+    replies.flush();
     // Some libraries leave threads behind that would keep the process.
     System.exit(code);
   }
 
-  private void serve(PrintStream answers) throws IOException {
-    BufferedReader orders =
+  private void serve(PrintStream replies) throws IOException {
+    BufferedReader commands =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String line = orders.readLine(); line != null; line = orders.readLine()) {
-      answers.println("done " + execute(line.split(" ", -1)));
+    for (String line = commands.readLine(); line != null; line = commands.readLine()) {
+      replies.println("done " + execute(line.split(" ", -1)));
     }
     contestants.values().forEach(Contestant::close);
   }
 
-  private String execute(String[] words) throws IOException {
-    return switch (words[0]) {
+  private String execute(String[] args) throws IOException {
+    return switch (args[0]) {
       case "prepare" -> {
-        runners.put(words[1], prepare(words));
+        runners.put(args[1], prepare(args));
         yield "";
       }
       case "run", "warm" ->
-          slice(Objects.requireNonNull(runners.get(words[1]), "not prepared"), words);
+          runSlice(Objects.requireNonNull(runners.get(args[1]), "not prepared"), args);
       case "connect" -> {
-        holder = new Holder(words[1]);
+        holder = new HoldingClient(args[1]);
         yield "";
       }
-      case "hold" -> Long.toString(holder().hold(words[1], Integer.parseInt(words[2])));
+      case "hold" -> Long.toString(holder().hold(args[1], Integer.parseInt(args[2])));
       case "close" -> Long.toString(holder().close());
-      default -> throw new IllegalArgumentException("Unknown command: " + words[0]);
+      default -> throw new IllegalArgumentException("Unknown command: " + args[0]);
     };
   }
 
-  private Holder holder() {
+  private HoldingClient holder() {
     return Objects.requireNonNull(holder, "not connected");
   }
 
-  private SliceRunner prepare(String[] words) {
+  private SliceRunner prepare(String[] args) {
     return new SliceRunner(
-        contestants.computeIfAbsent(ContestantKind.of(words[1]), kind -> kind.connect(words[2])),
+        contestants.computeIfAbsent(ContestantKind.of(args[1]), kind -> kind.connect(args[2])),
         new Workload(
-            Primitive.valueOf(words[3]),
-            Integer.parseInt(words[4]),
-            words[5],
-            Long.parseLong(words[6]),
-            Long.parseLong(words[7])));
+            Primitive.valueOf(args[3]),
+            Integer.parseInt(args[4]),
+            args[5],
+            Long.parseLong(args[6]),
+            Long.parseLong(args[7])));
   }
 
-  private static String slice(SliceRunner runner, String[] words) throws IOException {
-    boolean warms = words[0].equals("warm");
-    boolean logsHolds = !words[4].equals("-");
+  private static String runSlice(SliceRunner runner, String[] args) throws IOException {
+    boolean warmUp = args[0].equals("warm");
+    boolean logHolds = !args[4].equals("-");
     SliceRunner.Outcome outcome =
-        runner.run(warms, Long.parseLong(words[2]), Long.parseLong(words[3]), logsHolds);
-    if (logsHolds) {
-      Holds.write(outcome.holds(), Path.of(words[4]));
+        runner.run(warmUp, Long.parseLong(args[2]), Long.parseLong(args[3]), logHolds);
+    if (logHolds) {
+      HoldLog.write(outcome.holds(), Path.of(args[4]));
     }
     return outcome.result().encode();
   }

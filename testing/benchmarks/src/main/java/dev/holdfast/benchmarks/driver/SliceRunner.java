@@ -3,8 +3,8 @@ package dev.holdfast.benchmarks.driver;
 import dev.holdfast.benchmarks.contestant.BenchLock;
 import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.measure.Histogram;
-import dev.holdfast.benchmarks.measure.Holds;
-import dev.holdfast.benchmarks.measure.ProcessUse;
+import dev.holdfast.benchmarks.measure.HoldLog;
+import dev.holdfast.benchmarks.measure.ProcessUsage;
 import dev.holdfast.benchmarks.measure.SliceResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +15,7 @@ import java.util.TreeMap;
 /** Runs slices, one after the other, with fresh threads on the same locks. */
 final class SliceRunner {
 
-  private static final String WORKERS = "worker";
+  private static final String WORKER_GROUP = "worker";
 
   /**
    * What a slice gave.
@@ -23,7 +23,7 @@ final class SliceRunner {
    * @param result the figures
    * @param holds per thread; empty if they were not wanted
    */
-  record Outcome(SliceResult result, List<Holds> holds) {}
+  record Outcome(SliceResult result, List<HoldLog> holds) {}
 
   private final List<BenchLock> locks = new ArrayList<>();
   private final Workload workload;
@@ -35,29 +35,29 @@ final class SliceRunner {
     }
   }
 
-  Outcome run(boolean warms, long start, long end, boolean logsHolds) {
-    Workload todo = warms ? workload.withoutRest() : workload;
+  Outcome run(boolean warmUp, long start, long end, boolean logHolds) {
+    Workload effective = warmUp ? workload.withoutDelays() : workload;
     List<Worker> workers = new ArrayList<>();
     List<Thread> threads = new ArrayList<>();
     for (BenchLock lock : locks) {
-      Worker worker = new Worker(lock, todo, start, end, logsHolds ? new Holds() : null);
+      Worker worker = new Worker(lock, effective, start, end, logHolds ? new HoldLog() : null);
       workers.add(worker);
-      threads.add(new Thread(worker, WORKERS + "-" + threads.size()));
+      threads.add(new Thread(worker, WORKER_GROUP + "-" + threads.size()));
     }
-    Map<Long, ThreadUse> before = ThreadUse.ofLivingThreads();
+    Map<Long, ThreadUsage> before = ThreadUsage.ofLiveThreads();
     long jitBefore = JitTime.nanos();
-    long cpuBefore = ThreadUse.processCpuNanos();
+    long cpuBefore = ThreadUsage.processCpuNanos();
     threads.forEach(Thread::start);
     threads.forEach(SliceRunner::join);
-    long cpu = ThreadUse.processCpuNanos() - cpuBefore;
+    long cpu = ThreadUsage.processCpuNanos() - cpuBefore;
     long jit = JitTime.nanos() - jitBefore;
     workers.forEach(SliceRunner::rethrow);
-    ProcessUse use = use(cpu, jit, workers, before, ThreadUse.ofLivingThreads());
-    List<Holds> holds = workers.stream().map(Worker::holds).filter(Objects::nonNull).toList();
-    return new Outcome(result(workers, start, use), holds);
+    ProcessUsage usage = usage(cpu, jit, workers, before, ThreadUsage.ofLiveThreads());
+    List<HoldLog> holds = workers.stream().map(Worker::holds).filter(Objects::nonNull).toList();
+    return new Outcome(result(workers, start, usage), holds);
   }
 
-  private static SliceResult result(List<Worker> workers, long start, ProcessUse use) {
+  private static SliceResult result(List<Worker> workers, long start, ProcessUsage usage) {
     Histogram acquire = new Histogram();
     Histogram release = new Histogram();
     Histogram cycle = new Histogram();
@@ -70,29 +70,29 @@ final class SliceRunner {
         lastEnd = worker.lastEnd;
       }
     }
-    return new SliceResult(cycle.count(), lastEnd - start, acquire, release, cycle, use);
+    return new SliceResult(cycle.count(), lastEnd - start, acquire, release, cycle, usage);
   }
 
-  private static ProcessUse use(
+  private static ProcessUsage usage(
       long cpu,
       long jit,
       List<Worker> workers,
-      Map<Long, ThreadUse> before,
-      Map<Long, ThreadUse> after) {
-    Map<String, Long> byThreads = new TreeMap<>();
+      Map<Long, ThreadUsage> before,
+      Map<Long, ThreadUsage> after) {
+    Map<String, Long> byGroup = new TreeMap<>();
     long allocated = 0;
-    for (Map.Entry<Long, ThreadUse> entry : after.entrySet()) {
-      ThreadUse now = entry.getValue();
-      ThreadUse then = before.getOrDefault(entry.getKey(), new ThreadUse(now.threads(), 0, 0));
-      byThreads.merge(now.threads(), now.cpuNanos() - then.cpuNanos(), Long::sum);
+    for (Map.Entry<Long, ThreadUsage> entry : after.entrySet()) {
+      ThreadUsage now = entry.getValue();
+      ThreadUsage then = before.getOrDefault(entry.getKey(), new ThreadUsage(now.group(), 0, 0));
+      byGroup.merge(now.group(), now.cpuNanos() - then.cpuNanos(), Long::sum);
       allocated += now.allocatedBytes() - then.allocatedBytes();
     }
     for (Worker worker : workers) {
-      byThreads.merge(WORKERS, worker.cpuNanos, Long::sum);
+      byGroup.merge(WORKER_GROUP, worker.cpuNanos, Long::sum);
       allocated += worker.allocatedBytes;
     }
-    byThreads.values().removeIf(nanos -> nanos == 0);
-    return new ProcessUse(cpu, byThreads, allocated, jit);
+    byGroup.values().removeIf(nanos -> nanos == 0);
+    return new ProcessUsage(cpu, byGroup, allocated, jit);
   }
 
   private static void rethrow(Worker worker) {

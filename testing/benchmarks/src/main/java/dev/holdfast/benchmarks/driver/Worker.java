@@ -2,7 +2,7 @@ package dev.holdfast.benchmarks.driver;
 
 import dev.holdfast.benchmarks.contestant.BenchLock;
 import dev.holdfast.benchmarks.measure.Histogram;
-import dev.holdfast.benchmarks.measure.Holds;
+import dev.holdfast.benchmarks.measure.HoldLog;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ final class Worker implements Runnable {
   private final Workload workload;
   private final long start;
   private final long end;
-  private final @Nullable Holds holds;
+  private final @Nullable HoldLog holds;
 
   final Histogram acquire = new Histogram();
   final Histogram release = new Histogram();
@@ -26,7 +26,7 @@ final class Worker implements Runnable {
   long allocatedBytes;
   @Nullable Throwable failure;
 
-  Worker(BenchLock lock, Workload workload, long start, long end, @Nullable Holds holds) {
+  Worker(BenchLock lock, Workload workload, long start, long end, @Nullable HoldLog holds) {
     this.lock = lock;
     this.workload = workload;
     this.start = start;
@@ -35,7 +35,7 @@ final class Worker implements Runnable {
     this.lastEnd = start;
   }
 
-  @Nullable Holds holds() {
+  @Nullable HoldLog holds() {
     return holds;
   }
 
@@ -43,9 +43,9 @@ final class Worker implements Runnable {
   public void run() {
     try {
       pauseUntil(start);
-      ThreadUse before = ThreadUse.ofCurrentThread();
-      cycles();
-      ThreadUse after = ThreadUse.ofCurrentThread();
+      ThreadUsage before = ThreadUsage.ofCurrentThread();
+      runCycles();
+      ThreadUsage after = ThreadUsage.ofCurrentThread();
       cpuNanos = after.cpuNanos() - before.cpuNanos();
       allocatedBytes = after.allocatedBytes() - before.allocatedBytes();
     } catch (Exception | Error e) {
@@ -54,23 +54,23 @@ final class Worker implements Runnable {
   }
 
   /** On a busy machine the slice may be over before it has begun; one cycle is done even then. */
-  private void cycles() throws Exception {
+  private void runCycles() throws Exception {
     long begin = System.nanoTime();
     do {
       lock.acquire();
-      long entry = System.nanoTime();
-      long releaseBegin = entry;
+      long acquired = System.nanoTime();
+      long releaseBegin = acquired;
       if (workload.holdNanos() > 0) {
-        pauseUntil(entry + workload.holdNanos());
+        pauseUntil(acquired + workload.holdNanos());
         releaseBegin = System.nanoTime();
       }
       lock.release();
       long releaseEnd = System.nanoTime();
-      acquire.add(entry - begin);
+      acquire.add(acquired - begin);
       release.add(releaseEnd - releaseBegin);
       cycle.add(releaseEnd - begin);
       if (holds != null) {
-        holds.add(entry, releaseBegin, releaseEnd);
+        holds.add(acquired, releaseBegin, releaseEnd);
       }
       lastEnd = releaseEnd;
       begin = releaseEnd;

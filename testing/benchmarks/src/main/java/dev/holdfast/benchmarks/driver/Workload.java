@@ -21,7 +21,7 @@ record Workload(Primitive primitive, int threads, String key, long holdNanos, lo
   }
 
   /** The same without holding and without pauses: as many cycles as possible. */
-  Workload withoutRest() {
+  Workload withoutDelays() {
     return new Workload(primitive, threads, key, 0, 0);
   }
 

@@ -21,24 +21,24 @@ public final class Handoffs {
    *
    * @param processes per process, per thread
    */
-  public void add(List<List<Holds>> processes) {
+  public void add(List<List<HoldLog>> processes) {
     List<Cursor> cursors = new ArrayList<>();
     for (int process = 0; process < processes.size(); process++) {
-      for (Holds holds : processes.get(process)) {
+      for (HoldLog holds : processes.get(process)) {
         if (holds.size() > 0) {
           cursors.add(new Cursor(process, holds));
         }
       }
     }
-    Cursor before = null;
-    int beforeIndex = 0;
+    Cursor previous = null;
+    int previousIndex = 0;
     while (!cursors.isEmpty()) {
       Cursor next = earliest(cursors);
-      if (before != null) {
-        count(before, beforeIndex, next);
+      if (previous != null) {
+        count(previous, previousIndex, next);
       }
-      before = next;
-      beforeIndex = next.index++;
+      previous = next;
+      previousIndex = next.index++;
       if (next.index == next.holds.size()) {
         cursors.remove(next);
       }
@@ -56,22 +56,22 @@ public final class Handoffs {
     overlaps += other.overlaps;
   }
 
-  private void count(Cursor before, int beforeIndex, Cursor next) {
-    long begin = before.holds.releaseBegin(beforeIndex);
-    long entry = next.entry();
-    if (entry - begin < 0) {
+  private void count(Cursor previous, int previousIndex, Cursor next) {
+    long begin = previous.holds.releaseBegin(previousIndex);
+    long acquired = next.acquired();
+    if (acquired - begin < 0) {
       overlaps++;
     }
-    if (before.process != next.process) {
-      fromBegin.add(entry - begin);
-      fromEnd.add(entry - before.holds.releaseEnd(beforeIndex));
+    if (previous.process != next.process) {
+      fromBegin.add(acquired - begin);
+      fromEnd.add(acquired - previous.holds.releaseEnd(previousIndex));
     }
   }
 
   private static Cursor earliest(List<Cursor> cursors) {
     Cursor earliest = cursors.get(0);
     for (Cursor cursor : cursors) {
-      if (cursor.entry() - earliest.entry() < 0) {
+      if (cursor.acquired() - earliest.acquired() < 0) {
         earliest = cursor;
       }
     }
@@ -110,16 +110,16 @@ public final class Handoffs {
   private static final class Cursor {
 
     private final int process;
-    private final Holds holds;
+    private final HoldLog holds;
     private int index;
 
-    Cursor(int process, Holds holds) {
+    Cursor(int process, HoldLog holds) {
       this.process = process;
       this.holds = holds;
     }
 
-    long entry() {
-      return holds.entry(index);
+    long acquired() {
+      return holds.acquired(index);
     }
   }
 }

@@ -7,7 +7,7 @@ package dev.holdfast.benchmarks.measure;
  * @param server what its server used for it
  * @param handoffs how the lock travelled between processes; empty where that is not looked at
  */
-public record Round(SliceResult clients, ServerUse server, Handoffs handoffs) {
+public record Round(SliceResult clients, ServerUsage server, Handoffs handoffs) {
 
   /**
    * CPU time of the server.
@@ -24,7 +24,7 @@ public record Round(SliceResult clients, ServerUse server, Handoffs handoffs) {
    * @return microseconds per cycle
    */
   public double clientMicrosPerCycle() {
-    return clients.use().cpuNanos() / 1e3 / clients.cycles();
+    return clients.usage().cpuNanos() / 1e3 / clients.cycles();
   }
 
   /**

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * @param acquire durations of the acquiring call
  * @param release durations of the releasing call
  * @param cycle durations of both together with what lies between
- * @param use what the process used meanwhile
+ * @param usage what the process used meanwhile
  */
 public record SliceResult(
     long cycles,
@@ -20,7 +20,7 @@ public record SliceResult(
     Histogram acquire,
     Histogram release,
     Histogram cycle,
-    ProcessUse use) {
+    ProcessUsage usage) {
 
   private static final String CPU_PREFIX = "cpu.";
 
@@ -40,7 +40,7 @@ public record SliceResult(
         sum(acquire, other.acquire),
         sum(release, other.release),
         sum(cycle, other.cycle),
-        use.plus(other.use));
+        usage.plus(other.usage));
   }
 
   /**
@@ -54,7 +54,7 @@ public record SliceResult(
 
   /** JIT compilation time as a share of the elapsed time; near 0 in warm JVMs. */
   public double jitShare() {
-    return (double) use.jitNanos() / elapsedNanos;
+    return (double) usage.jitNanos() / elapsedNanos;
   }
 
   /**
@@ -69,11 +69,12 @@ public record SliceResult(
     fields.put("acquire", acquire.encode());
     fields.put("release", release.encode());
     fields.put("cycle", cycle.encode());
-    fields.put("process", Long.toString(use.cpuNanos()));
-    fields.put("jit", Long.toString(use.jitNanos()));
-    fields.put("allocated", Long.toString(use.allocatedBytes()));
-    use.cpuNanosByThreads()
-        .forEach((threads, nanos) -> fields.put(CPU_PREFIX + threads, Long.toString(nanos)));
+    fields.put("process", Long.toString(usage.cpuNanos()));
+    fields.put("jit", Long.toString(usage.jitNanos()));
+    fields.put("allocated", Long.toString(usage.allocatedBytes()));
+    usage
+        .cpuNanosByGroup()
+        .forEach((group, nanos) -> fields.put(CPU_PREFIX + group, Long.toString(nanos)));
     StringBuilder line = new StringBuilder();
     fields.forEach((key, value) -> line.append(' ').append(key).append('=').append(value));
     return line.substring(1);
@@ -104,7 +105,7 @@ public record SliceResult(
         Histogram.decode(text(fields, "acquire")),
         Histogram.decode(text(fields, "release")),
         Histogram.decode(text(fields, "cycle")),
-        new ProcessUse(
+        new ProcessUsage(
             number(fields, "process"), cpu, number(fields, "allocated"), number(fields, "jit")));
   }
 
@@ -120,9 +121,9 @@ public record SliceResult(
     return value;
   }
 
-  private static Histogram sum(Histogram one, Histogram other) {
+  private static Histogram sum(Histogram first, Histogram other) {
     Histogram sum = new Histogram();
-    sum.add(one);
+    sum.add(first);
     sum.add(other);
     return sum;
   }

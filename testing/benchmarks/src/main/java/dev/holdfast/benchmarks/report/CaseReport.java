@@ -6,7 +6,7 @@ import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.measure.Handoffs;
 import dev.holdfast.benchmarks.measure.Histogram;
 import dev.holdfast.benchmarks.measure.Round;
-import dev.holdfast.benchmarks.run.LaneResult;
+import dev.holdfast.benchmarks.run.ContestantResult;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.List;
 /** The figures of one case as text. */
 public final class CaseReport {
 
-  private static final List<String> HEAD =
+  private static final List<String> HEADER =
       List.of(
           "",
           "cycles/s",
@@ -29,21 +29,21 @@ public final class CaseReport {
           "commands",
           "client us",
           "JIT %");
-  private static final List<String> HANDOFF_HEAD =
+  private static final List<String> HANDOFF_HEADER =
       List.of(
           "", "handoffs/s", "begin-entry p50", "p99", "mean", "end-entry p50", "p99", "overlaps");
 
-  private final BenchCase bench;
-  private final List<LaneResult> results;
+  private final BenchCase benchCase;
+  private final List<ContestantResult> results;
 
   /**
    * A report.
    *
-   * @param bench the case
+   * @param benchCase the case
    * @param results what the contestants did
    */
-  public CaseReport(BenchCase bench, List<LaneResult> results) {
-    this.bench = bench;
+  public CaseReport(BenchCase benchCase, List<ContestantResult> results) {
+    this.benchCase = benchCase;
     this.results = List.copyOf(results);
   }
 
@@ -56,25 +56,25 @@ public final class CaseReport {
   public List<String> lines(boolean details) {
     List<String> lines = new ArrayList<>();
 
-    lines.addAll(cycles().lines());
-    if (bench.scenario() instanceof Scenario.Cycles load && load.hasHandoffs()) {
+    lines.addAll(cycleTable().lines());
+    if (benchCase.scenario() instanceof Scenario.Cycles load && load.hasHandoffs()) {
       lines.add("");
-      lines.addAll(handoffs().lines());
+      lines.addAll(handoffTable().lines());
     }
     lines.add("");
     results.stream()
         .filter(result -> result.failure().isPresent())
         .forEach(result -> lines.add(result.kind() + " failed: " + result.failure().orElseThrow()));
-    bench.comparisons().forEach(comparison -> lines.add(line(comparison)));
+    benchCase.comparisons().forEach(comparison -> lines.add(line(comparison)));
     if (details) {
-      succeeded().forEach(result -> lines.addAll(Details.lines(result)));
+      succeeded().forEach(result -> lines.addAll(CpuBreakdown.lines(result)));
     }
     return lines;
   }
 
   private String line(Comparison comparison) {
     String figure =
-        Ratio.of(bench, comparison, results)
+        Ratio.of(benchCase, comparison, results)
             .map(
                 ratio ->
                     ratio.spread().text()
@@ -83,14 +83,14 @@ public final class CaseReport {
     return "%s / %s, cycles/s: %s".formatted(comparison.ours(), comparison.peer(), figure);
   }
 
-  private List<LaneResult> succeeded() {
+  private List<ContestantResult> succeeded() {
     return results.stream().filter(result -> result.failure().isEmpty()).toList();
   }
 
-  private Table cycles() {
+  private Table cycleTable() {
     Table table = new Table();
-    table.add(HEAD);
-    for (LaneResult result : succeeded()) {
+    table.add(HEADER);
+    for (ContestantResult result : succeeded()) {
       Round total = result.total();
       double sent = result.sentPerCycle().values().stream().mapToDouble(Double::doubleValue).sum();
       List<String> row = new ArrayList<>();
@@ -109,10 +109,10 @@ public final class CaseReport {
     return table;
   }
 
-  private Table handoffs() {
+  private Table handoffTable() {
     Table table = new Table();
-    table.add(HANDOFF_HEAD);
-    for (LaneResult result : succeeded()) {
+    table.add(HANDOFF_HEADER);
+    for (ContestantResult result : succeeded()) {
       Round total = result.total();
       Handoffs handoffs = total.handoffs();
       Histogram begin = handoffs.fromReleaseBegin();
@@ -129,9 +129,9 @@ public final class CaseReport {
   }
 
   private static String spread(List<Round> rounds) {
-    DoubleSummaryStatistics speeds =
+    DoubleSummaryStatistics rates =
         rounds.stream().mapToDouble(round -> round.clients().cyclesPerSecond()).summaryStatistics();
-    return Numbers.text(speeds.getMin()) + "-" + Numbers.text(speeds.getMax());
+    return Numbers.text(rates.getMin()) + "-" + Numbers.text(rates.getMax());
   }
 
   private static void addPercentiles(List<String> row, Histogram histogram) {

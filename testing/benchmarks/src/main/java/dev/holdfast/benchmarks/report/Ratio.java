@@ -3,7 +3,7 @@ package dev.holdfast.benchmarks.report;
 import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.Comparison;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
-import dev.holdfast.benchmarks.run.LaneResult;
+import dev.holdfast.benchmarks.run.ContestantResult;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -16,28 +16,29 @@ import java.util.stream.IntStream;
  * @param peer the peer's
  * @param spread of the ratios within each round, so that drift between rounds cancels out
  */
-record Ratio(BenchCase bench, Comparison comparison, double ours, double peer, Spread spread) {
+record Ratio(BenchCase benchCase, Comparison comparison, double ours, double peer, Spread spread) {
 
   /** Empty if either contestant has no valid result. */
-  static Optional<Ratio> of(BenchCase bench, Comparison comparison, List<LaneResult> results) {
-    double[] ours = speeds(comparison.ours(), results);
-    double[] peer = speeds(comparison.peer(), results);
+  static Optional<Ratio> of(
+      BenchCase benchCase, Comparison comparison, List<ContestantResult> results) {
+    double[] ours = throughputs(comparison.ours(), results);
+    double[] peer = throughputs(comparison.peer(), results);
     if (ours.length == 0 || peer.length == 0) {
       return Optional.empty();
     }
     Spread spread =
         Spread.of(IntStream.range(0, ours.length).mapToDouble(round -> ours[round] / peer[round]));
-    return Optional.of(new Ratio(bench, comparison, median(ours), median(peer), spread));
+    return Optional.of(new Ratio(benchCase, comparison, median(ours), median(peer), spread));
   }
 
-  private static double[] speeds(ContestantKind kind, List<LaneResult> results) {
-    return LaneResult.validRounds(kind, results).stream()
+  private static double[] throughputs(ContestantKind kind, List<ContestantResult> results) {
+    return ContestantResult.validRounds(kind, results).stream()
         .mapToDouble(round -> round.clients().cyclesPerSecond())
         .toArray();
   }
 
-  private static double median(double[] speeds) {
-    return Spread.of(Arrays.stream(speeds)).median();
+  private static double median(double[] throughputs) {
+    return Spread.of(Arrays.stream(throughputs)).median();
   }
 
   /** The target and whether it is met; empty without a target. */

@@ -67,9 +67,9 @@ final class RatioChart {
     Spread spread = ratio.spread();
     int top = PLOT_TOP + row * ROW;
     int baseline = top + 16;
-    if (row == 0 || ratios.get(row - 1).bench() != ratio.bench()) {
+    if (row == 0 || ratios.get(row - 1).benchCase() != ratio.benchCase()) {
       svg.append(box(MARGIN, top, WIDTH - 2 * MARGIN, 1, GRID));
-      svg.append(text(MARGIN, baseline, "start", ratio.bench().title()));
+      svg.append(text(MARGIN, baseline, "start", ratio.benchCase().title()));
     }
     svg.append(text(PEER_LEFT, baseline, "start", ratio.comparison().peer().title()));
     svg.append(bar(1, spread.median(), top + 5, 13, spread.median() < 1 ? SLOWER : FASTER));

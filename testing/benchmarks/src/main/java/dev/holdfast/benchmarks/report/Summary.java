@@ -7,7 +7,7 @@ import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.measure.Histogram;
 import dev.holdfast.benchmarks.measure.Round;
-import dev.holdfast.benchmarks.run.LaneResult;
+import dev.holdfast.benchmarks.run.ContestantResult;
 import dev.holdfast.benchmarks.run.ManyLocksRun;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,31 +50,34 @@ public final class Summary {
   }
 
   /** Adds a case. A comparison without results keeps its row, so that the gap is visible. */
-  public void addCycles(BenchCase bench, List<LaneResult> results) {
-    for (Comparison comparison : bench.comparisons()) {
-      Optional<Ratio> ratio = Ratio.of(bench, comparison, results);
+  public void addCycles(BenchCase benchCase, List<ContestantResult> results) {
+    for (Comparison comparison : benchCase.comparisons()) {
+      Optional<Ratio> ratio = Ratio.of(benchCase, comparison, results);
       ratio.ifPresent(ratios::add);
       peerRows.add(
           ratio
               .map(Summary::peerRow)
-              .orElse(row(bench.title(), "", comparison.peer().title(), "", MISSING, "")));
+              .orElse(row(benchCase.title(), "", comparison.peer().title(), "", MISSING, "")));
     }
-    Stream<Round> ours = LaneResult.validRounds(ContestantKind.HOLDFAST, results).stream();
-    if (bench.scenario().equals(Scenario.Cycles.ownKey(1))) {
-      put(bench, Column.ACQUIRE, medianMicros(ours.map(round -> round.clients().acquire())));
-    } else if (bench.scenario().equals(Scenario.Cycles.CALM)) {
+    Stream<Round> ours = ContestantResult.validRounds(ContestantKind.HOLDFAST, results).stream();
+    if (benchCase.scenario().equals(Scenario.Cycles.ownKey(1))) {
+      put(benchCase, Column.ACQUIRE, medianMicros(ours.map(round -> round.clients().acquire())));
+    } else if (benchCase.scenario().equals(Scenario.Cycles.LOW_LOAD)) {
       put(
-          bench,
+          benchCase,
           Column.HANDOFF,
           medianMicros(ours.map(round -> round.handoffs().fromReleaseBegin())));
-    } else if (bench.scenario().equals(Scenario.Cycles.ownKey(64))) {
-      put(bench, Column.THROUGHPUT, ours.mapToDouble(round -> round.clients().cyclesPerSecond()));
+    } else if (benchCase.scenario().equals(Scenario.Cycles.ownKey(64))) {
+      put(
+          benchCase,
+          Column.THROUGHPUT,
+          ours.mapToDouble(round -> round.clients().cyclesPerSecond()));
     }
   }
 
   /** Adds a store's recovery times, and returns them as lines for the text report. */
-  public List<String> addRecovery(BenchCase bench, List<Duration> times) {
-    String cell = put(bench, Column.RECOVERY, times.stream().mapToDouble(Numbers::seconds));
+  public List<String> addRecovery(BenchCase benchCase, List<Duration> times) {
+    String cell = put(benchCase, Column.RECOVERY, times.stream().mapToDouble(Numbers::seconds));
     return List.of(recoveryTitle() + ": " + cell);
   }
 
@@ -105,7 +108,7 @@ public final class Summary {
   /** The comparison with peers, an empty line, and the comparison of stores. */
   public List<String> markdown() {
     List<String> lines =
-        new ArrayList<>(head("case", "Holdfast", "peer", "peer's cycles/s", "ratio", "target"));
+        new ArrayList<>(header("case", "Holdfast", "peer", "peer's cycles/s", "ratio", "target"));
     lines.addAll(peerRows);
     manyLocks.forEach(
         figure ->
@@ -113,7 +116,7 @@ public final class Summary {
                 row("Redis: " + figure.title(), figure.value(), "", "", "", figure.verdict())));
     lines.add("");
     lines.addAll(
-        head("store", "acquire, µs", "handoff, µs", "cycles/s, 64 threads", recoveryTitle()));
+        header("store", "acquire, µs", "handoff, µs", "cycles/s, 64 threads", recoveryTitle()));
     stores.forEach(
         (store, cells) -> {
           Stream<String> figures =
@@ -128,10 +131,12 @@ public final class Summary {
     return new RatioChart(ratios).svg();
   }
 
-  private String put(BenchCase bench, Column column, DoubleStream rounds) {
+  private String put(BenchCase benchCase, Column column, DoubleStream rounds) {
     double[] figures = rounds.toArray();
     String cell = figures.length == 0 ? MISSING : Spread.of(Arrays.stream(figures)).text();
-    stores.computeIfAbsent(bench.store(), store -> new EnumMap<>(Column.class)).put(column, cell);
+    stores
+        .computeIfAbsent(benchCase.store(), store -> new EnumMap<>(Column.class))
+        .put(column, cell);
     return cell;
   }
 
@@ -151,7 +156,7 @@ public final class Summary {
 
   private static String peerRow(Ratio ratio) {
     return row(
-        ratio.bench().title(),
+        ratio.benchCase().title(),
         Numbers.whole(ratio.ours()) + "/s",
         ratio.comparison().peer().title(),
         Numbers.whole(ratio.peer()),
@@ -159,7 +164,7 @@ public final class Summary {
         ratio.verdict().orElse(""));
   }
 
-  private static List<String> head(String... titles) {
+  private static List<String> header(String... titles) {
     return List.of(row(titles), "|" + " --- |".repeat(titles.length));
   }
 

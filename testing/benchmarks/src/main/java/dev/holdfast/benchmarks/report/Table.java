@@ -20,8 +20,8 @@ final class Table {
       StringBuilder line = new StringBuilder();
       for (int column = 0; column < row.size(); column++) {
         String cell = row.get(column);
-        String blanks = " ".repeat(width(column) - cell.length());
-        line.append(column == 0 ? cell + blanks : GAP + blanks + cell);
+        String padding = " ".repeat(width(column) - cell.length());
+        line.append(column == 0 ? cell + padding : GAP + padding + cell);
       }
       lines.add(line.toString().stripTrailing());
     }

@@ -25,14 +25,14 @@ import java.util.stream.Collectors;
  */
 public final class CaseRun {
 
-  private static final Duration TAP_MAX = Duration.ofMillis(250);
+  private static final Duration COUNT_PERIOD_MAX = Duration.ofMillis(250);
 
-  private final BenchCase bench;
+  private final BenchCase benchCase;
   private final Settings settings;
   private final Scenario.Cycles cycles;
   private final Testbed testbed;
   private final Consumer<String> progress;
-  private final List<Lane> lanes = new ArrayList<>();
+  private final List<ContestantRun> runs = new ArrayList<>();
   private final Map<ContestantKind, List<Round>> rounds = new EnumMap<>(ContestantKind.class);
   private final Map<ContestantKind, Map<String, Double>> sent = new EnumMap<>(ContestantKind.class);
   private final Map<ContestantKind, String> failures = new EnumMap<>(ContestantKind.class);
@@ -40,14 +40,14 @@ public final class CaseRun {
   /**
    * Prepares a run.
    *
-   * @param bench the case
+   * @param benchCase the case
    * @param cycles its scenario
    * @param testbed provides the server and the processes
    * @param progress is told what goes on, a line each time
    */
   public CaseRun(
-      BenchCase bench, Scenario.Cycles cycles, Testbed testbed, Consumer<String> progress) {
-    this.bench = bench;
+      BenchCase benchCase, Scenario.Cycles cycles, Testbed testbed, Consumer<String> progress) {
+    this.benchCase = benchCase;
     this.cycles = cycles;
     this.settings = testbed.settings();
     this.testbed = testbed;
@@ -61,35 +61,36 @@ public final class CaseRun {
    * @throws IOException if files or servers fail
    * @throws InterruptedException if the caller is interrupted
    */
-  public List<LaneResult> run() throws IOException, InterruptedException {
-    List<ContestantKind> kinds = settings.contestantsOf(bench);
+  public List<ContestantResult> run() throws IOException, InterruptedException {
+    List<ContestantKind> kinds = settings.contestantsOf(benchCase);
 
     for (ContestantKind kind : kinds) {
-      Lane lane = new Lane(kind, bench, cycles, testbed);
-      lanes.add(lane);
-      inTurn(List.of(lane), Lane::prepare);
+      ContestantRun run = new ContestantRun(kind, benchCase, cycles, testbed);
+      runs.add(run);
+      forEachActive(List.of(run), ContestantRun::prepare);
     }
-    inTurn(lanes, this::warmUp);
+    forEachActive(runs, this::warmUp);
     for (int round = 0; round < settings.rounds(); round++) {
 
-      List<Lane> order = new ArrayList<>(lanes);
+      List<ContestantRun> order = new ArrayList<>(runs);
       Collections.rotate(order, -round);
-      inTurn(
+      forEachActive(
           order,
-          lane ->
+          run ->
               rounds
-                  .computeIfAbsent(lane.kind(), kind -> new ArrayList<>())
-                  .add(lane.turn(settings.slice())));
+                  .computeIfAbsent(run.kind(), kind -> new ArrayList<>())
+                  .add(run.runSlice(settings.slice())));
     }
-    Duration tap = settings.slice().compareTo(TAP_MAX) < 0 ? settings.slice() : TAP_MAX;
-    inTurn(lanes, lane -> sent.put(lane.kind(), lane.sentPerCycle(tap)));
+    Duration countPeriod =
+        settings.slice().compareTo(COUNT_PERIOD_MAX) < 0 ? settings.slice() : COUNT_PERIOD_MAX;
+    forEachActive(runs, run -> sent.put(run.kind(), run.sentPerCycle(countPeriod)));
 
     return kinds.stream().map(this::result).toList();
   }
 
-  private void warmUp(Lane lane) throws IOException, InterruptedException {
+  private void warmUp(ContestantRun run) throws IOException, InterruptedException {
     String steps =
-        lane.warmUp(settings.warmUp()).stream()
+        run.warmUp(settings.warmUp()).stream()
             .map(
                 step ->
                     Math.round(step.cyclesPerSecond())
@@ -97,32 +98,33 @@ public final class CaseRun {
                         + Math.round(step.jitShare() * 100)
                         + ")")
             .collect(Collectors.joining(" "));
-    progress.accept(bench + ": " + lane.kind() + " warm-up, cycles/s (JIT %): " + steps);
+    progress.accept(benchCase + ": " + run.kind() + " warm-up, cycles/s (JIT %): " + steps);
   }
 
-  private LaneResult result(ContestantKind kind) {
-    return new LaneResult(
+  private ContestantResult result(ContestantKind kind) {
+    return new ContestantResult(
         kind,
         rounds.getOrDefault(kind, List.of()),
         sent.getOrDefault(kind, Map.of()),
         Optional.ofNullable(failures.get(kind)));
   }
 
-  private void inTurn(List<Lane> order, Turn turn) throws IOException, InterruptedException {
-    for (Lane lane : order) {
-      if (!failures.containsKey(lane.kind())) {
+  private void forEachActive(List<ContestantRun> order, Step action)
+      throws IOException, InterruptedException {
+    for (ContestantRun run : order) {
+      if (!failures.containsKey(run.kind())) {
         try {
-          turn.take(lane);
+          action.apply(run);
         } catch (DriverFailedException e) {
-          progress.accept(bench + ": " + e.getMessage());
-          testbed.discard(lane.kind(), cycles);
-          failures.put(lane.kind(), String.valueOf(e.getMessage()));
+          progress.accept(benchCase + ": " + e.getMessage());
+          testbed.discard(run.kind(), cycles);
+          failures.put(run.kind(), String.valueOf(e.getMessage()));
         }
       }
     }
   }
 
-  private interface Turn {
-    void take(Lane lane) throws IOException, InterruptedException;
+  private interface Step {
+    void apply(ContestantRun run) throws IOException, InterruptedException;
   }
 }

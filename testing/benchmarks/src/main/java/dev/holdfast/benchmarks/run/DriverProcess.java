@@ -37,7 +37,7 @@ final class DriverProcess implements AutoCloseable {
   private final Process process;
   private final Writer orders;
   private final Path log;
-  private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
+  private final BlockingQueue<String> replies = new LinkedBlockingQueue<>();
 
   private DriverProcess(String name, Process process, Path log) {
     this.name = name;
@@ -68,13 +68,13 @@ final class DriverProcess implements AutoCloseable {
             new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         if (ANSWER.matcher(line).matches()) {
-          answers.add(line);
+          replies.add(line);
         }
       }
     } catch (IOException e) {
       // The same as the end of the output.
     }
-    answers.add(END_OF_OUTPUT);
+    replies.add(END_OF_OUTPUT);
   }
 
   void send(Object... words) {
@@ -104,16 +104,16 @@ final class DriverProcess implements AutoCloseable {
    * @throws DriverFailedException if another answer comes, or none in time
    */
   String await(Duration max) throws InterruptedException {
-    String answer = answers.poll(max.toMillis(), TimeUnit.MILLISECONDS);
-    if (answer == null) {
+    String reply = replies.poll(max.toMillis(), TimeUnit.MILLISECONDS);
+    if (reply == null) {
       throw new DriverFailedException(
           name + " has not answered within " + max.toSeconds() + "s" + logTail());
     }
-    if (answer.startsWith(DONE)) {
-      return answer.substring(DONE.length());
+    if (reply.startsWith(DONE)) {
+      return reply.substring(DONE.length());
     }
     throw new DriverFailedException(
-        answer.equals(END_OF_OUTPUT) ? name + " has ended" + logTail() : name + ": " + answer);
+        reply.equals(END_OF_OUTPUT) ? name + " has ended" + logTail() : name + ": " + reply);
   }
 
   private String logTail() {

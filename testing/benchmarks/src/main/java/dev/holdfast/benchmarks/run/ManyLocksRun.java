@@ -43,8 +43,8 @@ public final class ManyLocksRun {
     int locks = testbed.settings().locks();
     Duration sweepWait = testbed.settings().sweepWait();
     testbed.close();
-    try (RedisSite site = new RedisSite(testbed.settings().redis());
-        LockClient other = LockClient.connect(HoldfastContestant.address(site.uri()));
+    try (RedisBenchServer server = new RedisBenchServer(testbed.settings().redis());
+        LockClient other = LockClient.connect(HoldfastContestant.address(server.uri()));
         DriverProcess holder = testbed.start(ContestantKind.HOLDFAST, List.of("-Xmx3g"))) {
       List<DistributedLock> sample =
           IntStream.range(0, SAMPLE)
@@ -53,8 +53,8 @@ public final class ManyLocksRun {
               .mapToObj(index -> other.lock(PREFIX + index))
               .toList();
       acquireAll(sample).forEach(Lease::close);
-      holder.call("connect", HoldfastContestant.address(site.uri()));
-      long keysBefore = site.keys();
+      holder.call("connect", HoldfastContestant.address(server.uri()));
+      long keysBefore = server.keys();
       holder.send("hold", PREFIX, locks);
       double bytes = Long.parseLong(holder.await(HOLD_WAIT_MAX));
       if (!sample.stream().allMatch(DistributedLock::isLocked)) {
@@ -67,10 +67,10 @@ public final class ManyLocksRun {
       Duration free = since(start);
       acquired.forEach(Lease::close);
       Duration closed = Duration.ofNanos(Long.parseLong(holder.await()));
-      while (site.keys() > keysBefore && since(start).compareTo(sweepWait) < 0) {
+      while (server.keys() > keysBefore && since(start).compareTo(sweepWait) < 0) {
         Thread.sleep(POLL.toMillis());
       }
-      long keysLeft = Math.max(0, site.keys() - keysBefore);
+      long keysLeft = Math.max(0, server.keys() - keysBefore);
       return new Result(locks, bytes / locks, free, closed, keysLeft, since(start));
     }
   }

@@ -27,7 +27,7 @@ public final class RecoveryRun {
       throws IOException, InterruptedException {
     Duration ttl = testbed.settings().recoveryTtl();
     int rounds = testbed.settings().rounds();
-    String uri = HoldfastContestant.address(testbed.site(store).uri());
+    String uri = HoldfastContestant.address(testbed.server(store).uri());
     List<CompletableFuture<Duration>> recoveries = new ArrayList<>();
     try (LockClient waiter = LockClient.connect(uri)) {
       waiter.lock("recovery").acquire().close();

@@ -39,7 +39,7 @@ public final class Testbed implements AutoCloseable {
   private final Path folder;
   private final Map<Pool, List<DriverProcess>> pools = new HashMap<>();
   private @Nullable BenchStore store;
-  private @Nullable Site site;
+  private @Nullable BenchServer server;
   private int started;
 
   /** Creates an empty testbed, which writes logs and temporary files to the folder. */
@@ -57,13 +57,13 @@ public final class Testbed implements AutoCloseable {
   }
 
   /** Returns the store's server, after stopping everything that belongs to another store. */
-  Site site(BenchStore wanted) {
-    if (site == null || store != wanted) {
+  BenchServer server(BenchStore wanted) {
+    if (server == null || store != wanted) {
       close();
-      site = Site.start(wanted, settings);
+      server = BenchServer.start(wanted, settings);
       store = wanted;
     }
-    return site;
+    return server;
   }
 
   boolean hasDrivers(ContestantKind kind, Scenario.Cycles cycles) {
@@ -108,8 +108,8 @@ public final class Testbed implements AutoCloseable {
     pools.clear();
     drivers.forEach(DriverProcess::endInput);
     drivers.forEach(DriverProcess::close);
-    Site running = site;
-    site = null;
+    BenchServer running = server;
+    server = null;
     if (running != null) {
       running.close();
     }

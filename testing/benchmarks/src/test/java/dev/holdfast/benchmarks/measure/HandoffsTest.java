@@ -24,15 +24,15 @@ class HandoffsTest {
   }
 
   @Test
-  void nextHoldInTheSameProcess_isNone() {
+  void nextHoldInTheSameProcess_isNotAHandoff() {
     handoffs.add(List.of(List.of(holds(1_000, 2_000, 2_300), holds(2_400, 2_500, 2_600))));
 
     assertThat(handoffs.fromReleaseBegin().count()).isZero();
   }
 
   @Test
-  void onlyTheLastReleaseBeforeTheEntryCounts() {
-    Holds twice = holds(1_000, 2_000, 2_100);
+  void onlyTheLastReleaseBeforeTheAcquisitionCounts() {
+    HoldLog twice = holds(1_000, 2_000, 2_100);
     twice.add(2_200, 2_300, 2_400);
 
     handoffs.add(List.of(List.of(twice), List.of(holds(2_400, 9_000, 9_100))));
@@ -42,14 +42,14 @@ class HandoffsTest {
   }
 
   @Test
-  void entryBeforeTheReleaseHasBegun_isAnOverlap() {
+  void acquisitionBeforeTheReleaseBegins_isAnOverlap() {
     handoffs.add(List.of(List.of(holds(1_000, 2_000, 2_300)), List.of(holds(1_999, 3_000, 3_100))));
 
     assertThat(handoffs.overlaps()).isEqualTo(1);
   }
 
   @Test
-  void entryBeforeTheReleaseHasReturned_isNoOverlapAndTakesNoTimeFromItsEnd() {
+  void acquisitionDuringTheRelease_isNoOverlap_andHasZeroLatencyFromItsEnd() {
     handoffs.add(List.of(List.of(holds(1_000, 2_000, 2_300)), List.of(holds(2_200, 3_000, 3_100))));
 
     assertThat(handoffs.overlaps()).isZero();
@@ -67,26 +67,26 @@ class HandoffsTest {
   }
 
   @Test
-  void writtenHolds_areReadAgain(@TempDir Path folder) throws IOException {
-    Holds many = new Holds();
+  void holdLogs_roundTripThroughAFile(@TempDir Path folder) throws IOException {
+    HoldLog many = new HoldLog();
     for (int i = 0; i < 10_000; i++) {
       many.add(i * 10L, i * 10L + 1, i * 10L + 2);
     }
     Path file = folder.resolve("holds");
 
-    Holds.write(List.of(many, new Holds()), file);
-    List<Holds> read = Holds.read(file);
+    HoldLog.write(List.of(many, new HoldLog()), file);
+    List<HoldLog> read = HoldLog.read(file);
 
     assertThat(read).hasSize(2);
     assertThat(read.get(0).size()).isEqualTo(10_000);
-    assertThat(read.get(0).entry(9_999)).isEqualTo(99_990);
+    assertThat(read.get(0).acquired(9_999)).isEqualTo(99_990);
     assertThat(read.get(0).releaseBegin(9_999)).isEqualTo(99_991);
     assertThat(read.get(0).releaseEnd(9_999)).isEqualTo(99_992);
     assertThat(read.get(1).size()).isZero();
   }
 
   @Test
-  void twoThreadsOfEachProcess_areOneOrderOfHolds() throws IOException {
+  void holdsOfAllThreads_areMergedInTimeOrder() throws IOException {
     // a1 b1 a2 b2: the lock travels three times.
     Handoffs result = new Handoffs();
     result.add(
@@ -99,9 +99,9 @@ class HandoffsTest {
         .isCloseTo(900, Percentage.withPercentage(1.6));
   }
 
-  private static Holds holds(long entry, long releaseBegin, long releaseEnd) {
-    Holds holds = new Holds();
-    holds.add(entry, releaseBegin, releaseEnd);
+  private static HoldLog holds(long acquired, long releaseBegin, long releaseEnd) {
+    HoldLog holds = new HoldLog();
+    holds.add(acquired, releaseBegin, releaseEnd);
     return holds;
   }
 }

@@ -9,29 +9,29 @@ import org.junit.jupiter.api.Test;
 class SliceResultTest {
 
   @Test
-  void decode_ofEncoded_isTheSame() {
+  void encodeAndDecode_roundTrip() {
     SliceResult result = result(3, 1_000_000_000, 700);
 
     SliceResult copy = SliceResult.decode(result.encode());
 
     assertThat(copy.encode()).isEqualTo(result.encode());
-    assertThat(copy.use()).isEqualTo(result.use());
+    assertThat(copy.usage()).isEqualTo(result.usage());
     assertThat(copy.cyclesPerSecond()).isEqualTo(3);
   }
 
   @Test
-  void plus_ofTheSameSlice_takesTheLongerTime() {
+  void plus_sameSlice_usesTheLongerElapsedTime() {
     SliceResult sum = result(30, 1_000_000_000, 700).plus(result(50, 2_000_000_000, 500), true);
 
     assertThat(sum.cycles()).isEqualTo(80);
     assertThat(sum.cyclesPerSecond()).isEqualTo(40);
     assertThat(sum.acquire().count()).isEqualTo(2);
-    assertThat(sum.use().cpuNanos()).isEqualTo(1_200);
-    assertThat(sum.use().cpuNanosByThreads()).containsEntry("worker", 1_200L);
+    assertThat(sum.usage().cpuNanos()).isEqualTo(1_200);
+    assertThat(sum.usage().cpuNanosByGroup()).containsEntry("worker", 1_200L);
   }
 
   @Test
-  void plus_ofAnotherSlice_addsTheTimes() {
+  void plus_differentSlices_addsTheElapsedTimes() {
     SliceResult sum = result(30, 1_000_000_000, 700).plus(result(50, 1_000_000_000, 500), false);
 
     assertThat(sum.cyclesPerSecond()).isEqualTo(40);
@@ -47,7 +47,7 @@ class SliceResultTest {
   private static SliceResult result(long cycles, long elapsed, long cpu) {
     Histogram histogram = new Histogram();
     histogram.add(100);
-    ProcessUse use = new ProcessUse(cpu, Map.of("worker", cpu), 64, 7);
-    return new SliceResult(cycles, elapsed, histogram, new Histogram(), histogram, use);
+    ProcessUsage usage = new ProcessUsage(cpu, Map.of("worker", cpu), 64, 7);
+    return new SliceResult(cycles, elapsed, histogram, new Histogram(), histogram, usage);
   }
 }

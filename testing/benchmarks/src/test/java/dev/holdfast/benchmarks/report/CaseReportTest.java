@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
-import dev.holdfast.benchmarks.measure.CommandUse;
+import dev.holdfast.benchmarks.measure.CommandStats;
 import dev.holdfast.benchmarks.measure.Handoffs;
 import dev.holdfast.benchmarks.measure.Histogram;
-import dev.holdfast.benchmarks.measure.ProcessUse;
+import dev.holdfast.benchmarks.measure.ProcessUsage;
 import dev.holdfast.benchmarks.measure.Round;
-import dev.holdfast.benchmarks.measure.ServerUse;
+import dev.holdfast.benchmarks.measure.ServerUsage;
 import dev.holdfast.benchmarks.measure.SliceResult;
-import dev.holdfast.benchmarks.run.LaneResult;
+import dev.holdfast.benchmarks.run.ContestantResult;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class CaseReportTest {
 
   @Test
-  void ratio_isTheMedianOfTheRoundsBesideItsTarget() {
+  void ratio_showsTheMedianOfTheRoundsAndItsTarget() {
     List<String> lines =
         report(
             result(ContestantKind.RAW, round(1_000, 10), round(2_000, 10), round(4_000, 10)),
@@ -33,7 +33,7 @@ class CaseReportTest {
   }
 
   @Test
-  void ratio_ofAMissedTarget_saysSo() {
+  void ratio_belowItsTarget_isReportedAsMissed() {
     List<String> lines =
         report(
             result(ContestantKind.RAW, round(1_000, 10)),
@@ -48,8 +48,8 @@ class CaseReportTest {
 
   @Test
   void failedContestant_isNamedWithItsReasonAndNotInTheTable() {
-    LaneResult failed =
-        new LaneResult(
+    ContestantResult failed =
+        new ContestantResult(
             ContestantKind.REDISSON, List.of(round(1, 1)), Map.of(), Optional.of("it broke"));
 
     List<String> lines = report(failed, result(ContestantKind.RAW, round(1_000, 10)));
@@ -60,7 +60,7 @@ class CaseReportTest {
   }
 
   @Test
-  void details_tellCommandsAndThreads() {
+  void details_listCommandsAndThreads() {
     List<String> lines =
         new CaseReport(BenchCase.OWN_KEY_1, List.of(result(ContestantKind.RAW, round(1_000, 10))))
             .lines(/* details= */ true);
@@ -70,26 +70,26 @@ class CaseReportTest {
         .anyMatch(line -> line.matches(" +worker +4\\.00"));
   }
 
-  private static List<String> report(LaneResult... results) {
+  private static List<String> report(ContestantResult... results) {
     return new CaseReport(BenchCase.OWN_KEY_1, List.of(results)).lines(/* details= */ false);
   }
 
-  static LaneResult result(ContestantKind kind, Round... rounds) {
-    return new LaneResult(kind, List.of(rounds), Map.of("evalsha", 1.0), Optional.empty());
+  static ContestantResult result(ContestantKind kind, Round... rounds) {
+    return new ContestantResult(kind, List.of(rounds), Map.of("evalsha", 1.0), Optional.empty());
   }
 
   static Round round(long cyclesPerSecond, long serverMicrosPerCycle) {
     Histogram histogram = new Histogram();
     histogram.add(1_000_000_000 / cyclesPerSecond);
-    ProcessUse use =
-        new ProcessUse(
+    ProcessUsage usage =
+        new ProcessUsage(
             9_000 * cyclesPerSecond, Map.of("worker", 4_000 * cyclesPerSecond), cyclesPerSecond, 0);
     SliceResult clients =
-        new SliceResult(cyclesPerSecond, 1_000_000_000, histogram, histogram, histogram, use);
-    ServerUse server =
-        new ServerUse(
+        new SliceResult(cyclesPerSecond, 1_000_000_000, histogram, histogram, histogram, usage);
+    ServerUsage server =
+        new ServerUsage(
             serverMicrosPerCycle * cyclesPerSecond,
-            Map.of("evalsha", new CommandUse(2 * cyclesPerSecond, 6 * cyclesPerSecond)));
+            Map.of("evalsha", new CommandStats(2 * cyclesPerSecond, 6 * cyclesPerSecond)));
     return new Round(clients, server, new Handoffs());
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
-import dev.holdfast.benchmarks.measure.Holds;
+import dev.holdfast.benchmarks.measure.HoldLog;
 import dev.holdfast.benchmarks.measure.Round;
 import dev.holdfast.benchmarks.run.ManyLocksRun;
 import java.time.Duration;
@@ -37,7 +37,7 @@ class SummaryTest {
 
   @Test
   void overlappingHolds_areNotPublished() {
-    Holds holds = new Holds();
+    HoldLog holds = new HoldLog();
     holds.add(1, 5, 6);
     Round overlapping = round(1_000, 1);
     overlapping.handoffs().add(List.of(List.of(holds), List.of(holds)));

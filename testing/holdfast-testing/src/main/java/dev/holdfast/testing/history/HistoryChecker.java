@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class HistoryChecker {
 
   private final Set<String> killed;
-  private final List<ForcedEnd> forced;
-  private final List<Doubt> doubts;
+  private final List<ForcedSessionEnd> forcedEnds;
+  private final List<ClockStepWindow> clockSteps;
   private final List<Violation> violations = new ArrayList<>();
   private final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
   private final List<ObservedLease> leases = new ArrayList<>();
@@ -38,10 +38,11 @@ public final class HistoryChecker {
   private long requests;
   private long exempt;
 
-  private HistoryChecker(Set<String> killed, List<ForcedEnd> forced, List<Doubt> doubts) {
+  private HistoryChecker(
+      Set<String> killed, List<ForcedSessionEnd> forcedEnds, List<ClockStepWindow> clockSteps) {
     this.killed = killed;
-    this.forced = forced;
-    this.doubts = doubts;
+    this.forcedEnds = forcedEnds;
+    this.clockSteps = clockSteps;
   }
 
   /**
@@ -60,35 +61,46 @@ public final class HistoryChecker {
    *
    * @param folder the folder with the logs of all processes
    * @param killed names of the processes that the run has killed; they may stop anywhere
-   * @param forced the sessions that were ended by force
-   * @param doubts when locks may have been given to others under their holders
+   * @param forcedEnds the sessions that were ended by force
+   * @param clockSteps when locks may have been given to others under their holders
    * @return what was found
    */
   public static HistoryReport check(
-      Path folder, Set<String> killed, List<ForcedEnd> forced, List<Doubt> doubts) {
-    HistoryChecker checker = new HistoryChecker(killed, forced, doubts);
-    logs(folder).forEach(checker::read);
-    return checker.judge();
+      Path folder,
+      Set<String> killed,
+      List<ForcedSessionEnd> forcedEnds,
+      List<ClockStepWindow> clockSteps) {
+    HistoryChecker checker = new HistoryChecker(killed, forcedEnds, clockSteps);
+    listLogs(folder).forEach(checker::readLog);
+    return checker.buildReport();
   }
 
-  private HistoryReport judge() {
+  private HistoryReport buildReport() {
     Map<Primitive, Long> checked = new EnumMap<>(Primitive.class);
     leases.stream()
         .filter(ObservedLease::confirmed)
-        .forEach(lease -> checked.merge(lease.claim().primitive(), 1L, Long::sum));
+        .forEach(lease -> checked.merge(lease.spec().primitive(), 1L, Long::sum));
     Map<Primitive, Long> shared = new EnumMap<>(Primitive.class);
     for (Overlap overlap : overlaps(leases).toList()) {
       overlap
           .conflict()
           .ifPresentOrElse(
               rule -> report(rule, overlap.toString()),
-              () -> shared.merge(overlap.entering().claim().primitive(), 1L, Long::sum));
+              () -> shared.merge(overlap.entering().spec().primitive(), 1L, Long::sum));
     }
     conflicts(coveredWork).forEach(overlap -> report(Rule.WORK_OVERLAP, overlap.toString()));
-    byName(leases).forEach((lock, ofLock) -> new TokenRules(lock, ofLock, violations::add).check());
-    long worked = coveredWork.stream().filter(ObservedLease::confirmed).count();
+    byName(leases)
+        .forEach((lock, lockLeases) -> new TokenRules(lock, lockLeases, violations::add).check());
+    long workIntervals = coveredWork.stream().filter(ObservedLease::confirmed).count();
     return new HistoryReport(
-        violations, requests, outcomes, checked, shared, exempt, worked, conflicts(work).count());
+        violations,
+        requests,
+        outcomes,
+        checked,
+        shared,
+        exempt,
+        workIntervals,
+        conflicts(work).count());
   }
 
   private static Map<String, List<ObservedLease>> byName(List<ObservedLease> intervals) {
@@ -96,14 +108,14 @@ public final class HistoryChecker {
   }
 
   private static Stream<Overlap> overlaps(List<ObservedLease> intervals) {
-    return byName(intervals).values().stream().map(Overlap::among).flatMap(List::stream);
+    return byName(intervals).values().stream().map(Overlap::findAll).flatMap(List::stream);
   }
 
   private static Stream<Overlap> conflicts(List<ObservedLease> intervals) {
     return overlaps(intervals).filter(overlap -> overlap.conflict().isPresent());
   }
 
-  private static List<Path> logs(Path folder) {
+  private static List<Path> listLogs(Path folder) {
     try (Stream<Path> files = Files.list(folder)) {
       return files
           .filter(file -> file.getFileName().toString().endsWith(HistoryLog.SUFFIX))
@@ -114,7 +126,7 @@ public final class HistoryChecker {
     }
   }
 
-  private void read(Path log) {
+  private void readLog(Path log) {
     String name = log.getFileName().toString();
     String client = name.substring(0, name.length() - HistoryLog.SUFFIX.length());
     Map<Long, RequestTrace> traces = new HashMap<>();
@@ -127,7 +139,7 @@ public final class HistoryChecker {
         @Nullable String next = reader.readLine();
         if (event.isPresent()) {
           last = event.get();
-          trace(last, traces);
+          addToTrace(last, traces);
         } else if (next != null) {
           report(Rule.READABLE, source + ": no event: " + line);
         }
@@ -136,10 +148,10 @@ public final class HistoryChecker {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    endOfLog(client, last, traces);
+    finishLog(client, last, traces);
   }
 
-  private void trace(HistoryEvent event, Map<Long, RequestTrace> traces) {
+  private void addToTrace(HistoryEvent event, Map<Long, RequestTrace> traces) {
     if (event.kind() == Kind.END) {
       return;
     }
@@ -151,7 +163,7 @@ public final class HistoryChecker {
     }
   }
 
-  private void endOfLog(
+  private void finishLog(
       String client, @Nullable HistoryEvent last, Map<Long, RequestTrace> traces) {
     boolean wasKilled = killed.contains(client);
     if (!wasKilled && (last == null || last.kind() != Kind.END)) {
@@ -160,37 +172,41 @@ public final class HistoryChecker {
     }
     requests += traces.size();
     for (RequestTrace trace : traces.values()) {
-      trace.end(wasKilled);
+      trace.finish(wasKilled);
       trace.outcome().ifPresent(outcome -> outcomes.merge(outcome, 1L, Long::sum));
       trace.lease().ifPresent(lease -> addLease(client, lease));
       trace.work().ifPresent(work::add);
-      trace.coveredWork().flatMap(covered -> known(client, covered)).ifPresent(coveredWork::add);
+      trace
+          .coveredWork()
+          .flatMap(covered -> checkablePartOf(client, covered))
+          .ifPresent(coveredWork::add);
     }
   }
 
   private void addLease(String client, ObservedLease lease) {
-    if (forced.stream().anyMatch(end -> end.client().equals(client) && end.isMissedBy(lease))) {
+    if (forcedEnds.stream()
+        .anyMatch(end -> end.client().equals(client) && end.isDetectedTooLateBy(lease))) {
       report(Rule.FORCE_KNOWN, client + ": still believes in " + lease);
     }
-    Optional<ObservedLease> known = known(client, lease);
-    known.ifPresent(leases::add);
-    if (!known.equals(Optional.of(lease))) {
+    Optional<ObservedLease> checkable = checkablePartOf(client, lease);
+    checkable.ifPresent(leases::add);
+    if (!checkable.equals(Optional.of(lease))) {
       exempt++;
     }
   }
 
   /** What a lease proves in spite of all force. */
-  private Optional<ObservedLease> known(String client, ObservedLease lease) {
-    Optional<ObservedLease> known = Optional.of(lease);
-    for (ForcedEnd end : forced) {
+  private Optional<ObservedLease> checkablePartOf(String client, ObservedLease lease) {
+    Optional<ObservedLease> checkable = Optional.of(lease);
+    for (ForcedSessionEnd end : forcedEnds) {
       if (end.client().equals(client)) {
-        known = known.flatMap(end::remainderOf);
+        checkable = checkable.flatMap(end::checkablePartOf);
       }
     }
-    for (Doubt doubt : doubts) {
-      known = known.flatMap(doubt::remainderOf);
+    for (ClockStepWindow clockStep : clockSteps) {
+      checkable = checkable.flatMap(clockStep::checkablePartOf);
     }
-    return known;
+    return checkable;
   }
 
   private void report(Rule rule, String message) {

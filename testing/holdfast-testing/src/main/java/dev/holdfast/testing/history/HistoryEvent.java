@@ -25,7 +25,7 @@ public record HistoryEvent(
   /** What happened. */
   public enum Kind {
 
-    /** A thread is about to ask for the lock; the detail is a {@link Claim}. */
+    /** A thread is about to ask for the lock; the detail is a {@link RequestSpec}. */
     REQUEST,
 
     /** The request has ended, in one of the ways of {@link Outcome}. */
@@ -43,7 +43,9 @@ public record HistoryEvent(
     /** The lease says that it is lost. */
     LOST,
 
-    /** The lease was given back; the moment is before the call, the detail an {@link Ending}. */
+    /**
+     * The lease was given back; the moment is before the call, the detail an {@link ReleaseStatus}.
+     */
     LEAVE,
 
     /** The process has ended in an orderly way; nothing follows. */
@@ -63,7 +65,7 @@ public record HistoryEvent(
   }
 
   /** How a release ended. */
-  public enum Ending {
+  public enum ReleaseStatus {
 
     /** The store has confirmed it: the lease was held until then. */
     RELEASED,

@@ -11,7 +11,7 @@ import java.util.Optional;
  */
 final class HistoryLine {
 
-  private static final int WORDS = 8;
+  private static final int FIELD_COUNT = 8;
 
   private HistoryLine() {}
 
@@ -29,21 +29,21 @@ final class HistoryLine {
 
   /** Reads a line; empty if it is none. */
   static Optional<HistoryEvent> parse(String source, String line) {
-    String[] words = line.split(" ", -1);
-    if (words.length != WORDS || !words[WORDS - 1].equals(".")) {
+    String[] fields = line.split(" ", -1);
+    if (fields.length != FIELD_COUNT || !fields[FIELD_COUNT - 1].equals(".")) {
       return Optional.empty();
     }
     try {
       HistoryEvent event =
           new HistoryEvent(
               source,
-              Long.parseLong(words[0]),
-              HistoryEvent.Kind.valueOf(words[1]),
-              unescape(words[2]),
-              unescape(words[3]),
-              Long.parseLong(words[4]),
-              Long.parseLong(words[5]),
-              unescape(words[6]));
+              Long.parseLong(fields[0]),
+              HistoryEvent.Kind.valueOf(fields[1]),
+              unescape(fields[2]),
+              unescape(fields[3]),
+              Long.parseLong(fields[4]),
+              Long.parseLong(fields[5]),
+              unescape(fields[6]));
       requireKnownDetail(event);
       return Optional.of(event);
     } catch (IllegalArgumentException e) {
@@ -53,10 +53,10 @@ final class HistoryLine {
 
   private static void requireKnownDetail(HistoryEvent event) {
     switch (event.kind()) {
-      case REQUEST -> Claim.parse(event.detail());
+      case REQUEST -> RequestSpec.parse(event.detail());
       case WORKED -> Long.parseLong(event.detail());
       case OUTCOME -> HistoryEvent.Outcome.valueOf(event.detail());
-      case LEAVE -> HistoryEvent.Ending.valueOf(event.detail());
+      case LEAVE -> HistoryEvent.ReleaseStatus.valueOf(event.detail());
       default -> {}
     }
   }
@@ -68,7 +68,7 @@ final class HistoryLine {
         : URLEncoder.encode(text, StandardCharsets.UTF_8).replace("-", "%2D");
   }
 
-  private static String unescape(String word) {
-    return word.equals("-") ? "" : URLDecoder.decode(word, StandardCharsets.UTF_8);
+  private static String unescape(String field) {
+    return field.equals("-") ? "" : URLDecoder.decode(field, StandardCharsets.UTF_8);
   }
 }

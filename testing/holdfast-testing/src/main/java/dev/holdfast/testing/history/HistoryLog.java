@@ -1,8 +1,8 @@
 package dev.holdfast.testing.history;
 
-import dev.holdfast.testing.history.HistoryEvent.Ending;
 import dev.holdfast.testing.history.HistoryEvent.Kind;
 import dev.holdfast.testing.history.HistoryEvent.Outcome;
+import dev.holdfast.testing.history.HistoryEvent.ReleaseStatus;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
  * while (log.isHeld(name, request, lease.fencingToken(), lease::isHeld) && more()) work();
  * long releaseNanos = log.now();
  * lease.close();
- * log.leave(name, request, lease.fencingToken(), releaseNanos, Ending.RELEASED);
+ * log.leave(name, request, lease.fencingToken(), releaseNanos, ReleaseStatus.RELEASED);
  * }</pre>
  *
  * <p>Safe for use by many threads.
@@ -90,13 +90,13 @@ public final class HistoryLog implements AutoCloseable {
    * @return the number of the request, for all that follows
    */
   public long request(String name) {
-    return request(name, Claim.of(Primitive.LOCK));
+    return request(name, RequestSpec.of(Primitive.LOCK));
   }
 
   /** Like {@link #request(String)}, for any primitive. */
-  public long request(String name, Claim claim) {
+  public long request(String name, RequestSpec spec) {
     long request = requests.incrementAndGet();
-    write(now(), Kind.REQUEST, name, request, 0, claim.toString());
+    write(now(), Kind.REQUEST, name, request, 0, spec.toString());
     return request;
   }
 
@@ -160,10 +160,11 @@ public final class HistoryLog implements AutoCloseable {
    * @param request number of the request
    * @param token fencing token of the lease
    * @param releaseNanos {@link #now} before the release was called
-   * @param ending how it ended
+   * @param outcome how it ended
    */
-  public void leave(String name, long request, long token, long releaseNanos, Ending ending) {
-    write(releaseNanos, Kind.LEAVE, name, request, token, ending.name());
+  public void released(
+      String name, long request, long token, long releaseNanos, ReleaseStatus outcome) {
+    write(releaseNanos, Kind.LEAVE, name, request, token, outcome.name());
   }
 
   private void write(long nanos, Kind kind, String name, long request, long token, String detail) {

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  * @param outcomes how they ended; those of killed processes may be missing
  * @param checked leases that were seen held, or released with success, after they were got
  * @param shared read leases and permits that legally began while others were valid
- * @param exempt leases that a {@link Doubt} or {@link ForcedEnd} exempts, wholly or in part
+ * @param exempt leases that a {@link ClockStepWindow} or {@link ForcedSessionEnd} exempts, wholly
+ *     or in part
  * @param workIntervals how many intervals of work were checked
  * @param workOverlaps how often work began during conflicting work, including work that had outrun
  *     its lease, which only a guard can make harmless

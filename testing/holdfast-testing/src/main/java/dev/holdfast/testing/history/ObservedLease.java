@@ -11,7 +11,7 @@ import java.util.List;
  * behind that moment proves nothing, since the process may have been stopped there.
  *
  * @param lock name of the lock
- * @param claim what was acquired
+ * @param spec what was acquired
  * @param token fencing token, or {@link HistoryLog#UNKNOWN_TOKEN}
  * @param requestNanos before it was asked for
  * @param enterNanos after it was got
@@ -22,7 +22,7 @@ import java.util.List;
  */
 record ObservedLease(
     String lock,
-    Claim claim,
+    RequestSpec spec,
     long token,
     long requestNanos,
     long enterNanos,
@@ -39,7 +39,7 @@ record ObservedLease(
   }
 
   boolean exclusive() {
-    return claim.primitive().exclusive();
+    return spec.primitive().exclusive();
   }
 
   boolean tokenKnown() {
@@ -47,10 +47,10 @@ record ObservedLease(
   }
 
   /** The same, of which nothing is known after a moment. */
-  ObservedLease until(long nanos) {
+  ObservedLease truncatedAt(long nanos) {
     return new ObservedLease(
         lock,
-        claim,
+        spec,
         token,
         requestNanos,
         enterNanos,
@@ -61,10 +61,10 @@ record ObservedLease(
   }
 
   /** The same, of which nobody knows whether it was ever valid. */
-  ObservedLease unconfirmed() {
+  ObservedLease asUnconfirmed() {
     return new ObservedLease(
         lock,
-        claim,
+        spec,
         token,
         requestNanos,
         enterNanos,
@@ -76,6 +76,6 @@ record ObservedLease(
 
   @Override
   public String toString() {
-    return "%s token %d (%s to %s)".formatted(claim, token, enterSource, lastValidSource);
+    return "%s token %d (%s to %s)".formatted(spec, token, enterSource, lastValidSource);
   }
 }

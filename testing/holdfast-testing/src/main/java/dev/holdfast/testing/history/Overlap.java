@@ -14,7 +14,7 @@ import java.util.Optional;
 record Overlap(List<ObservedLease> open, ObservedLease entering) {
 
   /** Finds all overlaps, legal or not, among the confirmed intervals of one name. */
-  static List<Overlap> among(List<ObservedLease> intervals) {
+  static List<Overlap> findAll(List<ObservedLease> intervals) {
     List<Overlap> found = new ArrayList<>();
     List<ObservedLease> open = new ArrayList<>();
     for (ObservedLease entering : ObservedLease.confirmedInOrder(intervals)) {
@@ -29,10 +29,10 @@ record Overlap(List<ObservedLease> open, ObservedLease entering) {
 
   /** The rule that forbids this overlap; empty for readers, and for permits within capacity. */
   Optional<Rule> conflict() {
-    Claim claim = entering.claim();
-    if (claim.primitive() == Primitive.SEMAPHORE) {
-      int held = claim.permits() + open.stream().mapToInt(other -> other.claim().permits()).sum();
-      return held > claim.capacity() ? Optional.of(Rule.PERMITS) : Optional.empty();
+    RequestSpec spec = entering.spec();
+    if (spec.primitive() == Primitive.SEMAPHORE) {
+      int held = spec.permits() + open.stream().mapToInt(other -> other.spec().permits()).sum();
+      return held > spec.capacity() ? Optional.of(Rule.PERMITS) : Optional.empty();
     }
     boolean writer = open.stream().anyMatch(ObservedLease::exclusive);
     if (writer && entering.exclusive()) {

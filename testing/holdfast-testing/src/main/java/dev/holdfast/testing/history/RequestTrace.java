@@ -1,8 +1,8 @@
 package dev.holdfast.testing.history;
 
-import dev.holdfast.testing.history.HistoryEvent.Ending;
 import dev.holdfast.testing.history.HistoryEvent.Kind;
 import dev.holdfast.testing.history.HistoryEvent.Outcome;
+import dev.holdfast.testing.history.HistoryEvent.ReleaseStatus;
 import dev.holdfast.testing.history.Violation.Rule;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
 final class RequestTrace {
 
   private final Consumer<Violation> violations;
-  private final HistoryEvent asked;
+  private final HistoryEvent requested;
 
   private @Nullable Outcome outcome;
   private @Nullable HistoryEvent entered;
   private @Nullable HistoryEvent lastValid;
   private @Nullable HistoryEvent lost;
-  private @Nullable HistoryEvent left;
+  private @Nullable HistoryEvent released;
   private @Nullable HistoryEvent worked;
   private long coveredNanos = Long.MIN_VALUE;
 
   /** Begins a trace with its first event, which must be the request itself. */
   RequestTrace(HistoryEvent first, Consumer<Violation> violations) {
     this.violations = violations;
-    this.asked = first;
+    this.requested = first;
     if (first.kind() != Kind.REQUEST) {
       report(Rule.ORDER, "without a request before it", first);
     }
@@ -41,19 +41,19 @@ final class RequestTrace {
 
   /** Adds an event after the first. */
   void add(HistoryEvent event) {
-    if (!event.lock().equals(asked.lock())) {
-      report(Rule.ORDER, "names another lock than " + asked.source(), event);
+    if (!event.lock().equals(requested.lock())) {
+      report(Rule.ORDER, "names another lock than " + requested.source(), event);
     }
     if (entered != null && event.token() != entered.token()) {
       report(Rule.ORDER, "names another token than " + entered.source(), event);
     }
     switch (event.kind()) {
       case OUTCOME -> outcome(event);
-      case ENTER -> enter(event);
-      case HELD -> held(event);
-      case WORKED -> worked(event);
-      case LOST -> lost(event);
-      case LEAVE -> leave(event);
+      case ENTER -> onEnter(event);
+      case HELD -> onHeld(event);
+      case WORKED -> onWorked(event);
+      case LOST -> onLost(event);
+      case LEAVE -> onRelease(event);
       default -> report(Rule.ORDER, "in the middle of a request", event);
     }
   }
@@ -65,39 +65,39 @@ final class RequestTrace {
     outcome = Outcome.valueOf(event.detail());
   }
 
-  private void enter(HistoryEvent event) {
+  private void onEnter(HistoryEvent event) {
     if (outcome != Outcome.GRANTED || entered != null) {
       report(Rule.ORDER, "entered without a grant, or twice", event);
     }
     entered = event;
   }
 
-  private void held(HistoryEvent event) {
-    requireInside(event);
+  private void onHeld(HistoryEvent event) {
+    requireEntered(event);
     if (lost != null) {
       report(Rule.LOSS_IS_FINAL, "held again after it was lost at " + lost.source(), event);
     }
     lastValid = event;
   }
 
-  private void worked(HistoryEvent event) {
-    requireInside(event);
+  private void onWorked(HistoryEvent event) {
+    requireEntered(event);
     worked = event;
     coveredNanos = Math.max(coveredNanos, Math.min(event.nanos(), Long.parseLong(event.detail())));
   }
 
-  private void lost(HistoryEvent event) {
-    requireInside(event);
+  private void onLost(HistoryEvent event) {
+    requireEntered(event);
     lost = event;
   }
 
-  private void leave(HistoryEvent event) {
-    requireInside(event);
-    if (left != null) {
+  private void onRelease(HistoryEvent event) {
+    requireEntered(event);
+    if (released != null) {
       report(Rule.ORDER, "left twice", event);
     }
-    left = event;
-    if (Ending.valueOf(event.detail()) == Ending.RELEASED) {
+    released = event;
+    if (ReleaseStatus.valueOf(event.detail()) == ReleaseStatus.RELEASED) {
       if (lost != null) {
         report(Rule.LOSS_IS_FINAL, "released after it was lost at " + lost.source(), event);
       }
@@ -105,21 +105,21 @@ final class RequestTrace {
     }
   }
 
-  private void requireInside(HistoryEvent event) {
+  private void requireEntered(HistoryEvent event) {
     if (entered == null) {
       report(Rule.ORDER, "without having entered", event);
     }
   }
 
   /** Called when the log is at its end. A killed process owes nothing. */
-  void end(boolean killed) {
+  void finish(boolean killed) {
     if (killed) {
       return;
     }
     if (outcome == null) {
-      report(Rule.ONE_OUTCOME, "no outcome", asked);
+      report(Rule.ONE_OUTCOME, "no outcome", requested);
     } else if (outcome == Outcome.GRANTED && entered == null) {
-      report(Rule.ORDER, "granted and never entered", asked);
+      report(Rule.ORDER, "granted and never entered", requested);
     }
   }
 
@@ -139,7 +139,7 @@ final class RequestTrace {
 
   /** The part of the work that lay within the validity which the lease had reported. */
   Optional<ObservedLease> coveredWork() {
-    return work().map(work -> work.until(coveredNanos));
+    return work().map(work -> work.truncatedAt(coveredNanos));
   }
 
   private Optional<ObservedLease> intervalTo(@Nullable HistoryEvent end) {
@@ -150,9 +150,9 @@ final class RequestTrace {
     return Optional.of(
         new ObservedLease(
             start.lock(),
-            Claim.parse(asked.kind() == Kind.REQUEST ? asked.detail() : ""),
+            RequestSpec.parse(requested.kind() == Kind.REQUEST ? requested.detail() : ""),
             start.token(),
-            asked.nanos(),
+            requested.nanos(),
             start.nanos(),
             start.source(),
             end == null ? start.nanos() : end.nanos(),
@@ -160,11 +160,12 @@ final class RequestTrace {
             end != null));
   }
 
-  private void report(Rule rule, String what, HistoryEvent event) {
+  private void report(Rule rule, String description, HistoryEvent event) {
     violations.accept(
         new Violation(
             rule,
             "%s: %s of request %d for lock %s: %s"
-                .formatted(event.source(), event.kind(), event.request(), event.lock(), what)));
+                .formatted(
+                    event.source(), event.kind(), event.request(), event.lock(), description)));
   }
 }

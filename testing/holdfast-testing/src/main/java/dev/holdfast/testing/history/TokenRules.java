@@ -22,12 +22,12 @@ final class TokenRules {
   }
 
   void check() {
-    tokensDiffer();
-    tokensRiseInOrderOfEntry();
-    tokensRiseFromGrantToLaterRequest();
+    checkUnique();
+    checkIncreasingInEntryOrder();
+    checkIncreasingAfterEarlierGrants();
   }
 
-  private void tokensDiffer() {
+  private void checkUnique() {
     Map<Long, ObservedLease> byToken = new HashMap<>();
     for (ObservedLease lease : withToken) {
       @Nullable ObservedLease other = byToken.put(lease.token(), lease);
@@ -44,8 +44,8 @@ final class TokenRules {
    * Two confirmed leases that do not overlap were granted in the order in which they were entered,
    * so their tokens rise in that order.
    */
-  private void tokensRiseInOrderOfEntry() {
-    Highest highest = new Highest();
+  private void checkIncreasingInEntryOrder() {
+    HighestTokens highest = new HighestTokens();
     for (ObservedLease lease : ObservedLease.confirmedInOrder(withToken)) {
       highest.requireBelow(lease, "entered later with a lower token");
       highest.add(lease);
@@ -56,12 +56,12 @@ final class TokenRules {
    * This one needs no confirmation: a lease that was asked for after another one had been got was
    * granted later, whether that one was still valid or not.
    */
-  private void tokensRiseFromGrantToLaterRequest() {
+  private void checkIncreasingAfterEarlierGrants() {
     List<ObservedLease> byEnter =
         withToken.stream().sorted(Comparator.comparingLong(ObservedLease::enterNanos)).toList();
     List<ObservedLease> byRequest =
         withToken.stream().sorted(Comparator.comparingLong(ObservedLease::requestNanos)).toList();
-    Highest highest = new Highest();
+    HighestTokens highest = new HighestTokens();
     int next = 0;
     for (ObservedLease lease : byRequest) {
       while (byEnter.get(next).enterNanos() < lease.requestNanos()) {
@@ -73,29 +73,29 @@ final class TokenRules {
   }
 
   /** The highest tokens so far. Readers are not ordered among themselves. */
-  private final class Highest {
-    private @Nullable ObservedLease ofAll;
-    private @Nullable ObservedLease ofWriters;
+  private final class HighestTokens {
+    private @Nullable ObservedLease overall;
+    private @Nullable ObservedLease exclusiveOnly;
 
     void add(ObservedLease lease) {
-      if (ofAll == null || lease.token() > ofAll.token()) {
-        ofAll = lease;
+      if (overall == null || lease.token() > overall.token()) {
+        overall = lease;
       }
-      if (lease.exclusive() && (ofWriters == null || lease.token() > ofWriters.token())) {
-        ofWriters = lease;
+      if (lease.exclusive() && (exclusiveOnly == null || lease.token() > exclusiveOnly.token())) {
+        exclusiveOnly = lease;
       }
     }
 
-    void requireBelow(ObservedLease lease, String otherwise) {
-      ObservedLease highest = lease.exclusive() ? ofAll : ofWriters;
+    void requireBelow(ObservedLease lease, String message) {
+      ObservedLease highest = lease.exclusive() ? overall : exclusiveOnly;
       if (highest != null && lease.token() < highest.token()) {
-        report(Rule.TOKEN_RISING, otherwise, highest, lease);
+        report(Rule.TOKEN_RISING, message, highest, lease);
       }
     }
   }
 
-  private void report(Rule rule, String what, ObservedLease first, ObservedLease second) {
+  private void report(Rule rule, String description, ObservedLease first, ObservedLease second) {
     violations.accept(
-        new Violation(rule, "lock %s: %s: %s and %s".formatted(lock, what, first, second)));
+        new Violation(rule, "lock %s: %s: %s and %s".formatted(lock, description, first, second)));
   }
 }

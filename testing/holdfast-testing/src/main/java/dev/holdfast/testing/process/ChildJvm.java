@@ -67,22 +67,22 @@ public final class ChildJvm {
   /**
    * Chooses another JVM than ours.
    *
-   * @param chosen its home, with {@code bin/java} in it
+   * @param javaHome its home, with {@code bin/java} in it
    * @return this
    */
-  public ChildJvm home(Path chosen) {
-    home = chosen;
+  public ChildJvm home(Path javaHome) {
+    home = javaHome;
     return this;
   }
 
   /**
    * Adds options of the JVM.
    *
-   * @param added such as {@code -Xmx64m}
+   * @param jvmOptions such as {@code -Xmx64m}
    * @return this
    */
-  public ChildJvm options(String... added) {
-    options.addAll(List.of(added));
+  public ChildJvm options(String... jvmOptions) {
+    options.addAll(List.of(jvmOptions));
     return this;
   }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ChildProcess {
 
-  private static final Duration END_WAIT_MAX = Duration.ofSeconds(60);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(60);
 
   private final String name;
 
@@ -76,7 +76,7 @@ public final class ChildProcess {
 
   /** Lets a paused process go on (SIGCONT). */
   public void resume() {
-    Signals.carryOn(pid());
+    Signals.resume(pid());
   }
 
   /**
@@ -93,7 +93,7 @@ public final class ChildProcess {
    */
   public void kill() {
     process.toHandle().destroyForcibly();
-    awaitExit(END_WAIT_MAX);
+    awaitExit(EXIT_TIMEOUT);
   }
 
   /** Asks the process to end (SIGTERM), and does not wait for it. No effect on an ended one. */
@@ -104,14 +104,14 @@ public final class ChildProcess {
   /**
    * Waits for the end.
    *
-   * @param max how long at most
+   * @param timeout how long at most
    * @return the exit code; 128 + n for a process that died of signal n
    * @throws AssertionError if the process is still alive then, or the caller is interrupted
    */
-  public int awaitExit(Duration max) {
+  public int awaitExit(Duration timeout) {
     try {
-      if (!process.waitFor(max.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new AssertionError(name() + " has not ended within " + max);
+      if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw new AssertionError(name() + " has not ended within " + timeout);
       }
       return process.exitValue();
     } catch (InterruptedException e) {

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 public final class LineProcess implements AutoCloseable {
 
   /** For what was written before the end to be read after it. */
-  private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(2);
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
   private static final int LINES_SHOWN = 60;
 
@@ -79,64 +79,66 @@ public final class LineProcess implements AutoCloseable {
   /**
    * Waits for a line on standard output, passing over those before it.
    *
-   * @param wanted which line
-   * @param max how long at most
+   * @param filter which line
+   * @param timeout how long at most
    * @return the line
    * @throws AssertionError if it does not come in time, or the output ends
    */
-  public String await(Predicate<String> wanted, Duration max) {
-    return await(out, wanted, max, "a line on standard output");
+  public String await(Predicate<String> filter, Duration timeout) {
+    return await(out, filter, timeout, "a line on standard output");
   }
 
   /**
    * Waits for a line on standard output that begins with a text.
    *
-   * @param beginning the text
-   * @param max how long at most
+   * @param prefix the text
+   * @param timeout how long at most
    * @return the whole line
    * @throws AssertionError if it does not come in time, or the output ends
    */
-  public String await(String beginning, Duration max) {
+  public String await(String prefix, Duration timeout) {
     return await(
-        out, line -> line.startsWith(beginning), max, "a line beginning with '" + beginning + "'");
+        out, line -> line.startsWith(prefix), timeout, "a line beginning with '" + prefix + "'");
   }
 
   /**
    * Waits for a line on standard error, passing over those before it.
    *
-   * @param wanted which line
-   * @param max how long at most
+   * @param filter which line
+   * @param timeout how long at most
    * @return the line
    * @throws AssertionError if it does not come in time, or the output ends
    */
-  public String awaitError(Predicate<String> wanted, Duration max) {
-    return await(err, wanted, max, "a line on standard error");
+  public String awaitError(Predicate<String> filter, Duration timeout) {
+    return await(err, filter, timeout, "a line on standard error");
   }
 
-  private String await(LineStream from, Predicate<String> wanted, Duration max, String what) {
+  private String await(
+      LineStream stream, Predicate<String> filter, Duration timeout, String description) {
     try {
-      Optional<String> line = from.await(wanted, max);
+      Optional<String> line = stream.await(filter, timeout);
       return line.orElseThrow(
           () ->
-              new AssertionError("Waited in vain for " + max + " for " + what + ". " + describe()));
+              new AssertionError(
+                  "Waited in vain for " + timeout + " for " + description + ". " + describe()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("Interrupted while waiting for " + what, e);
+      throw new AssertionError("Interrupted while waiting for " + description, e);
     }
   }
 
   /**
    * Waits for the end of the process, and for what it has written.
    *
-   * @param max how long at most
+   * @param timeout how long at most
    * @return the exit code; 128 + n for a process that died of signal n
    * @throws AssertionError if it is still alive then
    */
-  public int awaitExit(Duration max) {
+  public int awaitExit(Duration timeout) {
     try {
-      int code = child.awaitExit(max);
-      out.awaitEnd(DRAIN_WAIT_MAX);
-      err.awaitEnd(DRAIN_WAIT_MAX);
+      int code = child.awaitExit(timeout);
+      out.awaitEnd(DRAIN_TIMEOUT);
+      err.awaitEnd(DRAIN_TIMEOUT);
       return code;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

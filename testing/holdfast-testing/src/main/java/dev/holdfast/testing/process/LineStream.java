@@ -27,7 +27,7 @@ final class LineStream {
 
   // Guarded by the lock.
   private final List<String> lines = new ArrayList<>();
-  private int awaited;
+  private int consumed;
   private boolean ended;
 
   private final Thread thread;
@@ -52,7 +52,7 @@ final class LineStream {
     } catch (IOException e) {
       add("(reading the output failed: " + e + ")");
     } finally {
-      end();
+      markEnded();
     }
   }
 
@@ -68,7 +68,7 @@ final class LineStream {
     }
   }
 
-  private void end() {
+  private void markEnded() {
     lock.lock();
     try {
       ended = true;
@@ -82,23 +82,23 @@ final class LineStream {
    * Waits for a line that was not awaited before, and passes over those in front of it. Empty if
    * the stream ends or the time is over without it; then nothing is passed over.
    */
-  Optional<String> await(Predicate<String> wanted, Duration max) throws InterruptedException {
-    long deadline = System.nanoTime() + max.toNanos();
+  Optional<String> await(Predicate<String> filter, Duration timeout) throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
     lock.lock();
     try {
-      int next = awaited;
+      int next = consumed;
       while (true) {
         for (; next < lines.size(); next++) {
-          if (wanted.test(lines.get(next))) {
-            awaited = next + 1;
+          if (filter.test(lines.get(next))) {
+            consumed = next + 1;
             return Optional.of(lines.get(next));
           }
         }
-        long left = deadline - System.nanoTime();
-        if (ended || left <= 0) {
+        long remainingNanos = deadline - System.nanoTime();
+        if (ended || remainingNanos <= 0) {
           return Optional.empty();
         }
-        changed.awaitNanos(left);
+        changed.awaitNanos(remainingNanos);
       }
     } finally {
       lock.unlock();
@@ -118,7 +118,7 @@ final class LineStream {
   /**
    * Waits for the end of the stream. Somebody else may hold it open after the process has ended.
    */
-  void awaitEnd(Duration max) throws InterruptedException {
-    thread.join(max.toMillis());
+  void awaitEnd(Duration timeout) throws InterruptedException {
+    thread.join(timeout.toMillis());
   }
 }

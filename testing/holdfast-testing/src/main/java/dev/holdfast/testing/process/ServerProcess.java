@@ -62,20 +62,20 @@ public final class ServerProcess implements AutoCloseable {
   /**
    * Waits until the server is ready or has ended, whichever is first.
    *
-   * @param max how long at most
+   * @param timeout how long at most
    * @param check asked again and again
    * @return whether it is ready; false if the process has ended
    * @throws AssertionError if neither has happened in time; shows the log
    */
-  public boolean awaitReady(Duration max, ReadyCheck check) {
-    Waiting.until(
-        max,
-        () -> !child.isAlive() || answers(check),
+  public boolean awaitReady(Duration timeout, ReadyCheck check) {
+    Polling.until(
+        timeout,
+        () -> !child.isAlive() || passes(check),
         () -> child.name() + " to answer. Its log:\n" + logTail());
     return child.isAlive();
   }
 
-  private static boolean answers(ReadyCheck check) {
+  private static boolean passes(ReadyCheck check) {
     try {
       return check.isReady();
     } catch (IOException e) {

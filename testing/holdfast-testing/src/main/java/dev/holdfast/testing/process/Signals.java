@@ -11,7 +11,7 @@ import java.time.Duration;
 /** Sends signals to processes, and waits until a stop has come into force. */
 final class Signals {
 
-  private static final Duration STOP_WAIT_MAX = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   private Signals() {}
 
@@ -42,11 +42,11 @@ final class Signals {
    */
   static void stop(long pid) {
     send(pid, "STOP");
-    Waiting.until(STOP_WAIT_MAX, () -> isStopped(pid), () -> "process " + pid + " to stop");
+    Polling.until(STOP_TIMEOUT, () -> isStopped(pid), () -> "process " + pid + " to stop");
   }
 
   /** Lets a stopped process go on. */
-  static void carryOn(long pid) {
+  static void resume(long pid) {
     send(pid, "CONT");
   }
 

@@ -28,28 +28,28 @@ final class Spawner {
           });
 
   /** Children that the shutdown hook has to kill. Ended ones leave it at the next start. */
-  private static final Set<Process> LIVING = ConcurrentHashMap.newKeySet();
+  private static final Set<Process> CHILDREN = ConcurrentHashMap.newKeySet();
 
-  private static final List<String> TETHER = tether();
+  private static final List<String> PARENT_DEATH_PREFIX = parentDeathPrefix();
 
   static {
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(() -> LIVING.forEach(Process::destroyForcibly), "testing-reaper"));
+            new Thread(() -> CHILDREN.forEach(Process::destroyForcibly), "testing-reaper"));
   }
 
   private Spawner() {}
 
   /** Starts the command of the builder; the pid of the process is that of the command itself. */
   static Process start(ProcessBuilder builder) throws IOException {
-    List<String> command = new ArrayList<>(TETHER);
+    List<String> command = new ArrayList<>(PARENT_DEATH_PREFIX);
     command.addAll(builder.command());
     builder.command(command);
     Future<Process> started = THREAD.submit(builder::start);
     try {
       Process process = started.get();
-      LIVING.removeIf(other -> !other.isAlive());
-      LIVING.add(process);
+      CHILDREN.removeIf(other -> !other.isAlive());
+      CHILDREN.add(process);
       return process;
     } catch (ExecutionException e) {
       throw new IOException("Could not start " + builder.command(), e.getCause());
@@ -59,12 +59,12 @@ final class Spawner {
     }
   }
 
-  private static List<String> tether() {
+  private static List<String> parentDeathPrefix() {
     List<String> setpriv = List.of("setpriv", "--pdeathsig", "KILL");
-    List<String> trial = new ArrayList<>(setpriv);
-    trial.add("true");
+    List<String> probe = new ArrayList<>(setpriv);
+    probe.add("true");
     try {
-      return new ProcessBuilder(trial).start().waitFor() == 0 ? setpriv : List.of();
+      return new ProcessBuilder(probe).start().waitFor() == 0 ? setpriv : List.of();
     } catch (IOException e) {
       return List.of();
     } catch (InterruptedException e) {

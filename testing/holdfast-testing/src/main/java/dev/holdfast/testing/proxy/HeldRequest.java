@@ -10,26 +10,26 @@ import java.util.concurrent.CountDownLatch;
  */
 public final class HeldRequest {
 
-  private final Trap trap;
+  private final FaultTrap trap;
   private final CountDownLatch decided = new CountDownLatch(1);
   private volatile boolean discarded;
 
-  HeldRequest(Trap trap) {
+  HeldRequest(FaultTrap trap) {
     this.trap = trap;
   }
 
-  Trap trap() {
+  FaultTrap trap() {
     return trap;
   }
 
   /**
    * Waits until the request has come.
    *
-   * @param max how long at most
+   * @param timeout how long at most
    * @throws AssertionError if it did not come
    */
-  public void awaitCaught(Duration max) {
-    trap.awaitSprung(max);
+  public void awaitIntercepted(Duration timeout) {
+    trap.awaitTriggered(timeout);
   }
 
   /** Sends the request, and what follows it, to the server. */

@@ -16,7 +16,7 @@ final class Packet {
     END
   }
 
-  static final Packet LAST = new Packet(Kind.END, new byte[0], null);
+  static final Packet END_OF_STREAM = new Packet(Kind.END, new byte[0], null);
 
   private final Kind kind;
   private final byte[] bytes;

@@ -17,12 +17,12 @@ final class PacketQueue {
   /** Then the reader waits, and the sender's socket fills up as on a real network. */
   private static final int PACKETS_MAX = 100_000;
 
-  private record Entry(Packet packet, long dueNanos, long number) {}
+  private record Entry(Packet packet, long dueNanos, long sequence) {}
 
   private static final Comparator<Entry> ORDER =
       (a, b) -> {
         long difference = a.dueNanos - b.dueNanos;
-        return difference == 0 ? Long.compare(a.number, b.number) : Long.signum(difference);
+        return difference == 0 ? Long.compare(a.sequence, b.sequence) : Long.signum(difference);
       };
 
   private final BooleanSupplier open;
@@ -31,7 +31,7 @@ final class PacketQueue {
 
   // All guarded by the lock.
   private final PriorityQueue<Entry> entries = new PriorityQueue<>(ORDER);
-  private long number;
+  private long sequence;
   private boolean closed;
 
   /**
@@ -51,7 +51,7 @@ final class PacketQueue {
         changed.await();
       }
       if (!closed) {
-        entries.add(new Entry(packet, dueNanos, number++));
+        entries.add(new Entry(packet, dueNanos, sequence++));
         changed.signalAll();
       }
     } finally {
@@ -77,7 +77,7 @@ final class PacketQueue {
         }
         changed.awaitNanos(wait);
       }
-      return Packet.LAST;
+      return Packet.END_OF_STREAM;
     } finally {
       lock.unlock();
     }

@@ -3,19 +3,20 @@ package dev.holdfast.testing.proxy;
 import java.util.Optional;
 
 /** Hands replies and pushes on to the client, or drops them as a trap says. One thread. */
-final class ReplySink implements Lane.Sink {
+final class ReplySink implements PacketRelay.Sink {
 
-  private final Connection connection;
-  private final Faults faults;
-  private final ReplyMatcher replies;
-  private final Outlet client;
+  private final ProxyConnection connection;
+  private final ProxyState state;
+  private final ReplyCorrelator replies;
+  private final SocketWriter client;
 
   /** A reply was lost: nothing behind it arrives either. */
   private boolean silent;
 
-  ReplySink(Connection connection, Faults faults, ReplyMatcher replies, Outlet client) {
+  ReplySink(
+      ProxyConnection connection, ProxyState state, ReplyCorrelator replies, SocketWriter client) {
     this.connection = connection;
-    this.faults = faults;
+    this.state = state;
     this.replies = replies;
     this.client = client;
   }
@@ -23,42 +24,42 @@ final class ReplySink implements Lane.Sink {
   @Override
   public void accept(Packet packet) {
     switch (packet.kind()) {
-      case END -> client.end();
-      case REPLY -> reply(packet);
-      case PUSH -> push(packet);
+      case END -> client.shutdownOutput();
+      case REPLY -> forwardReply(packet);
+      case PUSH -> forwardPush(packet);
       default -> client.write(packet.bytes());
     }
   }
 
-  private void reply(Packet packet) {
-    faults.traffic().reply();
-    Optional<Request> request = replies.answered(packet.frame());
-    if (silent || connection.isSwallowing()) {
+  private void forwardReply(Packet packet) {
+    state.traffic().countReply();
+    Optional<ProxiedRequest> request = replies.correlate(packet.frame());
+    if (silent || connection.isDiscarding()) {
       return;
     }
-    Optional<Trap> trap = request.flatMap(faults.traps()::onReply);
+    Optional<FaultTrap> trap = request.flatMap(state.traps()::onReply);
     if (trap.isEmpty()) {
-      client.write(faults.rewritten(packet.bytes()));
+      client.write(state.rewriteReply(packet.bytes()));
       return;
     }
     silent = true;
-    if (trap.get().after() == After.CUT) {
+    if (trap.get().after() == AfterDrop.CUT) {
       connection.cut(false);
     }
-    trap.get().spring();
+    trap.get().markTriggered();
   }
 
   /** A push stands for itself: without it, the stream is still in step. */
-  private void push(Packet packet) {
-    faults.traffic().push();
-    if (silent || connection.isSwallowing()) {
+  private void forwardPush(Packet packet) {
+    state.traffic().countPush();
+    if (silent || connection.isDiscarding()) {
       return;
     }
-    Optional<Trap> trap = faults.traps().onPush();
+    Optional<FaultTrap> trap = state.traps().onPush();
     if (trap.isEmpty()) {
       client.write(packet.bytes());
     } else {
-      trap.get().spring();
+      trap.get().markTriggered();
     }
   }
 }

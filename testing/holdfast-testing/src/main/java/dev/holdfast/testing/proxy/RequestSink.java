@@ -3,19 +3,20 @@ package dev.holdfast.testing.proxy;
 import java.util.Optional;
 
 /** Hands requests on to the server, or does to them what a trap says. One thread. */
-final class RequestSink implements Lane.Sink {
+final class RequestSink implements PacketRelay.Sink {
 
-  private final Connection connection;
-  private final Faults faults;
-  private final ReplyMatcher replies;
-  private final Outlet server;
+  private final ProxyConnection connection;
+  private final ProxyState state;
+  private final ReplyCorrelator replies;
+  private final SocketWriter server;
 
   /** A message was lost: nothing behind it arrives either. */
   private boolean silent;
 
-  RequestSink(Connection connection, Faults faults, ReplyMatcher replies, Outlet server) {
+  RequestSink(
+      ProxyConnection connection, ProxyState state, ReplyCorrelator replies, SocketWriter server) {
     this.connection = connection;
-    this.faults = faults;
+    this.state = state;
     this.replies = replies;
     this.server = server;
   }
@@ -23,59 +24,61 @@ final class RequestSink implements Lane.Sink {
   @Override
   public void accept(Packet packet) throws InterruptedException {
     switch (packet.kind()) {
-      case END -> server.end();
-      case REQUEST -> request(packet);
+      case END -> server.shutdownOutput();
+      case REQUEST -> forwardRequest(packet);
       default -> server.write(packet.bytes());
     }
   }
 
-  private void request(Packet packet) throws InterruptedException {
-    Request request = Request.of(packet.frame());
-    faults.traffic().request(request);
-    if (silent || connection.isSwallowing()) {
+  private void forwardRequest(Packet packet) throws InterruptedException {
+    ProxiedRequest request = ProxiedRequest.of(packet.frame());
+    state.traffic().countRequest(request);
+    if (silent || connection.isDiscarding()) {
       return;
     }
-    Optional<Trap> trap = faults.traps().onRequest(request);
+    Optional<FaultTrap> trap = state.traps().onRequest(request);
     if (trap.isEmpty()) {
       send(request, packet);
     } else {
-      strike(trap.get(), request, packet);
+      applyFault(trap.get(), request, packet);
     }
   }
 
-  private void strike(Trap trap, Request request, Packet packet) throws InterruptedException {
-    switch (trap.fault()) {
+  private void applyFault(FaultTrap trap, ProxiedRequest request, Packet packet)
+      throws InterruptedException {
+    switch (trap.action()) {
       case HOLD_REQUEST -> hold(trap, request, packet);
       case CUT_AFTER_REQUEST -> {
         // No answer gets through, however quick, and the client notices only when this is sent.
-        connection.swallow();
+        connection.discardTraffic();
         send(request, packet);
         connection.cut(false);
-        trap.spring();
+        trap.markTriggered();
       }
       default -> {
         silent = true;
-        if (trap.after() == After.CUT) {
+        if (trap.after() == AfterDrop.CUT) {
           connection.cut(false);
         }
-        trap.spring();
+        trap.markTriggered();
       }
     }
   }
 
-  private void hold(Trap trap, Request request, Packet packet) throws InterruptedException {
-    HeldRequest held = faults.traps().heldBy(trap);
-    connection.holding(true);
-    trap.spring();
+  private void hold(FaultTrap trap, ProxiedRequest request, Packet packet)
+      throws InterruptedException {
+    HeldRequest held = state.traps().heldBy(trap);
+    connection.setHoldingRequest(true);
+    trap.markTriggered();
     if (held.awaitRelease()) {
       send(request, packet);
     } else {
       silent = true;
     }
-    connection.holding(false);
+    connection.setHoldingRequest(false);
   }
 
-  private void send(Request request, Packet packet) {
+  private void send(ProxiedRequest request, Packet packet) {
     replies.expect(request);
     server.write(packet.bytes());
   }

@@ -27,21 +27,21 @@ import java.util.function.UnaryOperator;
 public final class TcpProxy implements AutoCloseable {
 
   private static final String HOST = "127.0.0.1";
-  private static final int CONNECT_MILLIS_MAX = 5_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
   private final String serverHost;
   private final int serverPort;
-  private final Faults faults;
-  private final Listener listener;
-  private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+  private final ProxyState state;
+  private final Acceptor acceptor;
+  private final Set<ProxyConnection> connections = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
-  private volatile Duration serverWait = Duration.ZERO;
+  private volatile Duration serverStartTimeout = Duration.ZERO;
 
   private TcpProxy(String serverHost, int serverPort, boolean framed) throws IOException {
     this.serverHost = serverHost;
     this.serverPort = serverPort;
-    this.faults = new Faults(framed);
-    this.listener = Listener.onFreePort(this::connect);
+    this.state = new ProxyState(framed);
+    this.acceptor = Acceptor.onFreePort(this::connect);
   }
 
   /**
@@ -69,7 +69,7 @@ public final class TcpProxy implements AutoCloseable {
   private static TcpProxy start(String host, int port, boolean framed) {
     try {
       TcpProxy proxy = new TcpProxy(host, port, framed);
-      proxy.listener.start();
+      proxy.acceptor.start();
       return proxy;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -78,7 +78,7 @@ public final class TcpProxy implements AutoCloseable {
 
   /** Runs on the accepting thread. Without a server the client sees its connection reset. */
   private void connect(Socket client) {
-    long deadline = System.nanoTime() + serverWait.toNanos();
+    long deadline = System.nanoTime() + serverStartTimeout.toNanos();
     while (!tryConnect(client)) {
       if (closed || System.nanoTime() - deadline >= 0) {
         abort(client);
@@ -93,9 +93,10 @@ public final class TcpProxy implements AutoCloseable {
     try {
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
-      server.connect(new InetSocketAddress(serverHost, serverPort), CONNECT_MILLIS_MAX);
-      connections.removeIf(Connection::isOver);
-      Connection connection = new Connection(faults.traffic().connection(), client, server, faults);
+      server.connect(new InetSocketAddress(serverHost, serverPort), CONNECT_TIMEOUT_MILLIS);
+      connections.removeIf(ProxyConnection::isTerminated);
+      ProxyConnection connection =
+          new ProxyConnection(state.traffic().countConnection(), client, server, state);
       connections.add(connection);
       connection.start();
       if (closed) {
@@ -131,7 +132,7 @@ public final class TcpProxy implements AutoCloseable {
    * @return the port, also while connections are refused
    */
   public int port() {
-    return listener.port();
+    return acceptor.port();
   }
 
   /**
@@ -141,7 +142,7 @@ public final class TcpProxy implements AutoCloseable {
    */
   public void rewriteReplies(UnaryOperator<byte[]> rewriter) {
     requireFramed();
-    faults.rewriteReplies(rewriter);
+    state.rewriteReplies(rewriter);
   }
 
   /**
@@ -150,17 +151,17 @@ public final class TcpProxy implements AutoCloseable {
    * @param rewriter maps the bytes of one read; called by the threads of all connections
    */
   public void rewriteChunks(UnaryOperator<byte[]> rewriter) {
-    faults.rewriteChunks(rewriter);
+    state.rewriteChunks(rewriter);
   }
 
   /**
    * Waits for a server that is not listening yet, for clients that retry a refused connection but
    * not a reset one.
    *
-   * @param max per connection
+   * @param timeout per connection
    */
-  public void awaitServer(Duration max) {
-    serverWait = max;
+  public void awaitServer(Duration timeout) {
+    serverStartTimeout = timeout;
   }
 
   // Faults of the whole network.
@@ -172,7 +173,7 @@ public final class TcpProxy implements AutoCloseable {
    * @param delay zero for none; packets on their way keep theirs
    */
   public void delay(Direction direction, Duration delay) {
-    faults.conditions().delay(direction, delay);
+    state.conditions().delay(direction, delay);
   }
 
   /**
@@ -182,7 +183,7 @@ public final class TcpProxy implements AutoCloseable {
    */
   public void delayPushes(Duration delay) {
     requireFramed();
-    faults.conditions().delayPushes(delay);
+    state.conditions().delayPushes(delay);
   }
 
   /**
@@ -194,7 +195,7 @@ public final class TcpProxy implements AutoCloseable {
     if (bytesPerSecond < 0) {
       throw new IllegalArgumentException("Negative bandwidth: " + bytesPerSecond);
     }
-    faults.conditions().limitBandwidth(bytesPerSecond);
+    state.conditions().limitBandwidth(bytesPerSecond);
   }
 
   /** Lets nothing through in either direction, and nobody is told. */
@@ -209,15 +210,15 @@ public final class TcpProxy implements AutoCloseable {
    * @param direction which way
    */
   public void blackHole(Direction direction) {
-    faults.conditions().open(direction, false);
+    state.conditions().setOpen(direction, false);
   }
 
   /** Ends black holes: what was swallowed arrives now. */
   public void heal() {
     for (Direction direction : Direction.values()) {
-      faults.conditions().open(direction, true);
+      state.conditions().setOpen(direction, true);
     }
-    connections.forEach(Connection::wake);
+    connections.forEach(ProxyConnection::wake);
   }
 
   /** Closes all connections. What is on its way is lost, except behind a held request. */
@@ -235,7 +236,7 @@ public final class TcpProxy implements AutoCloseable {
    * still there, until {@link #cut} or {@link #close}.
    */
   public void cutClientSide() {
-    connections.forEach(Connection::cutClientSide);
+    connections.forEach(ProxyConnection::cutClientSide);
   }
 
   /**
@@ -246,16 +247,19 @@ public final class TcpProxy implements AutoCloseable {
    */
   public int blackHoleSubscribers() {
     requireFramed();
-    List<Connection> subscribers =
-        connections.stream().filter(Connection::isOpen).filter(Connection::hasSubscribed).toList();
-    subscribers.forEach(Connection::swallow);
+    List<ProxyConnection> subscribers =
+        connections.stream()
+            .filter(ProxyConnection::isOpen)
+            .filter(ProxyConnection::hasSubscribed)
+            .toList();
+    subscribers.forEach(ProxyConnection::discardTraffic);
     return subscribers.size();
   }
 
   /** Refuses new connections, as a host does on which nothing listens. Present ones live on. */
   public void refuse() {
     try {
-      listener.close();
+      acceptor.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -268,11 +272,11 @@ public final class TcpProxy implements AutoCloseable {
    * trap that has not struck. Held requests stay held, and cut connections cut.
    */
   public void restore() {
-    faults.conditions().clear();
-    faults.traps().disarm();
+    state.conditions().clear();
+    state.traps().disarm();
     heal();
     try {
-      listener.open();
+      acceptor.open();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -283,23 +287,23 @@ public final class TcpProxy implements AutoCloseable {
   /**
    * Drops a request, which never reaches the server.
    *
-   * @param match which one
+   * @param matcher which one
    * @param after what becomes of its connection
    * @return the armed trap
    */
-  public Trap dropRequest(Match match, After after) {
-    return arm(Trap.Fault.DROP_REQUEST, match, after);
+  public FaultTrap dropRequest(MessageMatcher matcher, AfterDrop after) {
+    return arm(FaultTrap.Action.DROP_REQUEST, matcher, after);
   }
 
   /**
    * Drops a reply: the server has done it, and the client does not know.
    *
-   * @param match the request that it answers
+   * @param matcher the request that it answers
    * @param after what becomes of its connection
    * @return the armed trap
    */
-  public Trap dropReply(Match match, After after) {
-    return arm(Trap.Fault.DROP_REPLY, match, after);
+  public FaultTrap dropReply(MessageMatcher matcher, AfterDrop after) {
+    return arm(FaultTrap.Action.DROP_REPLY, matcher, after);
   }
 
   /**
@@ -308,38 +312,38 @@ public final class TcpProxy implements AutoCloseable {
    * @param n 1 for the next one
    * @return the armed trap
    */
-  public Trap dropPush(int n) {
-    return arm(Trap.Fault.DROP_PUSH, Match.next().nth(n), After.SILENCE);
+  public FaultTrap dropPush(int n) {
+    return arm(FaultTrap.Action.DROP_PUSH, MessageMatcher.next().nth(n), AfterDrop.SILENCE);
   }
 
   /**
    * Cuts a connection as soon as a request has been passed to the server, before the answer.
    *
-   * @param match which one
+   * @param matcher which one
    * @return the armed trap
    */
-  public Trap cutAfter(Match match) {
-    return arm(Trap.Fault.CUT_AFTER_REQUEST, match, After.CUT);
+  public FaultTrap cutAfter(MessageMatcher matcher) {
+    return arm(FaultTrap.Action.CUT_AFTER_REQUEST, matcher, AfterDrop.CUT);
   }
 
   /**
    * Holds a request back until told otherwise.
    *
-   * @param match which one
+   * @param matcher which one
    * @return the handle to release it with
    */
-  public HeldRequest hold(Match match) {
+  public HeldRequest hold(MessageMatcher matcher) {
     requireFramed();
-    return faults.traps().armHold(match);
+    return state.traps().armHold(matcher);
   }
 
-  private Trap arm(Trap.Fault fault, Match match, After after) {
+  private FaultTrap arm(FaultTrap.Action action, MessageMatcher matcher, AfterDrop after) {
     requireFramed();
-    return faults.traps().arm(new Trap(fault, match, after));
+    return state.traps().arm(new FaultTrap(action, matcher, after));
   }
 
   private void requireFramed() {
-    if (!faults.framed()) {
+    if (!state.framed()) {
       throw new IllegalStateException("This proxy knows bytes, not messages");
     }
   }
@@ -352,7 +356,7 @@ public final class TcpProxy implements AutoCloseable {
    * @return upper-case name to number
    */
   public Map<String, Long> requests() {
-    return faults.traffic().requests();
+    return state.traffic().requests();
   }
 
   /**
@@ -371,7 +375,7 @@ public final class TcpProxy implements AutoCloseable {
    * @return how many
    */
   public long replies() {
-    return faults.traffic().replies();
+    return state.traffic().replies();
   }
 
   /**
@@ -380,7 +384,7 @@ public final class TcpProxy implements AutoCloseable {
    * @return how many
    */
   public long pushes() {
-    return faults.traffic().pushes();
+    return state.traffic().pushes();
   }
 
   /**
@@ -389,7 +393,7 @@ public final class TcpProxy implements AutoCloseable {
    * @return how many
    */
   public long bytes() {
-    return faults.traffic().bytes();
+    return state.traffic().bytes();
   }
 
   /**
@@ -397,8 +401,8 @@ public final class TcpProxy implements AutoCloseable {
    *
    * @return how many
    */
-  public long connectionsMade() {
-    return faults.traffic().connections();
+  public long connectionsAccepted() {
+    return state.traffic().connections();
   }
 
   /**
@@ -407,7 +411,7 @@ public final class TcpProxy implements AutoCloseable {
    * @return how many
    */
   public long connectionsOpen() {
-    return connections.stream().filter(Connection::isOpen).count();
+    return connections.stream().filter(ProxyConnection::isOpen).count();
   }
 
   /**
@@ -419,18 +423,18 @@ public final class TcpProxy implements AutoCloseable {
   public void close() {
     closed = true;
     refuse();
-    faults.traps().discardHeld();
+    state.traps().discardHeld();
     try {
-      for (Connection connection : connections) {
+      for (ProxyConnection connection : connections) {
         connection.close();
         connection.join();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    IOException problem = faults.problem();
-    if (problem != null) {
-      throw new IllegalStateException("The proxy met bytes that are no Redis protocol", problem);
+    IOException error = state.firstError();
+    if (error != null) {
+      throw new IllegalStateException("The proxy met bytes that are no Redis protocol", error);
     }
   }
 }

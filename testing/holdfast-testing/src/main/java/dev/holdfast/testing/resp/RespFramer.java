@@ -32,7 +32,7 @@ public final class RespFramer {
    *
    * @throws IOException if the stream fails
    */
-  public void awaitBegin() throws IOException {
+  public void awaitData() throws IOException {
     in.mark(1);
     if (in.read() >= 0) {
       in.reset();

@@ -16,9 +16,9 @@ public enum DatabaseProgram {
   /** PostgreSQL. */
   POSTGRESQL("postgresql", "database system is ready to accept", "QUIT") {
     @Override
-    List<String> preparation(Path data) {
+    List<String> initCommand(Path data) {
       return List.of(
-          find("initdb"),
+          findExecutable("initdb"),
           "--pgdata=" + data,
           "--username=holdfast",
           "--auth=trust",
@@ -30,7 +30,7 @@ public enum DatabaseProgram {
     @Override
     List<String> command(Path data, int port) {
       return List.of(
-          find("postgres"),
+          findExecutable("postgres"),
           "-D",
           data.toString(),
           "-p",
@@ -61,14 +61,14 @@ public enum DatabaseProgram {
   /** MariaDB, without its tables of users and rights: whoever connects may do everything. */
   MARIADB("mariadb-server-core", "ready for connections", "KILL") {
     @Override
-    List<String> preparation(Path data) {
+    List<String> initCommand(Path data) {
       return List.of();
     }
 
     @Override
     List<String> command(Path data, int port) {
       return List.of(
-          find("mariadbd"),
+          findExecutable("mariadbd"),
           "--no-defaults",
           "--skip-grant-tables",
           "--datadir=" + data,
@@ -102,7 +102,7 @@ public enum DatabaseProgram {
     }
 
     @Override
-    List<String> preparation(Path data) {
+    List<String> initCommand(Path data) {
       return mysqld(data, "--initialize-insecure");
     }
 
@@ -155,13 +155,13 @@ public enum DatabaseProgram {
   private static final String MYSQL_VARIABLE = "HOLDFAST_TEST_MYSQL";
 
   private final String debianPackage;
-  private final String ready;
-  private final String endSignal;
+  private final String readyMessage;
+  private final String stopSignal;
 
-  DatabaseProgram(String debianPackage, String ready, String endSignal) {
+  DatabaseProgram(String debianPackage, String readyMessage, String stopSignal) {
     this.debianPackage = debianPackage;
-    this.ready = ready;
-    this.endSignal = endSignal;
+    this.readyMessage = readyMessage;
+    this.stopSignal = stopSignal;
   }
 
   /**
@@ -180,27 +180,27 @@ public enum DatabaseProgram {
   }
 
   /** The command that makes the data folder; empty if the server does. */
-  abstract List<String> preparation(Path data);
+  abstract List<String> initCommand(Path data);
 
   abstract List<String> command(Path data, int port);
 
   abstract String jdbcUrl(int port);
 
   /** What the server writes to its log when it can be used. */
-  String ready() {
-    return ready;
+  String readyMessage() {
+    return readyMessage;
   }
 
   /** What ends the server at once, and leaves nothing outside of its folder. */
-  String endSignal() {
-    return endSignal;
+  String stopSignal() {
+    return stopSignal;
   }
 
   /** Debian keeps the programs of PostgreSQL out of the path, and MariaDB's out of a user's. */
-  String find(String program) {
+  String findExecutable(String program) {
     Stream<Path> path =
         Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of).map(Path::toAbsolutePath);
-    return Stream.of(path, packaged(), Stream.of(Path.of("/usr/sbin")))
+    return Stream.of(path, postgresBinFolders(), Stream.of(Path.of("/usr/sbin")))
         .flatMap(folders -> folders)
         .map(folder -> folder.resolve(program))
         .filter(Files::isExecutable)
@@ -213,7 +213,7 @@ public enum DatabaseProgram {
         .toString();
   }
 
-  private static Stream<Path> packaged() {
+  private static Stream<Path> postgresBinFolders() {
     Path versions = Path.of("/usr/lib/postgresql");
     if (!Files.isDirectory(versions)) {
       return Stream.empty();

@@ -18,16 +18,16 @@ import java.util.function.Function;
  */
 public final class DatabaseServer implements AutoCloseable {
 
-  private static final Duration READY_WAIT_MAX = Duration.ofSeconds(60);
-  private static final Duration END_WAIT_MAX = Duration.ofSeconds(60);
-  private static final int PORT_TRIES_MAX = 10;
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(60);
+  private static final int BIND_ATTEMPTS_MAX = 10;
 
   private final DatabaseProgram program;
   private final Path folder;
   private int port;
   private ServerProcess process;
 
-  private DatabaseServer(DatabaseProgram program, Function<Path, List<String>> preparation)
+  private DatabaseServer(DatabaseProgram program, Function<Path, List<String>> initCommand)
       throws IOException {
     this.program = program;
     this.folder = Files.createTempDirectory("holdfast-database-");
@@ -35,11 +35,11 @@ public final class DatabaseServer implements AutoCloseable {
     // PostgreSQL requires this, and pg_basebackup does not set it.
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
     if (program.runsUnprivileged()) {
-      Unprivileged.give(folder);
-      Unprivileged.give(data);
+      UnprivilegedUser.chown(folder);
+      UnprivilegedUser.chown(data);
     }
     try {
-      prepare(preparation.apply(data));
+      initialize(initCommand.apply(data));
     } catch (IOException | RuntimeException | Error e) {
       FileTree.delete(folder);
       throw e;
@@ -55,7 +55,7 @@ public final class DatabaseServer implements AutoCloseable {
    * @return the running server
    */
   public static DatabaseServer start(DatabaseProgram program) {
-    return start(program, program::preparation);
+    return start(program, program::initCommand);
   }
 
   /**
@@ -74,7 +74,7 @@ public final class DatabaseServer implements AutoCloseable {
         program,
         data ->
             List.of(
-                program.find("pg_basebackup"),
+                program.findExecutable("pg_basebackup"),
                 "--pgdata=" + data,
                 "--host=127.0.0.1",
                 "--port=" + port,
@@ -85,10 +85,10 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   private static DatabaseServer start(
-      DatabaseProgram program, Function<Path, List<String>> preparation) {
+      DatabaseProgram program, Function<Path, List<String>> initCommand) {
     DatabaseServer server;
     try {
-      server = new DatabaseServer(program, preparation);
+      server = new DatabaseServer(program, initCommand);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -104,15 +104,15 @@ public final class DatabaseServer implements AutoCloseable {
     }
   }
 
-  private void prepare(List<String> preparation) throws IOException {
-    if (preparation.isEmpty()) {
+  private void initialize(List<String> initCommand) throws IOException {
+    if (initCommand.isEmpty()) {
       return;
     }
-    try (ServerProcess preparing = start("prepare", preparation)) {
-      int code = preparing.child().awaitExit(READY_WAIT_MAX);
+    try (ServerProcess init = start("prepare", initCommand)) {
+      int code = init.child().awaitExit(READY_TIMEOUT);
       if (code != 0) {
         throw new IllegalStateException(
-            "%s ended with %d:\n%s".formatted(preparation, code, preparing.logTail()));
+            "%s ended with %d:\n%s".formatted(initCommand, code, init.logTail()));
       }
     }
   }
@@ -123,13 +123,13 @@ public final class DatabaseServer implements AutoCloseable {
 
   private ServerProcess start(String name, List<String> command) throws IOException {
     return ServerProcess.start(
-        name, program.runsUnprivileged() ? Unprivileged.command(command) : command, folder);
+        name, program.runsUnprivileged() ? UnprivilegedUser.command(command) : command, folder);
   }
 
   /** Somebody may take the port after we had looked at it: then the server ends; try another. */
   private void awaitStart() throws IOException {
-    for (int tries = 1; !isReady(); tries++) {
-      if (tries == PORT_TRIES_MAX) {
+    for (int attempt = 1; !isReady(); attempt++) {
+      if (attempt == BIND_ATTEMPTS_MAX) {
         throw new IllegalStateException("The server did not start:\n" + process.logTail());
       }
       port = Ports.free();
@@ -138,7 +138,8 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   private boolean isReady() {
-    return process.awaitReady(READY_WAIT_MAX, () -> process.logTail().contains(program.ready()));
+    return process.awaitReady(
+        READY_TIMEOUT, () -> process.logTail().contains(program.readyMessage()));
   }
 
   /**
@@ -168,11 +169,11 @@ public final class DatabaseServer implements AutoCloseable {
   public void close() {
     if (process.child().isAlive()) {
       try {
-        process.child().signal(program.endSignal());
+        process.child().signal(program.stopSignal());
       } catch (IllegalStateException gone) {
         // At JVM exit another shutdown hook may have ended it first; the wait below confirms that.
       }
-      process.child().awaitExit(END_WAIT_MAX);
+      process.child().awaitExit(EXIT_TIMEOUT);
     }
     process.close();
     try {

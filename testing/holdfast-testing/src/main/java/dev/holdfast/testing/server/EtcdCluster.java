@@ -81,7 +81,7 @@ public final class EtcdCluster implements AutoCloseable {
         if (member.raw().leader().equals(member.raw().member())) {
           return member;
         }
-      } catch (UncheckedIOException doesNotAnswer) {
+      } catch (UncheckedIOException unreachable) {
         // Then it is none that one could use.
       }
     }

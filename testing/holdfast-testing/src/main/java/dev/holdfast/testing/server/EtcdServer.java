@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 public final class EtcdServer implements AutoCloseable {
 
   private static final String HOST = "127.0.0.1";
-  private static final Duration READY_WAIT_MAX = Duration.ofSeconds(60);
-  private static final int PORT_TRIES_MAX = 10;
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  private static final int BIND_ATTEMPTS_MAX = 10;
 
-  private static final String FOLDER = "holdfast-etcd-";
+  private static final String FOLDER_PREFIX = "holdfast-etcd-";
 
   private static final String BINARY =
       System.getProperty(
@@ -58,7 +58,7 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   static Path createFolder() throws IOException {
-    return MemoryFolder.create(FOLDER);
+    return TmpfsFolder.create(FOLDER_PREFIX);
   }
 
   /**
@@ -105,7 +105,7 @@ public final class EtcdServer implements AutoCloseable {
    */
   public static EtcdServer startOnDisk() {
     try {
-      return start(Files.createTempDirectory(FOLDER), null);
+      return start(Files.createTempDirectory(FOLDER_PREFIX), null);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -126,8 +126,8 @@ public final class EtcdServer implements AutoCloseable {
 
   /** Somebody may take a port after we had looked at it: try others. All else is an error. */
   private void awaitFirstStart() throws IOException {
-    for (int tries = 1; !awaitReady(); tries++) {
-      if (tries == PORT_TRIES_MAX || !process.logTail().contains("address already in use")) {
+    for (int attempt = 1; !awaitReady(); attempt++) {
+      if (attempt == BIND_ATTEMPTS_MAX || !process.logTail().contains("address already in use")) {
         throw new IllegalStateException("The server did not start:\n" + process.logTail());
       }
       port = Ports.free();
@@ -142,10 +142,13 @@ public final class EtcdServer implements AutoCloseable {
     List<String> command = new ArrayList<>();
     command.add(BINARY);
     command.addAll(List.of("--name", name, "--data-dir", folder.resolve("data").toString()));
-    String clients = scheme() + "://" + HOST + ":" + port;
+    String clientUrl = scheme() + "://" + HOST + ":" + port;
     command.addAll(
         List.of(
-            "--listen-client-urls", clients + extraClientUrls, "--advertise-client-urls", clients));
+            "--listen-client-urls",
+            clientUrl + extraClientUrls,
+            "--advertise-client-urls",
+            clientUrl));
     command.addAll(List.of("--listen-peer-urls", peerUrl(peerPort)));
     command.addAll(List.of("--initial-advertise-peer-urls", peerUrl(peerPort)));
     command.addAll(List.of("--log-level", "warn", "--logger", "zap"));
@@ -155,7 +158,7 @@ public final class EtcdServer implements AutoCloseable {
     if (certificates != null) {
       command.addAll(List.of("--cert-file", certificates.serverCertificate().toString()));
       command.addAll(List.of("--key-file", certificates.serverKey().toString()));
-      command.addAll(List.of("--trusted-ca-file", certificates.authority().toString()));
+      command.addAll(List.of("--trusted-ca-file", certificates.caCertificate().toString()));
       command.add("--client-cert-auth");
     }
     command.addAll(options);
@@ -171,7 +174,7 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   boolean awaitReady() {
-    return process.awaitReady(READY_WAIT_MAX, this::hasLeader);
+    return process.awaitReady(READY_TIMEOUT, this::hasLeader);
   }
 
   private boolean hasLeader() {

@@ -26,8 +26,8 @@ public final class Ports {
   private static final int LOWEST = 10_000;
   // A Redis Cluster node also listens on its port plus 10,000.
   private static final int LIMIT = 20_000;
-  private static final int OUTGOING_LOWEST_DEFAULT = 32_768;
-  private static final int TRIES_MAX = 200;
+  private static final int EPHEMERAL_START_DEFAULT = 32_768;
+  private static final int ATTEMPTS_MAX = 200;
 
   // The UDP port of the same number marks a port as taken until this JVM exits.
   private static final Queue<DatagramSocket> RESERVED = new ConcurrentLinkedQueue<>();
@@ -41,21 +41,21 @@ public final class Ports {
    * @return the port
    */
   public static int free() {
-    int limit = Math.min(LIMIT, lowestOutgoing());
-    for (int tries = 0; tries < TRIES_MAX; tries++) {
+    int limit = Math.min(LIMIT, ephemeralRangeStart());
+    for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       int port = ThreadLocalRandom.current().nextInt(LOWEST, limit);
       if (reserve(port) && isFree(port)) {
         return port;
       }
     }
     throw new IllegalStateException(
-        "No free port between %d and %d in %d tries".formatted(LOWEST, limit, TRIES_MAX));
+        "No free port between %d and %d in %d tries".formatted(LOWEST, limit, ATTEMPTS_MAX));
   }
 
   static boolean reserve(int port) {
     try {
       return RESERVED.add(new DatagramSocket(port, InetAddress.getLoopbackAddress()));
-    } catch (IOException taken) {
+    } catch (IOException inUse) {
       return false;
     }
   }
@@ -70,13 +70,13 @@ public final class Ports {
     }
   }
 
-  private static int lowestOutgoing() {
+  private static int ephemeralRangeStart() {
     try {
       String range = Files.readString(Path.of("/proc/sys/net/ipv4/ip_local_port_range"));
       int lowest = Integer.parseInt(range.strip().split("\\s+", -1)[0]);
-      return lowest > LOWEST + 1_000 ? lowest : OUTGOING_LOWEST_DEFAULT;
+      return lowest > LOWEST + 1_000 ? lowest : EPHEMERAL_START_DEFAULT;
     } catch (IOException | NumberFormatException e) {
-      return OUTGOING_LOWEST_DEFAULT;
+      return EPHEMERAL_START_DEFAULT;
     }
   }
 }

@@ -26,17 +26,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RawEtcd {
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Pattern KEY_VALUE = Pattern.compile("\\{\"key\":\"[^}]*}");
 
-  private final String base;
+  private final String baseUrl;
   private final HttpClient http;
 
   /** Connects to nothing yet. */
-  RawEtcd(String base, @Nullable SSLContext tls) {
-    this.base = base;
+  RawEtcd(String baseUrl, @Nullable SSLContext tls) {
+    this.baseUrl = baseUrl;
     HttpClient.Builder builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(LIMIT);
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT);
     this.http = (tls == null ? builder : builder.sslContext(tls)).build();
   }
 
@@ -48,7 +48,7 @@ public final class RawEtcd {
    * @param createRevision the revision at which it was created
    * @param lease its lease; 0 if none
    */
-  public record Stored(String key, String value, long createRevision, long lease) {}
+  public record StoredKey(String key, String value, long createRevision, long lease) {}
 
   /**
    * Calls the server.
@@ -63,7 +63,7 @@ public final class RawEtcd {
   }
 
   /**
-   * Calls the server as {@code root}, after {@link #enableLogin}.
+   * Calls the server as {@code root}, after {@link #enableAuth}.
    *
    * @param password the password of {@code root}
    * @param path behind {@code /v3/}
@@ -76,7 +76,7 @@ public final class RawEtcd {
   }
 
   private HttpRequest.Builder post(String path, String json) {
-    return HttpRequest.newBuilder(URI.create(base + "/v3/" + path))
+    return HttpRequest.newBuilder(URI.create(baseUrl + "/v3/" + path))
         .POST(HttpRequest.BodyPublishers.ofString(json));
   }
 
@@ -96,7 +96,7 @@ public final class RawEtcd {
    * @return values by the full names, with labels
    */
   public Map<String, Double> metrics() {
-    String page = send(HttpRequest.newBuilder(URI.create(base + "/metrics")).GET());
+    String page = send(HttpRequest.newBuilder(URI.create(baseUrl + "/metrics")).GET());
     Map<String, Double> metrics = new HashMap<>();
     page.lines()
         .filter(line -> !line.startsWith("#"))
@@ -110,12 +110,12 @@ public final class RawEtcd {
 
   private String send(HttpRequest.Builder request) {
     try {
-      HttpResponse<String> answer =
-          http.send(request.timeout(LIMIT).build(), BodyHandlers.ofString());
-      if (answer.statusCode() != 200) {
-        throw new IOException("etcd answers " + answer.statusCode() + ": " + answer.body());
+      HttpResponse<String> response =
+          http.send(request.timeout(TIMEOUT).build(), BodyHandlers.ofString());
+      if (response.statusCode() != 200) {
+        throw new IOException("etcd answers " + response.statusCode() + ": " + response.body());
       }
-      return answer.body();
+      return response.body();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -130,18 +130,18 @@ public final class RawEtcd {
    * @param prefix the prefix, of ASCII characters; empty for all keys
    * @return what is stored
    */
-  public List<Stored> keys(String prefix) {
-    String answer = call("kv/range", range(prefix));
-    List<Stored> keys = new ArrayList<>();
-    Matcher each = KEY_VALUE.matcher(answer);
-    while (each.find()) {
-      String one = each.group();
+  public List<StoredKey> keys(String prefix) {
+    String response = call("kv/range", range(prefix));
+    List<StoredKey> keys = new ArrayList<>();
+    Matcher matcher = KEY_VALUE.matcher(response);
+    while (matcher.find()) {
+      String entry = matcher.group();
       keys.add(
-          new Stored(
-              decoded(field(one, "key")),
-              decoded(field(one, "value")),
-              number(field(one, "create_revision")),
-              number(field(one, "lease"))));
+          new StoredKey(
+              fromBase64(field(entry, "key")),
+              fromBase64(field(entry, "value")),
+              number(field(entry, "create_revision")),
+              number(field(entry, "lease"))));
     }
     return keys;
   }
@@ -166,7 +166,7 @@ public final class RawEtcd {
     call(
         "kv/put",
         "{\"key\":\"%s\",\"value\":\"%s\",\"lease\":\"%d\"}"
-            .formatted(encoded(key), encoded(value), lease));
+            .formatted(toBase64(key), toBase64(value), lease));
   }
 
   /**
@@ -221,7 +221,7 @@ public final class RawEtcd {
    *
    * @param password the password of the user {@code root}
    */
-  public void enableLogin(String password) {
+  public void enableAuth(String password) {
     call("auth/user/add", "{\"name\":\"root\",\"password\":\"" + password + "\"}");
     call("auth/role/add", "{\"name\":\"root\"}");
     call("auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
@@ -253,14 +253,14 @@ public final class RawEtcd {
     }
     int last = prefix.length() - 1;
     String end = prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
-    return "{\"key\":\"%s\",\"range_end\":\"%s\"}".formatted(encoded(prefix), encoded(end));
+    return "{\"key\":\"%s\",\"range_end\":\"%s\"}".formatted(toBase64(prefix), toBase64(end));
   }
 
-  private static String encoded(String text) {
+  private static String toBase64(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static String decoded(String text) {
+  private static String fromBase64(String text) {
     return new String(Base64.getDecoder().decode(text), StandardCharsets.UTF_8);
   }
 

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RawRedis implements AutoCloseable {
 
-  private static final Duration ANSWER_WAIT_MAX = Duration.ofSeconds(30);
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
 
   private final Socket socket;
   private final RespFramer framer;
@@ -66,9 +66,9 @@ public final class RawRedis implements AutoCloseable {
       throws IOException {
     Socket socket = tls == null ? new Socket() : tls.getSocketFactory().createSocket();
     try {
-      socket.setSoTimeout((int) ANSWER_WAIT_MAX.toMillis());
+      socket.setSoTimeout((int) REPLY_TIMEOUT.toMillis());
       socket.setTcpNoDelay(true);
-      socket.connect(new InetSocketAddress(host, port), (int) ANSWER_WAIT_MAX.toMillis());
+      socket.connect(new InetSocketAddress(host, port), (int) REPLY_TIMEOUT.toMillis());
       return new RawRedis(socket);
     } catch (IOException e) {
       socket.close();
@@ -116,7 +116,7 @@ public final class RawRedis implements AutoCloseable {
         if (frame.type() == '>' && frame.value() instanceof List<?> push) {
           pushes.add(push);
         } else {
-          return answer(frame);
+          return valueOrThrow(frame);
         }
       }
     } catch (IOException e) {
@@ -128,16 +128,16 @@ public final class RawRedis implements AutoCloseable {
    * Gives the next push message (protocol version 3), waiting for it if there is none yet. The
    * confirmation of a subscription is a push too.
    *
-   * @param max how long to wait, at least a millisecond
+   * @param timeout how long to wait, at least a millisecond
    * @return the message, or empty if none came
    */
-  public Optional<List<?>> awaitPush(Duration max) {
-    @Nullable List<?> kept = pushes.poll();
-    if (kept != null) {
-      return Optional.of(kept);
+  public Optional<List<?>> awaitPush(Duration timeout) {
+    @Nullable List<?> buffered = pushes.poll();
+    if (buffered != null) {
+      return Optional.of(buffered);
     }
     try {
-      if (!awaitBegin(max)) {
+      if (!awaitData(timeout)) {
         return Optional.empty();
       }
       RespFrame frame = nextFrame();
@@ -151,15 +151,15 @@ public final class RawRedis implements AutoCloseable {
   }
 
   /** Only the wait for the first byte is short, so that no message is cut in two by a time-out. */
-  private boolean awaitBegin(Duration max) throws IOException {
-    socket.setSoTimeout((int) Math.max(1, max.toMillis()));
+  private boolean awaitData(Duration timeout) throws IOException {
+    socket.setSoTimeout((int) Math.max(1, timeout.toMillis()));
     try {
-      framer.awaitBegin();
+      framer.awaitData();
       return true;
     } catch (SocketTimeoutException e) {
       return false;
     } finally {
-      socket.setSoTimeout((int) ANSWER_WAIT_MAX.toMillis());
+      socket.setSoTimeout((int) REPLY_TIMEOUT.toMillis());
     }
   }
 
@@ -171,7 +171,7 @@ public final class RawRedis implements AutoCloseable {
     return frame;
   }
 
-  private static @Nullable Object answer(RespFrame frame) {
+  private static @Nullable Object valueOrThrow(RespFrame frame) {
     Object value = frame.value();
     if (value instanceof RespError error) {
       throw new RedisErrorException(error);

@@ -1,6 +1,6 @@
 package dev.holdfast.testing.server;
 
-import dev.holdfast.testing.process.Waiting;
+import dev.holdfast.testing.process.Polling;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,10 +12,10 @@ import java.util.stream.IntStream;
 /** Three primaries that share the keys, each with a replica, on free ports of the loopback. */
 public final class RedisCluster implements AutoCloseable {
 
-  private static final String NAME = "localhost";
+  private static final String HOSTNAME = "localhost";
   private static final int PRIMARIES = 3;
   private static final int SLOTS = 16_384;
-  private static final Duration READY_WAIT_MAX = Duration.ofSeconds(60);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
 
   private final Builder builder;
   private final List<RedisServer> servers = new ArrayList<>();
@@ -27,8 +27,8 @@ public final class RedisCluster implements AutoCloseable {
   /** Collects options; {@link #start} ends it. */
   public static final class Builder {
 
-    private Consumer<RedisOptions.Builder> servers = server -> {};
-    private boolean named;
+    private Consumer<RedisServerOptions.Builder> servers = server -> {};
+    private boolean announceHostnames;
     private Duration nodeTimeout = Duration.ofSeconds(5);
     private int replicas = 1;
 
@@ -40,7 +40,7 @@ public final class RedisCluster implements AutoCloseable {
      * @param options told to each of them, such as {@code server -> server.password("secret")}
      * @return this
      */
-    public Builder servers(Consumer<RedisOptions.Builder> options) {
+    public Builder servers(Consumer<RedisServerOptions.Builder> options) {
       this.servers = servers.andThen(options);
       return this;
     }
@@ -50,30 +50,30 @@ public final class RedisCluster implements AutoCloseable {
      *
      * @return this
      */
-    public Builder named() {
-      this.named = true;
+    public Builder announceHostnames() {
+      this.announceHostnames = true;
       return this;
     }
 
     /**
      * How long a server is silent before the others take it for dead. Default: 5 s.
      *
-     * @param time a second or more, else a busy machine looks dead
+     * @param timeout a second or more, else a busy machine looks dead
      * @return this
      */
-    public Builder nodeTimeout(Duration time) {
-      this.nodeTimeout = time;
+    public Builder nodeTimeout(Duration timeout) {
+      this.nodeTimeout = timeout;
       return this;
     }
 
     /**
      * How many replicas each primary has. Default: 1.
      *
-     * @param each how many
+     * @param perPrimary how many
      * @return this
      */
-    public Builder replicas(int each) {
-      this.replicas = each;
+    public Builder replicas(int perPrimary) {
+      this.replicas = perPrimary;
       return this;
     }
 
@@ -85,7 +85,7 @@ public final class RedisCluster implements AutoCloseable {
     public RedisCluster start() {
       RedisCluster cluster = new RedisCluster(this);
       try {
-        cluster.begin();
+        cluster.startServers();
         return cluster;
       } catch (RuntimeException | Error failure) {
         cluster.close();
@@ -103,10 +103,10 @@ public final class RedisCluster implements AutoCloseable {
     return new Builder();
   }
 
-  private void begin() {
+  private void startServers() {
     int count = PRIMARIES * (1 + builder.replicas);
     for (int i = 0; i < count; i++) {
-      servers.add(server().start());
+      servers.add(serverOptions().start());
     }
     for (int i = 0; i < PRIMARIES; i++) {
       addSlots(servers.get(i), i);
@@ -117,16 +117,17 @@ public final class RedisCluster implements AutoCloseable {
         meet(servers.get(i), servers.get(j));
       }
     }
-    Waiting.until(READY_WAIT_MAX, () -> servers.stream().allMatch(this::knowsAll), this::state);
+    Polling.until(
+        READY_TIMEOUT, () -> servers.stream().allMatch(this::knowsAllNodes), this::describeState);
     for (int i = PRIMARIES; i < count; i++) {
       String primary = id(servers.get(i % PRIMARIES));
       run(servers.get(i), "CLUSTER", "REPLICATE", primary);
     }
-    awaitWhole();
+    awaitHealthy();
   }
 
-  private RedisOptions.Builder server() {
-    RedisOptions.Builder server =
+  private RedisServerOptions.Builder serverOptions() {
+    RedisServerOptions.Builder server =
         RedisServer.builder()
             .version(RedisVersion.DISTRIBUTION)
             .config("cluster-enabled yes")
@@ -134,9 +135,9 @@ public final class RedisCluster implements AutoCloseable {
             .config("cluster-node-timeout " + builder.nodeTimeout.toMillis())
             .config("cluster-replica-validity-factor 0")
             .config("repl-diskless-sync-delay 0");
-    if (builder.named) {
+    if (builder.announceHostnames) {
       server
-          .config("cluster-announce-hostname " + NAME)
+          .config("cluster-announce-hostname " + HOSTNAME)
           .config("cluster-preferred-endpoint-type hostname");
     }
     builder.servers.accept(server);
@@ -156,20 +157,20 @@ public final class RedisCluster implements AutoCloseable {
     run(one, "CLUSTER", "MEET", other.host(), Integer.toString(other.port()));
   }
 
-  private boolean knowsAll(RedisServer server) {
+  private boolean knowsAllNodes(RedisServer server) {
     String info = run(server, "CLUSTER", "INFO");
     return info.contains("cluster_state:ok")
         && info.contains("cluster_known_nodes:" + servers.size());
   }
 
   /** Waits until every server sees all slots served, each by a primary with its replicas. */
-  public void awaitWhole() {
-    Waiting.until(READY_WAIT_MAX, this::isWhole, this::state);
+  public void awaitHealthy() {
+    Polling.until(READY_TIMEOUT, this::isHealthy, this::describeState);
   }
 
-  /** Whether {@link #awaitWhole} would return at once. */
-  public boolean isWhole() {
-    return servers.stream().allMatch(server -> knowsAll(server) && seesReplicas(server));
+  /** Whether {@link #awaitHealthy} would return at once. */
+  public boolean isHealthy() {
+    return servers.stream().allMatch(server -> knowsAllNodes(server) && seesReplicas(server));
   }
 
   private boolean seesReplicas(RedisServer server) {
@@ -187,7 +188,7 @@ public final class RedisCluster implements AutoCloseable {
     }
   }
 
-  private String state() {
+  private String describeState() {
     return "the servers to agree:\n"
         + servers.stream()
             .filter(RedisServer::isAlive)
@@ -220,7 +221,9 @@ public final class RedisCluster implements AutoCloseable {
     String hosts =
         servers.stream()
             .limit(PRIMARIES)
-            .map(server -> (builder.named ? NAME : server.host()) + ":" + server.port())
+            .map(
+                server ->
+                    (builder.announceHostnames ? HOSTNAME : server.host()) + ":" + server.port())
             .collect(Collectors.joining(","));
     return servers.get(0).uri("-cluster", hosts);
   }
@@ -255,11 +258,11 @@ public final class RedisCluster implements AutoCloseable {
   public Optional<RedisServer> primaryOf(String key) {
     return servers.stream()
         .filter(RedisServer::isAlive)
-        .filter(server -> keeps(server, key))
+        .filter(server -> servesKey(server, key))
         .findFirst();
   }
 
-  private static boolean keeps(RedisServer server, String key) {
+  private static boolean servesKey(RedisServer server, String key) {
     try {
       run(server, "EXISTS", key);
       return run(server, "ROLE").startsWith("[master");
@@ -294,7 +297,8 @@ public final class RedisCluster implements AutoCloseable {
    */
   public void failOverTo(RedisServer replica) {
     run(replica, "CLUSTER", "FAILOVER");
-    Waiting.until(READY_WAIT_MAX, () -> run(replica, "ROLE").startsWith("[master"), this::state);
+    Polling.until(
+        READY_TIMEOUT, () -> run(replica, "ROLE").startsWith("[master"), this::describeState);
   }
 
   /**
@@ -305,8 +309,8 @@ public final class RedisCluster implements AutoCloseable {
    * @param to another primary
    * @return the move, not begun
    */
-  public SlotMove move(String key, RedisServer from, RedisServer to) {
-    return new SlotMove(this, key, from, to);
+  public SlotMigration slotMigration(String key, RedisServer from, RedisServer to) {
+    return new SlotMigration(this, key, from, to);
   }
 
   /** Kills everything. */

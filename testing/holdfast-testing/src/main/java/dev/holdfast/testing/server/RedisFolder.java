@@ -24,7 +24,7 @@ final class RedisFolder {
   }
 
   static RedisFolder create() throws IOException {
-    Path folder = MemoryFolder.create("holdfast-redis-");
+    Path folder = TmpfsFolder.create("holdfast-redis-");
     Files.createDirectory(folder.resolve("data"));
     return new RedisFolder(folder);
   }
@@ -34,7 +34,7 @@ final class RedisFolder {
   }
 
   /** Writes the files that say how to serve, and gives the path of the first. */
-  Path configure(RedisOptions options, int port) throws IOException {
+  Path writeConfig(RedisServerOptions options, int port) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add("bind 127.0.0.1");
     lines.add("dir " + folder.resolve("data"));
@@ -53,7 +53,7 @@ final class RedisFolder {
       lines.add("tls-port " + port);
       lines.add("tls-cert-file " + options.certificates.serverCertificate());
       lines.add("tls-key-file " + options.certificates.serverKey());
-      lines.add("tls-ca-cert-file " + options.certificates.authority());
+      lines.add("tls-ca-cert-file " + options.certificates.caCertificate());
       lines.add("tls-auth-clients " + (options.clientCertificates ? "yes" : "no"));
       lines.add("tls-replication yes");
       lines.add("tls-cluster yes");

@@ -1,6 +1,6 @@
 package dev.holdfast.testing.server;
 
-import dev.holdfast.testing.process.Waiting;
+import dev.holdfast.testing.process.Polling;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,10 +21,10 @@ public final class RedisSentinel implements AutoCloseable {
   /** The name by which the sentinels know the primary. */
   public static final String MASTER = "main";
 
-  private static final String NAME = "localhost";
+  private static final String HOSTNAME = "localhost";
   private static final int REPLICAS = 2;
   private static final int SENTINELS = 3;
-  private static final Duration READY_WAIT_MAX = Duration.ofSeconds(60);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
 
   private final Builder builder;
   private final List<RedisServer> servers = new ArrayList<>();
@@ -37,9 +37,9 @@ public final class RedisSentinel implements AutoCloseable {
   /** Collects options; {@link #start} ends it. */
   public static final class Builder {
 
-    private Consumer<RedisOptions.Builder> servers = server -> {};
+    private Consumer<RedisServerOptions.Builder> servers = server -> {};
     private @Nullable String sentinelPassword;
-    private boolean named;
+    private boolean announceHostnames;
     private Duration downAfter = Duration.ofSeconds(1);
 
     private Builder() {}
@@ -51,7 +51,7 @@ public final class RedisSentinel implements AutoCloseable {
      * @param options told to each of them, such as {@code server -> server.password("secret")}
      * @return this
      */
-    public Builder servers(Consumer<RedisOptions.Builder> options) {
+    public Builder servers(Consumer<RedisServerOptions.Builder> options) {
       this.servers = servers.andThen(options);
       return this;
     }
@@ -59,11 +59,11 @@ public final class RedisSentinel implements AutoCloseable {
     /**
      * Sets the password of the sentinels' default user.
      *
-     * @param word without spaces
+     * @param password without spaces
      * @return this
      */
-    public Builder sentinelPassword(String word) {
-      this.sentinelPassword = word;
+    public Builder sentinelPassword(String password) {
+      this.sentinelPassword = password;
       return this;
     }
 
@@ -72,19 +72,19 @@ public final class RedisSentinel implements AutoCloseable {
      *
      * @return this
      */
-    public Builder named() {
-      this.named = true;
+    public Builder announceHostnames() {
+      this.announceHostnames = true;
       return this;
     }
 
     /**
      * How long a server is silent before sentinels take it for dead. Default: 1 s.
      *
-     * @param time a second or more, else a busy machine looks dead
+     * @param timeout a second or more, else a busy machine looks dead
      * @return this
      */
-    public Builder downAfter(Duration time) {
-      this.downAfter = time;
+    public Builder downAfter(Duration timeout) {
+      this.downAfter = timeout;
       return this;
     }
 
@@ -96,7 +96,7 @@ public final class RedisSentinel implements AutoCloseable {
     public RedisSentinel start() {
       RedisSentinel group = new RedisSentinel(this);
       try {
-        group.begin();
+        group.startServers();
         return group;
       } catch (RuntimeException | Error failure) {
         group.close();
@@ -114,21 +114,21 @@ public final class RedisSentinel implements AutoCloseable {
     return new Builder();
   }
 
-  private void begin() {
-    RedisServer primary = server().start();
+  private void startServers() {
+    RedisServer primary = serverOptions().start();
     servers.add(primary);
     for (int i = 0; i < REPLICAS; i++) {
-      servers.add(server().replicaOf(primary).start());
+      servers.add(serverOptions().replicaOf(primary).start());
     }
     for (int i = 0; i < SENTINELS; i++) {
-      sentinels.add(sentinel(primary).start());
+      sentinels.add(sentinelOptions(primary).start());
     }
-    sentinels.forEach(RedisSentinel::hurry);
-    awaitWhole();
+    sentinels.forEach(RedisSentinel::shortenInfoPeriod);
+    awaitHealthy();
   }
 
   /** Lets a sentinel look at its servers more often than every ten seconds, if it knows how to. */
-  private static void hurry(RedisServer sentinel) {
+  private static void shortenInfoPeriod(RedisServer sentinel) {
     try (RawRedis raw = sentinel.raw()) {
       raw.command("SENTINEL", "DEBUG", "info-period", "500");
     } catch (RedisErrorException tooOld) {
@@ -136,25 +136,25 @@ public final class RedisSentinel implements AutoCloseable {
     }
   }
 
-  private RedisOptions.Builder server() {
-    RedisOptions.Builder server =
+  private RedisServerOptions.Builder serverOptions() {
+    RedisServerOptions.Builder server =
         RedisServer.builder()
             .version(RedisVersion.DISTRIBUTION)
             .config("repl-diskless-sync-delay 0");
-    if (builder.named) {
-      server.config("replica-announce-ip " + NAME);
+    if (builder.announceHostnames) {
+      server.config("replica-announce-ip " + HOSTNAME);
     }
     builder.servers.accept(server);
     return server;
   }
 
-  private RedisOptions.Builder sentinel(RedisServer primary) {
-    RedisOptions.Builder sentinel = primary.sentinel();
-    if (builder.named) {
+  private RedisServerOptions.Builder sentinelOptions(RedisServer primary) {
+    RedisServerOptions.Builder sentinel = primary.sentinelBuilder();
+    if (builder.announceHostnames) {
       sentinel
           .config("sentinel resolve-hostnames yes")
           .config("sentinel announce-hostnames yes")
-          .config("sentinel announce-ip " + NAME);
+          .config("sentinel announce-ip " + HOSTNAME);
     }
     sentinel
         .config(
@@ -165,7 +165,7 @@ public final class RedisSentinel implements AutoCloseable {
         .config("sentinel parallel-syncs " + MASTER + " " + REPLICAS);
     primary
         .password()
-        .ifPresent(word -> sentinel.config("sentinel auth-pass " + MASTER + " " + word));
+        .ifPresent(password -> sentinel.config("sentinel auth-pass " + MASTER + " " + password));
     if (builder.sentinelPassword != null) {
       sentinel
           .password(builder.sentinelPassword)
@@ -175,17 +175,17 @@ public final class RedisSentinel implements AutoCloseable {
   }
 
   private String host(RedisServer server) {
-    return builder.named ? NAME : server.host();
+    return builder.announceHostnames ? HOSTNAME : server.host();
   }
 
   /** Waits until every sentinel sees all others and all replicas, in sync with one primary. */
-  public void awaitWhole() {
-    Waiting.until(READY_WAIT_MAX, this::isWhole, this::state);
+  public void awaitHealthy() {
+    Polling.until(READY_TIMEOUT, this::isHealthy, this::describeState);
   }
 
-  /** Whether {@link #awaitWhole} would return at once. */
-  public boolean isWhole() {
-    List<Map<String, String>> views = sentinels.stream().map(RedisSentinel::view).toList();
+  /** Whether {@link #awaitHealthy} would return at once. */
+  public boolean isHealthy() {
+    List<Map<String, String>> views = sentinels.stream().map(RedisSentinel::primaryInfo).toList();
     boolean known =
         views.stream()
             .allMatch(
@@ -208,20 +208,20 @@ public final class RedisSentinel implements AutoCloseable {
     }
   }
 
-  private String state() {
+  private String describeState() {
     return "the sentinels to agree:\n"
         + sentinels.stream().map(RedisServer::logTail).collect(Collectors.joining("\n\n"));
   }
 
-  private static Map<String, String> view(RedisServer sentinel) {
+  private static Map<String, String> primaryInfo(RedisServer sentinel) {
     try (RawRedis raw = sentinel.raw()) {
-      List<?> words =
+      List<?> fields =
           (List<?>) Optional.ofNullable(raw.command("SENTINEL", "MASTER", MASTER)).get();
-      return IntStream.range(0, words.size() / 2)
+      return IntStream.range(0, fields.size() / 2)
           .boxed()
           .collect(
               Collectors.toMap(
-                  i -> words.get(2 * i).toString(), i -> words.get(2 * i + 1).toString()));
+                  i -> fields.get(2 * i).toString(), i -> fields.get(2 * i + 1).toString()));
     }
   }
 
@@ -245,8 +245,8 @@ public final class RedisSentinel implements AutoCloseable {
    * @return the server
    */
   public RedisServer primary() {
-    RedisServer living = sentinels.stream().filter(RedisServer::isAlive).findFirst().orElseThrow();
-    try (RawRedis raw = living.raw()) {
+    RedisServer running = sentinels.stream().filter(RedisServer::isAlive).findFirst().orElseThrow();
+    try (RawRedis raw = running.raw()) {
       List<?> address =
           (List<?>)
               Optional.ofNullable(raw.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", MASTER)).get();
@@ -289,15 +289,15 @@ public final class RedisSentinel implements AutoCloseable {
    * @return the new primary
    */
   public RedisServer failOver() {
-    RedisServer before = primary();
+    RedisServer previous = primary();
     try (RawRedis raw = sentinels.get(0).raw()) {
-      Waiting.until(READY_WAIT_MAX, () -> begins(raw), this::state);
+      Polling.until(READY_TIMEOUT, () -> tryStartFailover(raw), this::describeState);
     }
-    return awaitOtherThan(before);
+    return awaitNewPrimary(previous);
   }
 
   /** False while the sentinel waits to hear from a replica again, one that was paused say. */
-  private static boolean begins(RawRedis sentinel) {
+  private static boolean tryStartFailover(RawRedis sentinel) {
     try {
       sentinel.command("SENTINEL", "FAILOVER", MASTER);
       return true;
@@ -312,12 +312,12 @@ public final class RedisSentinel implements AutoCloseable {
   /**
    * Waits until the sentinels name another primary.
    *
-   * @param before the former one
+   * @param previous the former one
    * @return the new one
    */
-  public RedisServer awaitOtherThan(RedisServer before) {
-    Supplier<String> what = () -> "another primary: " + state();
-    Waiting.until(READY_WAIT_MAX, () -> primary() != before, what);
+  public RedisServer awaitNewPrimary(RedisServer previous) {
+    Supplier<String> description = () -> "another primary: " + describeState();
+    Polling.until(READY_TIMEOUT, () -> primary() != previous, description);
     return primary();
   }
 

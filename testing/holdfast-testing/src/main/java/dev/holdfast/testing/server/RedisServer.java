@@ -1,7 +1,7 @@
 package dev.holdfast.testing.server;
 
+import dev.holdfast.testing.process.Polling;
 import dev.holdfast.testing.process.ServerProcess;
-import dev.holdfast.testing.process.Waiting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
 public final class RedisServer implements AutoCloseable {
 
   private static final String HOST = "127.0.0.1";
-  private static final Duration READY_WAIT_MAX = Duration.ofSeconds(60);
-  private static final Duration STOP_WAIT_MAX = Duration.ofSeconds(60);
-  private static final int PORT_TRIES_MAX = 10;
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
+  private static final int BIND_ATTEMPTS_MAX = 10;
 
-  private final RedisOptions options;
+  private final RedisServerOptions options;
   private final RedisFolder folder;
   private final @Nullable SteppableClock clock;
   private int port;
   private ServerProcess process;
 
-  private RedisServer(RedisOptions options) throws IOException {
+  private RedisServer(RedisServerOptions options) throws IOException {
     this.options = options;
     this.folder = RedisFolder.create();
-    this.clock = options.ownClock ? new SteppableClock(folder.path()) : null;
+    this.clock = options.steppableClock ? new SteppableClock(folder.path()) : null;
     this.port = Ports.free();
     this.process = launch();
   }
@@ -62,16 +62,16 @@ public final class RedisServer implements AutoCloseable {
    *
    * @return a builder
    */
-  public static RedisOptions.Builder builder() {
-    return new RedisOptions.Builder();
+  public static RedisServerOptions.Builder builder() {
+    return new RedisServerOptions.Builder();
   }
 
   /** Begins to describe a sentinel of the same version, with the same certificates. */
-  RedisOptions.Builder sentinel() {
-    return new RedisOptions.Builder().sentinelBeside(options);
+  RedisServerOptions.Builder sentinelBuilder() {
+    return new RedisServerOptions.Builder().sentinelFor(options);
   }
 
-  static RedisServer start(RedisOptions options) {
+  static RedisServer start(RedisServerOptions options) {
     RedisServer server;
     try {
       server = new RedisServer(options);
@@ -94,8 +94,8 @@ public final class RedisServer implements AutoCloseable {
    * Somebody may take the port after we had looked at it: try another one. All else is an error.
    */
   private void awaitFirstStart() throws IOException {
-    for (int tries = 1; !awaitReady(); tries++) {
-      if (tries == PORT_TRIES_MAX || !process.logTail().contains("Address already in use")) {
+    for (int attempt = 1; !awaitReady(); attempt++) {
+      if (attempt == BIND_ATTEMPTS_MAX || !process.logTail().contains("Address already in use")) {
         throw new IllegalStateException("The server did not start:\n" + process.logTail());
       }
       port = Ports.free();
@@ -104,23 +104,23 @@ public final class RedisServer implements AutoCloseable {
   }
 
   private ServerProcess launch() throws IOException {
-    Path config = folder.configure(options, port);
+    Path config = folder.writeConfig(options, port);
     List<String> command = new ArrayList<>();
     command.add(options.executable.toString());
     command.add(config.toString());
     if (options.sentinel) {
       command.add("--sentinel");
     }
-    List<String> whole = clock == null ? command : clock.with(command);
-    return ServerProcess.start("redis-" + port, whole, folder.path());
+    List<String> fullCommand = clock == null ? command : clock.wrap(command);
+    return ServerProcess.start("redis-" + port, fullCommand, folder.path());
   }
 
   private boolean awaitReady() {
-    return process.awaitReady(READY_WAIT_MAX, this::answersAsOurs);
+    return process.awaitReady(READY_TIMEOUT, this::respondsWithOwnPid);
   }
 
   /** The pid tells our server from another one that got the port first. */
-  private boolean answersAsOurs() throws IOException {
+  private boolean respondsWithOwnPid() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("PING");
       long pid = Long.parseLong(redis.info("server").getOrDefault("process_id", "0"));
@@ -161,7 +161,7 @@ public final class RedisServer implements AutoCloseable {
   /** The address of several servers that are reached in the way in which this one is. */
   String uri(String topology, String hosts) {
     String scheme = options.certificates == null ? "redis" : "rediss";
-    String login = password().map(word -> ":" + word + "@").orElse("");
+    String login = password().map(secret -> ":" + secret + "@").orElse("");
     return scheme + topology + "://" + login + hosts;
   }
 
@@ -209,7 +209,7 @@ public final class RedisServer implements AutoCloseable {
    * @param count how many
    */
   public void awaitReplicas(int count) {
-    Waiting.until(READY_WAIT_MAX, () -> replicas() == count, () -> count + " replicas");
+    Polling.until(READY_TIMEOUT, () -> replicas() == count, () -> count + " replicas");
   }
 
   private long replicas() {
@@ -234,13 +234,13 @@ public final class RedisServer implements AutoCloseable {
   /**
    * Steps the wall clock of the server while it runs. It stays stepped over restarts.
    *
-   * @param by how far ahead; negative to set it back
+   * @param offset how far ahead; negative to set it back
    */
-  public void stepClock(Duration by) {
+  public void stepClock(Duration offset) {
     if (clock == null) {
       throw new IllegalStateException("The server was started without a clock of its own");
     }
-    clock.step(by);
+    clock.step(offset);
   }
 
   /** Kills the server (SIGKILL). What it had not written to its disk is lost. */
@@ -253,7 +253,7 @@ public final class RedisServer implements AutoCloseable {
     try (RawRedis redis = raw()) {
       // SAVE writes the data even where no automatic saving is configured.
       redis.send("SHUTDOWN", "SAVE");
-      process.child().awaitExit(STOP_WAIT_MAX);
+      process.child().awaitExit(STOP_TIMEOUT);
     }
   }
 

@@ -26,7 +26,7 @@ public final class SteppableClock {
   private static final String LIBRARY = "faketime/libfaketime.so.1";
 
   private final Path file;
-  private Duration ahead = Duration.ZERO;
+  private Duration offset = Duration.ZERO;
 
   SteppableClock(Path folder) throws IOException {
     this.file = folder.resolve("clock");
@@ -61,10 +61,10 @@ public final class SteppableClock {
   }
 
   /** The command of a server that is to have this clock. */
-  List<String> with(List<String> command) {
+  List<String> wrap(List<String> command) {
     Path library =
         library().orElseThrow(() -> new IllegalStateException("No libfaketime: see above"));
-    List<String> whole =
+    List<String> wrapped =
         new ArrayList<>(
             List.of(
                 "env",
@@ -72,13 +72,13 @@ public final class SteppableClock {
                 "FAKETIME_TIMESTAMP_FILE=" + file,
                 "FAKETIME_NO_CACHE=1",
                 "FAKETIME_DONT_FAKE_MONOTONIC=1"));
-    whole.addAll(command);
-    return whole;
+    wrapped.addAll(command);
+    return wrapped;
   }
 
   /** Steps it; a negative step sets it back. */
-  void step(Duration by) {
-    ahead = ahead.plus(by);
+  void step(Duration delta) {
+    offset = offset.plus(delta);
     try {
       write();
     } catch (IOException e) {
@@ -89,7 +89,7 @@ public final class SteppableClock {
   /** In one go, because the server may look at any moment. */
   private void write() throws IOException {
     Path next = file.resolveSibling("clock.next");
-    Files.writeString(next, String.format(Locale.ROOT, "%+.3f", ahead.toMillis() / 1_000.0));
+    Files.writeString(next, String.format(Locale.ROOT, "%+.3f", offset.toMillis() / 1_000.0));
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -53,9 +53,9 @@ public final class TestCertificates {
    */
   public static TestCertificates create(Path folder, String serverNames) throws IOException {
     TestCertificates certificates = new TestCertificates(folder);
-    certificates.makeAuthority();
-    certificates.makeSigned("server", "subjectAltName=" + serverNames);
-    certificates.makeSigned("client", "extendedKeyUsage=clientAuth");
+    certificates.createCa();
+    certificates.createSignedCertificate("server", "subjectAltName=" + serverNames);
+    certificates.createSignedCertificate("client", "extendedKeyUsage=clientAuth");
     return certificates;
   }
 
@@ -64,7 +64,7 @@ public final class TestCertificates {
    *
    * @return path of a PEM file
    */
-  public Path authority() {
+  public Path caCertificate() {
     return folder.resolve("ca.crt");
   }
 
@@ -113,7 +113,7 @@ public final class TestCertificates {
   public SSLContext clientContext() throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(clientKeys().getKeyManagers(), issuers().getTrustManagers(), null);
+      context.init(clientKeyManagers().getKeyManagers(), trustManagers().getTrustManagers(), null);
       return context;
     } catch (GeneralSecurityException e) {
       throw unusable(e);
@@ -126,16 +126,16 @@ public final class TestCertificates {
    * @return a new factory
    * @throws IOException if the files can't be read
    */
-  public KeyManagerFactory clientKeys() throws IOException {
+  public KeyManagerFactory clientKeyManagers() throws IOException {
     try {
       // PKCS12 would spend 20,000 hash rounds on the key, for every connection.
-      KeyStore own = KeyStore.getInstance("JKS");
-      own.load(null, NO_PASSWORD);
+      KeyStore keyStore = KeyStore.getInstance("JKS");
+      keyStore.load(null, NO_PASSWORD);
       Certificate[] chain = {certificate(clientCertificate())};
-      own.setKeyEntry("client", key(clientKey()), NO_PASSWORD, chain);
+      keyStore.setKeyEntry("client", key(clientKey()), NO_PASSWORD, chain);
       KeyManagerFactory keys =
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      keys.init(own, NO_PASSWORD);
+      keys.init(keyStore, NO_PASSWORD);
       return keys;
     } catch (GeneralSecurityException e) {
       throw unusable(e);
@@ -148,11 +148,11 @@ public final class TestCertificates {
    * @return a new factory
    * @throws IOException if the file can't be read
    */
-  public TrustManagerFactory issuers() throws IOException {
+  public TrustManagerFactory trustManagers() throws IOException {
     try {
       KeyStore trusted = KeyStore.getInstance("PKCS12");
       trusted.load(null, NO_PASSWORD);
-      trusted.setCertificateEntry("authority", certificate(authority()));
+      trusted.setCertificateEntry("authority", certificate(caCertificate()));
       TrustManagerFactory trust =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       trust.init(trusted);
@@ -166,13 +166,13 @@ public final class TestCertificates {
     return new IOException("The certificates in " + folder + " can't be used", cause);
   }
 
-  private void makeAuthority() throws IOException {
-    makeKey("ca");
+  private void createCa() throws IOException {
+    createKey("ca");
     openssl("req -x509 -new -key ca.key -days 1 -subj /CN=holdfast-test-ca -out ca.crt");
   }
 
-  private void makeSigned(String name, String extension) throws IOException {
-    makeKey(name);
+  private void createSignedCertificate(String name, String extension) throws IOException {
+    createKey(name);
     Files.writeString(folder.resolve(name + ".ext"), extension + "\n");
     openssl(
         "req -new -key %s.key -subj /CN=holdfast-test-%s -out %s.csr".formatted(name, name, name));
@@ -182,7 +182,7 @@ public final class TestCertificates {
             .formatted(name, name, name));
   }
 
-  private void makeKey(String name) throws IOException {
+  private void createKey(String name) throws IOException {
     openssl("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out " + name + ".key");
   }
 

@@ -12,7 +12,7 @@ public final class Valkey {
   /**
    * Skips the running test if Valkey is not installed.
    *
-   * @return the server program, for {@link RedisOptions.Builder#executable(Path)}
+   * @return the server program, for {@link RedisServerOptions.Builder#executable(Path)}
    */
   public static Path assumeAvailable() {
     Optional<Path> program = RedisVersion.fromVariable("HOLDFAST_TEST_VALKEY");

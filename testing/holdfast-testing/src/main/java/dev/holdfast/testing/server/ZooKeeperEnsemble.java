@@ -18,14 +18,14 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
   private static final int SIZE = 3;
 
   /** How one member reaches another. */
-  private record Link(int from, int to, TcpProxy quorum, TcpProxy election) {
+  private record PeerLink(int from, int to, TcpProxy quorum, TcpProxy election) {
     Stream<TcpProxy> proxies() {
       return Stream.of(quorum, election);
     }
   }
 
   private final List<ZooKeeperNode> members = new ArrayList<>();
-  private final List<Link> links = new ArrayList<>();
+  private final List<PeerLink> links = new ArrayList<>();
   private final int[] ports = IntStream.generate(Ports::free).limit(2 * SIZE).toArray();
 
   private ZooKeeperEnsemble() {}
@@ -62,7 +62,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
       for (int to = 0; to < SIZE; to++) {
         if (from != to) {
           links.add(
-              new Link(
+              new PeerLink(
                   from,
                   to,
                   TcpProxy.ofBytes(HOST, ports[to]),
@@ -72,7 +72,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     }
     // A server announces its election address, and its peer dials that, which would bypass the
     // proxy. All ports have five digits, so the message keeps its length.
-    for (Link link : links) {
+    for (PeerLink link : links) {
       String direct = HOST + ":" + ports[SIZE + link.from];
       String proxied = HOST + ":" + link(link.to, link.from).orElseThrow().election.port();
       // Followers dial a new leader before it listens.
@@ -85,7 +85,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     }
   }
 
-  private Optional<Link> link(int from, int to) {
+  private Optional<PeerLink> link(int from, int to) {
     return links.stream().filter(link -> link.from == from && link.to == to).findFirst();
   }
 
@@ -134,13 +134,13 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     int index = members.indexOf(member);
     links.stream()
         .filter(link -> link.from == index || link.to == index)
-        .flatMap(Link::proxies)
+        .flatMap(PeerLink::proxies)
         .forEach(TcpProxy::blackHole);
   }
 
   /** Ends all partitions. */
   public void heal() {
-    links.stream().flatMap(Link::proxies).forEach(TcpProxy::heal);
+    links.stream().flatMap(PeerLink::proxies).forEach(TcpProxy::heal);
   }
 
   /** The connect string of all members. */
@@ -155,6 +155,6 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
   @Override
   public void close() {
     members.forEach(ZooKeeperNode::close);
-    links.stream().flatMap(Link::proxies).forEach(TcpProxy::close);
+    links.stream().flatMap(PeerLink::proxies).forEach(TcpProxy::close);
   }
 }

@@ -1,8 +1,8 @@
 package dev.holdfast.testing.server;
 
 import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.Polling;
 import dev.holdfast.testing.process.ServerProcess;
-import dev.holdfast.testing.process.Waiting;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,7 +63,7 @@ public final class ZooKeeperNode implements AutoCloseable {
     all.addAll(settings);
     try {
       String prefix = "holdfast-zookeeper-";
-      folder = onDisk ? Files.createTempDirectory(prefix) : MemoryFolder.create(prefix);
+      folder = onDisk ? Files.createTempDirectory(prefix) : TmpfsFolder.create(prefix);
       List<String> config = new ArrayList<>(List.of("dataDir=" + folder, "clientPort=" + port));
       command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       all.forEach(setting -> (setting.startsWith("-") ? command : config).add(setting));
@@ -163,7 +163,7 @@ public final class ZooKeeperNode implements AutoCloseable {
     ZKClientConfig config = new ZKClientConfig();
     config.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
     ZooKeeper client = new ZooKeeper(hostAndPort(), 60_000, event -> {}, config);
-    Waiting.until(READY_TIMEOUT, () -> client.getState().isConnected(), () -> "a session");
+    Polling.until(READY_TIMEOUT, () -> client.getState().isConnected(), () -> "a session");
     return client;
   }
 

@@ -40,14 +40,14 @@ class HistoryCheckerTest {
     return HistoryChecker.check(folder, Set.of(killed));
   }
 
-  private static String lease(int request, long asked, long entered, long held, long token) {
+  private static String lease(int request, long requested, long entered, long held, long token) {
     return """
         %2$d REQUEST t lock %1$d 0 - .
         %3$d OUTCOME t lock %1$d %5$d GRANTED .
         %3$d ENTER t lock %1$d %5$d - .
         %4$d HELD t lock %1$d %5$d - .
         """
-        .formatted(request, asked, entered, held, token);
+        .formatted(request, requested, entered, held, token);
   }
 
   private void assertViolates(Rule rule, String... mentioned) {
@@ -60,7 +60,7 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void oneAfterTheOther_isClean() throws IOException {
+  void sequentialLeases_areClean() throws IOException {
     log("a", LEASE_OF_A, "160 LEAVE main lock 1 50 RELEASED .\n", END);
     log("b", lease(1, 90, 161, 170, 51), "175 LOST t lock 1 51 - .\n", END);
 
@@ -82,14 +82,14 @@ class HistoryCheckerTest {
     assertViolates(Rule.EXCLUSION, "b:3 to b:4", "c:3 to c:4");
   }
 
-  private static String claiming(String claim, String lease) {
-    return lease.replace(" 0 - .", " 0 " + claim + " .");
+  private static String withSpec(String spec, String lease) {
+    return lease.replace(" 0 - .", " 0 " + spec + " .");
   }
 
   @Test
   void readers_mayOverlap_withTokensInAnyOrder() throws IOException {
-    log("a", claiming("READ_LOCK", lease(1, 0, 100, 200, 51)), END);
-    log("b", claiming("READ_LOCK", lease(1, 110, 120, 130, 50)), END);
+    log("a", withSpec("READ_LOCK", lease(1, 0, 100, 200, 51)), END);
+    log("b", withSpec("READ_LOCK", lease(1, 110, 120, 130, 50)), END);
 
     assertThat(check().assertClean().shared()).containsEntry(Primitive.READ_LOCK, 1L);
   }
@@ -104,20 +104,20 @@ class HistoryCheckerTest {
   })
   void conflictsBetweenPrimitives_areFound(
       String first, String second, long entered, long token, Rule rule) throws IOException {
-    log("a", claiming(first, lease(1, 0, 100, 200, 50)), END);
-    log("b", claiming(second, lease(1, 0, entered, 300, token)), END);
+    log("a", withSpec(first, lease(1, 0, 100, 200, 50)), END);
+    log("b", withSpec(second, lease(1, 0, entered, 300, token)), END);
 
     assertViolates(rule, first, second);
   }
 
   @Test
   void permits_mayReachTheCapacity_butNotExceedIt() throws IOException {
-    log("a", claiming("SEMAPHORE.2.3", lease(1, 0, 100, 200, -1)), END);
-    log("b", claiming("SEMAPHORE.1.3", lease(1, 0, 110, 300, -1)), END);
-    log("c", claiming("SEMAPHORE.2.3", lease(1, 0, 200, 300, -1)), END);
+    log("a", withSpec("SEMAPHORE.2.3", lease(1, 0, 100, 200, -1)), END);
+    log("b", withSpec("SEMAPHORE.1.3", lease(1, 0, 110, 300, -1)), END);
+    log("c", withSpec("SEMAPHORE.2.3", lease(1, 0, 200, 300, -1)), END);
     check().assertClean();
 
-    log("d", claiming("SEMAPHORE.1.3", lease(1, 0, 120, 130, -1)), END);
+    log("d", withSpec("SEMAPHORE.1.3", lease(1, 0, 120, 130, -1)), END);
 
     assertViolates(Rule.PERMITS, "a:3", "b:3", "d:3");
   }
@@ -143,7 +143,7 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void overlap_withOneThatIsNotItsNeighbour_isFound() throws IOException {
+  void overlap_withNonAdjacentLease_isFound() throws IOException {
     log("a", lease(1, 0, 100, 1000, 50), END);
     log("b", lease(1, 0, 2000, 2100, 52), END);
     log("c", lease(1, 0, 1500, 1600, 51), lease(2, 0, 999, 1001, 53), END);
@@ -163,38 +163,40 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void sessionEndedByForce_provesNothing_untilItsClientHasToKnow() throws IOException {
+  void forcedSessionEnd_exemptsLeases_untilTheDetectionDeadline() throws IOException {
     log("a", LEASE_OF_A, lease(2, 140, 141, 145, 51), END);
     log("b", lease(1, 90, 131, 149, 60), END);
     assertThat(check().violations()).isNotEmpty();
-    HistoryChecker.check(folder, Set.of(), List.of(new ForcedEnd("a", 130, 150)), List.of())
+    HistoryChecker.check(folder, Set.of(), List.of(new ForcedSessionEnd("a", 130, 150)), List.of())
         .assertClean();
 
     assertThat(
-            HistoryChecker.check(folder, Set.of(), List.of(new ForcedEnd("a", 130, 149)), List.of())
+            HistoryChecker.check(
+                    folder, Set.of(), List.of(new ForcedSessionEnd("a", 130, 149)), List.of())
                 .violations())
         .extracting(Violation::rule)
         .containsExactly(Rule.FORCE_KNOWN);
   }
 
   @Test
-  void locksFreedUnderTheirHolders_mayOverlapForATime_butTokensRise() throws IOException {
+  void clockStep_allowsOverlaps_butTokensMustIncrease() throws IOException {
     log("a", LEASE_OF_A, END);
     log("b", lease(1, 131, 132, 140, 1_024_000), END);
     assertThat(check().violations()).isNotEmpty();
-    Doubt doubt = new Doubt(130, 200);
-    HistoryChecker.check(folder, Set.of(), List.of(), List.of(doubt)).assertClean();
+    ClockStepWindow clockStep = new ClockStepWindow(130, 200);
+    HistoryChecker.check(folder, Set.of(), List.of(), List.of(clockStep)).assertClean();
 
     log("c", lease(1, 150, 151, 152, 1_023_000 * 1_024L), lease(2, 153, 154, 155, 1_024), END);
-    assertThat(HistoryChecker.check(folder, Set.of(), List.of(), List.of(doubt)).violations())
+    assertThat(HistoryChecker.check(folder, Set.of(), List.of(), List.of(clockStep)).violations())
         .extracting(Violation::rule)
         .contains(Rule.TOKEN_RISING);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"LOST", "UNKNOWN"})
-  void otherLocks_andTimeAfterTheLastProof_doNotCount(String ending) throws IOException {
-    log("a", LEASE_OF_A, "300 LEAVE main lock 1 50 " + ending + " .\n", END);
+  void otherLocks_andTimeAfterTheLastCheck_areNotOverlaps(String releaseOutcome)
+      throws IOException {
+    log("a", LEASE_OF_A, "300 LEAVE main lock 1 50 " + releaseOutcome + " .\n", END);
     log("b", lease(1, 90, 155, 200, 51), END);
     log("c", lease(1, 90, 120, 140, 7).replace("lock", "other"), END);
 
@@ -202,7 +204,7 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void neverConfirmed_provesNothing() throws IOException {
+  void unconfirmedLease_isNotCheckedForExclusion() throws IOException {
     log("a", LEASE_OF_A, END);
     log("b", lease(1, 90, 120, 130, 49).replace("HELD", "LOST"), END);
 
@@ -210,7 +212,7 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void tokenFallsInOrderOfEntering_isFound() throws IOException {
+  void decreasingToken_isFound() throws IOException {
     log("a", LEASE_OF_A, END);
     log("b", lease(1, 90, 200, 210, 49), END);
 
@@ -226,7 +228,7 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void tokenTwice_isFound() throws IOException {
+  void duplicateToken_isFound() throws IOException {
     log("a", LEASE_OF_A, END);
     log("b", lease(1, 90, 200, 210, 50), END);
 
@@ -285,7 +287,7 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void anotherTokenInTheMiddle_isFound() throws IOException {
+  void tokenChangeWithinARequest_isFound() throws IOException {
     log("a", LEASE_OF_A, "160 HELD main lock 1 51 - .\n", END);
 
     assertViolates(Rule.ORDER, "a:5", "another token");
@@ -304,7 +306,7 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void tornLastLine_isIgnored_othersAreNot() throws IOException {
+  void truncatedLine_isIgnoredOnlyAtTheEnd() throws IOException {
     log("a", LEASE_OF_A, "160 LEAVE main lo");
     check("a").assertClean();
 
@@ -320,14 +322,14 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void whatALogWrites_isRead_andACutLineChangesNothing() throws IOException {
+  void historyLog_roundTrips_andATruncatedLineIsIgnored() throws IOException {
     String name = "a lock, with ünïcode - and\nlines";
     try (HistoryLog log = HistoryLog.create(folder, "a")) {
       long request = log.request(name);
       log.granted(name, request, 5);
       assertThat(log.isHeld(name, request, 5, () -> true)).isTrue();
       long release = log.now();
-      log.leave(name, request, 5, release, HistoryEvent.Ending.RELEASED);
+      log.released(name, request, 5, release, HistoryEvent.ReleaseStatus.RELEASED);
       long refused = log.request(name);
       log.outcome(name, refused, Outcome.NOT_IN_TIME);
     }

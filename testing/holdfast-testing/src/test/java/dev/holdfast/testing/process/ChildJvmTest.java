@@ -15,7 +15,7 @@ class ChildJvmTest {
   private static final Duration LONG = Duration.ofSeconds(20);
 
   @Test
-  void talksInLines() {
+  void sendAndAwait_exchangeLines() {
     try (LineProcess child = ChildJvm.of(EchoMain.class, "a", "b").start()) {
       assertThat(child.await("ready", LONG)).isEqualTo("ready a,b");
       child.send("one");
@@ -28,7 +28,7 @@ class ChildJvmTest {
   }
 
   @Test
-  void await_passedLine_isNotFoundAgain() {
+  void await_consumedLine_isNotFoundAgain() {
     try (LineProcess child = ChildJvm.of(EchoMain.class).start()) {
       child.send("one");
       child.await("echo one", LONG);
@@ -56,7 +56,7 @@ class ChildJvmTest {
   }
 
   @Test
-  void pause_stopsIt_resumeLetsItGoOn() {
+  void pause_stopsTheProcess_untilResumed() {
     try (LineProcess child = ChildJvm.of(EchoMain.class).start()) {
       child.await("ready", LONG);
       child.pause();
@@ -71,7 +71,7 @@ class ChildJvmTest {
   }
 
   @Test
-  void exitCodes_tellHowItEnded() {
+  void exitCode_reflectsExitKillAndTerm() {
     try (LineProcess exiting = ChildJvm.of(EchoMain.class).start();
         LineProcess killed = ChildJvm.of(EchoMain.class).start();
         LineProcess terminated = ChildJvm.of(EchoMain.class).start()) {
@@ -94,9 +94,9 @@ class ChildJvmTest {
   void grandchild_diesWithKilledChild() {
     try (LineProcess child = ChildJvm.of(EchoMain.class).start()) {
       child.send("child");
-      String answer = child.await("child ", LONG);
+      String reply = child.await("child ", LONG);
       ProcessHandle grandchild =
-          ProcessHandle.of(Long.parseLong(answer.substring("child ".length()))).orElseThrow();
+          ProcessHandle.of(Long.parseLong(reply.substring("child ".length()))).orElseThrow();
 
       child.kill();
 
@@ -110,16 +110,16 @@ class ChildJvmTest {
   }
 
   @Test
-  void nanoTime_isOneClockForAllProcesses() {
+  void nanoTime_isSharedByAllProcesses() {
     try (LineProcess child = ChildJvm.of(EchoMain.class).start()) {
       child.await("ready", LONG);
       for (int i = 0; i < 50; i++) {
         long before = System.nanoTime();
         child.send("nanos");
-        String answer = child.await("nanos ", LONG);
+        String reply = child.await("nanos ", LONG);
         long after = System.nanoTime();
 
-        assertThat(Long.parseLong(answer.substring("nanos ".length()))).isBetween(before, after);
+        assertThat(Long.parseLong(reply.substring("nanos ".length()))).isBetween(before, after);
       }
     }
   }

@@ -33,15 +33,15 @@ class ClassArchiveTest {
   }
 
   @Test
-  void classesOfEarlierChildren_areArchived_andThoseOfLaterOnesAreAdded() {
+  void archive_containsClassesOfEarlierChildren_andIsRebuiltForNewOnes() {
     assertThat(run()).doesNotContain(Main.class.getName() + ARCHIVED);
-    Waiting.until(
+    Polling.until(
         LONG, () -> nextOptions().get(0).contains("SharedArchiveFile"), () -> "the archive");
     assertThat(run("more"))
         .contains(Main.class.getName() + ARCHIVED)
         .doesNotContain(Assertions.class.getName() + ARCHIVED);
 
-    Waiting.until(
+    Polling.until(
         LONG,
         () -> run("more").contains(Assertions.class.getName() + ARCHIVED),
         () -> "the second archive");

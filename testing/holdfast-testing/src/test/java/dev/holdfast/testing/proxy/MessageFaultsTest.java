@@ -57,21 +57,21 @@ class MessageFaultsTest {
   }
 
   @Test
-  void dropRequest_neverHappens_andTheConnectionIsDeadTowardsTheServer() {
-    Trap trap = proxy.dropRequest(Match.command("set"), After.SILENCE);
+  void dropRequest_silence_dropsItAndAllLaterRequests() {
+    FaultTrap trap = proxy.dropRequest(MessageMatcher.command("set"), AfterDrop.SILENCE);
     assertThat(redis.command("PING")).isEqualTo("PONG");
 
     redis.send("SET", "k", "v");
     redis.send("INCR", "counter");
 
-    trap.awaitSprung(LONG);
+    trap.awaitTriggered(LONG);
     assertThat(redis.awaitPush(SHORT)).isEmpty();
     assertThat(direct.command("EXISTS", "k", "counter")).isEqualTo(0L);
   }
 
   @Test
   void dropRequest_cut_closesTheConnection() {
-    proxy.dropRequest(Match.command("SET"), After.CUT);
+    proxy.dropRequest(MessageMatcher.command("SET"), AfterDrop.CUT);
 
     redis.send("SET", "k", "v");
 
@@ -80,21 +80,21 @@ class MessageFaultsTest {
   }
 
   @Test
-  void dropReply_theServerHasDoneIt() {
-    Trap trap = proxy.dropReply(Match.containing("second"), After.CUT);
+  void dropReply_requestIsStillExecuted() {
+    FaultTrap trap = proxy.dropReply(MessageMatcher.containing("second"), AfterDrop.CUT);
     redis.send("RPUSH", "list", "first");
     redis.send("RPUSH", "list", "second");
     redis.send("PING");
 
     assertThat(redis.receive()).isEqualTo(1L);
     assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
-    trap.awaitSprung(LONG);
+    trap.awaitTriggered(LONG);
     assertThat(direct.command("LLEN", "list")).isEqualTo(2L);
   }
 
   @Test
-  void dropReply_nth_silence() {
-    proxy.dropReply(Match.next().nth(3), After.SILENCE);
+  void dropReply_nthWithSilence_dropsLaterRepliesToo() {
+    proxy.dropReply(MessageMatcher.next().nth(3), AfterDrop.SILENCE);
 
     assertThat(redis.command("INCR", "counter")).isEqualTo(1L);
     assertThat(redis.command("INCR", "counter")).isEqualTo(2L);
@@ -106,11 +106,11 @@ class MessageFaultsTest {
   }
 
   @Test
-  void dropPush_losesThatPushAlone_protocol3() {
+  void dropPush_resp3_dropsOnlyThatPush() {
     redis.command("HELLO", "3");
     redis.send("SUBSCRIBE", "news");
     assertThat(redis.awaitPush(LONG)).contains(List.of("subscribe", "news", 1L));
-    Trap trap = proxy.dropPush(2);
+    FaultTrap trap = proxy.dropPush(2);
 
     direct.command("PUBLISH", "news", "a");
     direct.command("PUBLISH", "news", "b");
@@ -118,13 +118,13 @@ class MessageFaultsTest {
 
     assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "a"));
     assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "c"));
-    assertThat(trap.isSprung()).isTrue();
+    assertThat(trap.isTriggered()).isTrue();
     assertThat(redis.command("PING")).isEqualTo("PONG");
     assertThat(proxy.pushes()).isEqualTo(3);
   }
 
   @Test
-  void dropPush_protocol2_knowsPublishedMessages() {
+  void dropPush_resp2_recognizesPublishedMessages() {
     redis.send("SUBSCRIBE", "news", "sport");
     assertThat(redis.receive()).isEqualTo(List.of("subscribe", "news", 1L));
     assertThat(redis.receive()).isEqualTo(List.of("subscribe", "sport", 2L));
@@ -157,13 +157,13 @@ class MessageFaultsTest {
 
   @Test
   void cutAfter_nthRequest_isExecuted() throws IOException {
-    Trap trap = proxy.cutAfter(Match.command("INCR").nth(2));
+    FaultTrap trap = proxy.cutAfter(MessageMatcher.command("INCR").nth(2));
 
     assertThat(redis.command("INCR", "counter")).isEqualTo(1L);
     redis.send("INCR", "counter");
 
     assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
-    trap.awaitSprung(LONG);
+    trap.awaitTriggered(LONG);
     await().until(() -> "2".equals(direct.command("GET", "counter")));
     try (RawRedis next = connect()) {
       assertThat(next.command("INCR", "counter")).isEqualTo(3L);
@@ -172,11 +172,11 @@ class MessageFaultsTest {
 
   @Test
   void hold_release_executesInOrder() {
-    HeldRequest held = proxy.hold(Match.containing("held"));
+    HeldRequest held = proxy.hold(MessageMatcher.containing("held"));
     redis.send("RPUSH", "list", "before");
     redis.send("RPUSH", "list", "held");
     redis.send("RPUSH", "list", "behind");
-    held.awaitCaught(LONG);
+    held.awaitIntercepted(LONG);
     assertThat(redis.receive()).isEqualTo(1L);
     direct.command("RPUSH", "list", "other");
 
@@ -190,9 +190,9 @@ class MessageFaultsTest {
 
   @Test
   void hold_clientGone_releaseStillExecutes() {
-    HeldRequest held = proxy.hold(Match.command("SET"));
+    HeldRequest held = proxy.hold(MessageMatcher.command("SET"));
     redis.send("SET", "k", "late");
-    held.awaitCaught(LONG);
+    held.awaitIntercepted(LONG);
     redis.close();
     assertThat(direct.command("GET", "k")).isNull();
 
@@ -204,9 +204,9 @@ class MessageFaultsTest {
 
   @Test
   void hold_connectionCut_releaseStillExecutes() throws IOException {
-    HeldRequest held = proxy.hold(Match.command("SET"));
+    HeldRequest held = proxy.hold(MessageMatcher.command("SET"));
     redis.send("SET", "k", "late");
-    held.awaitCaught(LONG);
+    held.awaitIntercepted(LONG);
     proxy.cut();
     assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
     try (RawRedis next = connect()) {
@@ -220,9 +220,9 @@ class MessageFaultsTest {
 
   @Test
   void hold_discard_neverExecutes() {
-    HeldRequest held = proxy.hold(Match.command("SET"));
+    HeldRequest held = proxy.hold(MessageMatcher.command("SET"));
     redis.send("SET", "k", "late");
-    held.awaitCaught(LONG);
+    held.awaitIntercepted(LONG);
     redis.close();
 
     held.discard();
@@ -232,7 +232,7 @@ class MessageFaultsTest {
   }
 
   @Test
-  void blackHoleSubscribers_swallowsTheirs_andNothingOfOthers() throws IOException {
+  void blackHoleSubscribers_affectsOnlyCurrentSubscribers() throws IOException {
     redis.send("SUBSCRIBE", "news");
     assertThat(redis.receive()).isEqualTo(List.of("subscribe", "news", 1L));
     try (RawRedis other = connect()) {
@@ -252,22 +252,22 @@ class MessageFaultsTest {
   }
 
   @Test
-  void restore_disarms() {
-    Trap trap = proxy.dropRequest(Match.command("SET"), After.CUT);
+  void restore_disarmsTraps() {
+    FaultTrap trap = proxy.dropRequest(MessageMatcher.command("SET"), AfterDrop.CUT);
     proxy.delay(Direction.TO_SERVER, Duration.ofHours(1));
     proxy.restore();
 
     assertThat(redis.command("SET", "k", "v")).isEqualTo("OK");
-    assertThat(trap.isSprung()).isFalse();
-    assertThatThrownBy(() -> trap.awaitSprung(Duration.ZERO))
+    assertThat(trap.isTriggered()).isFalse();
+    assertThatThrownBy(() -> trap.awaitTriggered(Duration.ZERO))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("number 1 of SET");
   }
 
   @Test
-  void twoTraps_strikeOneAfterTheOther() {
-    Trap first = proxy.dropPush(1);
-    Trap second = proxy.dropPush(1);
+  void twoTraps_triggerOnConsecutiveMessages() {
+    FaultTrap first = proxy.dropPush(1);
+    FaultTrap second = proxy.dropPush(1);
     redis.command("HELLO", "3");
     redis.send("SUBSCRIBE", "news");
     assertThat(redis.awaitPush(LONG)).isPresent();
@@ -277,7 +277,7 @@ class MessageFaultsTest {
     direct.command("PUBLISH", "news", "c");
 
     assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "c"));
-    assertThat(first.isSprung()).isTrue();
-    assertThat(second.isSprung()).isTrue();
+    assertThat(first.isTriggered()).isTrue();
+    assertThat(second.isTriggered()).isTrue();
   }
 }

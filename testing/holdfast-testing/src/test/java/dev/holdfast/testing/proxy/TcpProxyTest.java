@@ -76,7 +76,7 @@ class TcpProxyTest {
   }
 
   @Test
-  void undisturbed_passesEverything() throws IOException {
+  void withoutFaults_forwardsEverything() throws IOException {
     String big = "x".repeat(3_000_000);
     try (RawRedis redis = connect()) {
       assertThat(redis.command("SET", "k", big)).isEqualTo("OK");
@@ -84,14 +84,14 @@ class TcpProxyTest {
       assertThat(redis.command("HELLO", "3")).isInstanceOf(Map.class);
       assertThat(proxy.requests()).isEqualTo(Map.of("GET", 1L, "HELLO", 1L, "SET", 1L));
       assertThat(proxy.replies()).isEqualTo(3);
-      assertThat(proxy.connectionsMade()).isEqualTo(1);
+      assertThat(proxy.connectionsAccepted()).isEqualTo(1);
       assertThat(proxy.connectionsOpen()).isEqualTo(1);
     }
     await().untilAsserted(() -> assertThat(proxy.connectionsOpen()).isZero());
   }
 
   @Test
-  void delay_holdsForEachDirection_andKeepsThroughput() throws IOException {
+  void delay_appliesPerDirection_andKeepsThroughput() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("PING");
       proxy.delay(Direction.TO_SERVER, Duration.ofMillis(150));
@@ -105,9 +105,9 @@ class TcpProxyTest {
       for (long i = 1; i <= 2_000; i++) {
         assertThat(redis.receive()).isEqualTo(i);
       }
-      Duration took = Duration.ofNanos(System.nanoTime() - start);
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
 
-      assertThat(took).isGreaterThan(Duration.ofMillis(250));
+      assertThat(elapsed).isGreaterThan(Duration.ofMillis(250));
     }
   }
 
@@ -127,7 +127,7 @@ class TcpProxyTest {
   }
 
   @Test
-  void blackHole_swallowsSilently_healDelivers() throws IOException {
+  void blackHole_holdsTrafficBack_untilHealed() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("HELLO", "3");
       proxy.blackHole();
@@ -148,7 +148,7 @@ class TcpProxyTest {
   }
 
   @Test
-  void blackHole_oneDirection_serverActsAndNobodyKnows() throws IOException {
+  void blackHole_towardsClient_requestExecutesWithoutReply() throws IOException {
     try (RawRedis redis = connect()) {
       proxy.blackHole(Direction.TO_CLIENT);
       redis.send("SET", "k", "v");
@@ -159,7 +159,7 @@ class TcpProxyTest {
   }
 
   @Test
-  void blackHole_cut_losesWhatWasOnItsWay() throws IOException {
+  void blackHole_thenCut_losesDataInFlight() throws IOException {
     try (RawRedis redis = connect()) {
       proxy.blackHole();
       redis.send("SET", "k", "v");
@@ -181,7 +181,7 @@ class TcpProxyTest {
       assertThatThrownBy(redis::receive)
           .isInstanceOf(UncheckedIOException.class)
           .hasRootCauseMessage("The server has closed the connection");
-      await().until(() -> clients() == 1);
+      await().until(() -> connectedClients() == 1);
       try (RawRedis next = connect()) {
         assertThat(next.command("PING")).isEqualTo("PONG");
       }
@@ -198,7 +198,7 @@ class TcpProxyTest {
             .isInstanceOf(UncheckedIOException.class);
       }
     }
-    await().until(() -> clients() == 1);
+    await().until(() -> connectedClients() == 1);
     assertThat(direct.command("EXISTS", "late")).isEqualTo(0L);
   }
 
@@ -208,12 +208,12 @@ class TcpProxyTest {
       redis.command("PING");
       proxy.reset();
       assertThatThrownBy(redis::receive).hasRootCauseMessage("Connection reset");
-      await().until(() -> clients() == 1);
+      await().until(() -> connectedClients() == 1);
     }
   }
 
   @Test
-  void refuse_refusesNewOnes_restoreAcceptsAgain() throws IOException {
+  void refuse_rejectsNewConnections_untilRestored() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("PING");
       proxy.refuse();
@@ -234,16 +234,16 @@ class TcpProxyTest {
       redis.command("PING");
       proxy.cutClientSide();
       assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
-      assertThat(clients()).isEqualTo(2);
+      assertThat(connectedClients()).isEqualTo(2);
 
       proxy.cut();
 
-      await().until(() -> clients() == 1);
+      await().until(() -> connectedClients() == 1);
     }
   }
 
   @Test
-  void serverGone_clientSeesTheEnd() throws IOException {
+  void serverKilled_closesClientConnections() throws IOException {
     try (RedisServer other = RedisServer.start();
         TcpProxy toOther = TcpProxy.to(other.host(), other.port());
         RawRedis redis = RawRedis.connect(toOther.host(), toOther.port())) {
@@ -266,19 +266,19 @@ class TcpProxyTest {
   }
 
   @Test
-  void ofBytes_passesAndCuts_butKnowsNoMessages() throws IOException {
+  void ofBytes_forwardsAndCuts_butRejectsMessageFaults() throws IOException {
     try (TcpProxy bytes = TcpProxy.ofBytes(server.host(), server.port());
         RawRedis redis = RawRedis.connect(bytes.host(), bytes.port())) {
       assertThat(redis.command("PING")).isEqualTo("PONG");
       assertThat(bytes.requests()).isEmpty();
-      assertThatThrownBy(() -> bytes.dropRequest(Match.next(), After.CUT))
+      assertThatThrownBy(() -> bytes.dropRequest(MessageMatcher.next(), AfterDrop.CUT))
           .isInstanceOf(IllegalStateException.class);
       bytes.cut();
       assertThatThrownBy(() -> redis.command("PING")).isInstanceOf(UncheckedIOException.class);
     }
   }
 
-  private long clients() {
+  private long connectedClients() {
     return Long.parseLong(direct.info("clients").get("connected_clients"));
   }
 }

@@ -29,7 +29,7 @@ class RespFramerTest {
   }
 
   @Test
-  void everyType_isCutAndRead() throws IOException {
+  void everyType_isFramedAndParsed() throws IOException {
     assertThat(parse("+OK\r\n")).isEqualTo("OK");
     assertThat(parse("-ERR no\r\n")).isEqualTo(new RespError("ERR no"));
     assertThat(parse(":-3\r\n")).isEqualTo(-3L);
@@ -55,7 +55,7 @@ class RespFramerTest {
   }
 
   @Test
-  void attributes_belongToTheMessageBehindThem() throws IOException {
+  void attributes_belongToTheFollowingMessage() throws IOException {
     RespFrame frame = framer("|1\r\n+ttl\r\n:9\r\n*1\r\n:5\r\n").next();
 
     assertThat(frame.type()).isEqualTo('*');
@@ -63,7 +63,7 @@ class RespFramerTest {
   }
 
   @Test
-  void messages_followEachOther_untilTheEnd() throws IOException {
+  void consecutiveMessages_areReadUntilEndOfStream() throws IOException {
     RespFramer framer = framer("+a\r\n$1\r\nb\r\n:1\r\n");
 
     assertThat(framer.next().value()).isEqualTo("a");
@@ -73,7 +73,7 @@ class RespFramerTest {
   }
 
   @Test
-  void bytesThatTrickle_makeWholeMessages() throws IOException {
+  void singleByteReads_yieldCompleteMessages() throws IOException {
     byte[] bytes = RespCommand.encode("SET", "key", "größer\r\n");
     InputStream trickle =
         new ByteArrayInputStream(bytes) {
@@ -91,13 +91,13 @@ class RespFramerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"$5\r\nab", "*2\r\n:1\r\n", "+OK", "%1\r\n+a\r\n"})
-  void endInsideOfMessage_isAnError(String text) {
+  void endOfStreamWithinMessage_throws(String text) {
     assertThatThrownBy(() -> framer(text).next()).isInstanceOf(EOFException.class);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"*1\r\nx\r\n", "$x\r\n", "*?\r\n"})
-  void otherBytes_areAnError(String text) {
+  void malformedData_throws(String text) {
     assertThatThrownBy(() -> framer(text).next()).isInstanceOf(StreamCorruptedException.class);
   }
 }

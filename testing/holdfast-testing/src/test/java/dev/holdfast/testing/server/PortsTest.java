@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class PortsTest {
   @Test
-  void portThatNobodyListensOn_isNotHandedOutAgain() {
+  void unboundPort_isNotAllocatedTwice() {
     // Random picks alone would repeat about a dozen of these.
     int[] ports = IntStream.generate(Ports::free).limit(500).toArray();
 

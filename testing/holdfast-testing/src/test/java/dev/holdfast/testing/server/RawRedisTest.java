@@ -28,7 +28,7 @@ class RawRedisTest {
   }
 
   @Test
-  void answers_becomeJavaValues() {
+  void replies_becomeJavaValues() {
     try (RawRedis redis = server.raw()) {
       assertThat(redis.command("INCR", "counter")).isEqualTo(1L);
       assertThat(redis.command("GET", "missing")).isNull();
@@ -43,7 +43,7 @@ class RawRedisTest {
   }
 
   @Test
-  void protocol3_hasMapsDoublesNullsAndPushes() {
+  void resp3_hasMapsDoublesNullsAndPushes() {
     try (RawRedis redis = server.raw();
         RawRedis publisher = server.raw()) {
       assertThat(redis.command("HELLO", "3"))

@@ -32,11 +32,11 @@ class RedisServerTest {
   }
 
   @Test
-  void password_isNeeded() throws IOException {
+  void password_isRequired() throws IOException {
     try (RedisServer server = RedisServer.builder().password("secret").start();
-        RawRedis stranger = RawRedis.connect(server.host(), server.port());
+        RawRedis unauthorized = RawRedis.connect(server.host(), server.port());
         RawRedis redis = server.raw()) {
-      assertThatThrownBy(() -> stranger.command("GET", "k"))
+      assertThatThrownBy(() -> unauthorized.command("GET", "k"))
           .isInstanceOfSatisfying(
               RedisErrorException.class, e -> assertThat(e.code()).isEqualTo("NOAUTH"));
       assertThat(redis.command("PING")).isEqualTo("PONG");
@@ -46,7 +46,8 @@ class RedisServerTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void users_haveTheirRights_andWeGetIn(RedisVersion version) throws IOException {
+  void aclUsers_areRestricted_andTheHarnessCanStillConnect(RedisVersion version)
+      throws IOException {
     try (RedisServer server =
             RedisServer.builder()
                 .version(version.assumeAvailable())
@@ -64,7 +65,7 @@ class RedisServerTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void tls_refusesPlainConnectionsAndStrangeAuthorities(
+  void tls_failsForPlainConnectionsAndUnknownCas(
       RedisVersion version, @TempDir Path folder, @TempDir Path otherFolder) throws IOException {
     TestCertificates certificates = TestCertificates.create(folder);
     TestCertificates others = TestCertificates.create(otherFolder);
@@ -82,9 +83,9 @@ class RedisServerTest {
           .isInstanceOf(UncheckedIOException.class);
       assertThatThrownBy(
               () -> {
-                try (RawRedis stranger =
+                try (RawRedis unauthorized =
                     RawRedis.connect(server.host(), server.port(), others.clientContext())) {
-                  stranger.command("PING");
+                  unauthorized.command("PING");
                 }
               })
           .isInstanceOf(UncheckedIOException.class);
@@ -92,7 +93,8 @@ class RedisServerTest {
   }
 
   @Test
-  void tlsWithClientCertificates_acceptsOurs(@TempDir Path folder) throws IOException {
+  void tlsWithClientCertificates_acceptsTheTestCertificate(@TempDir Path folder)
+      throws IOException {
     TestCertificates certificates = TestCertificates.create(folder);
     try (RedisServer server =
             RedisServer.builder().tlsWithClientCertificates(certificates).start();
@@ -102,7 +104,7 @@ class RedisServerTest {
   }
 
   @Test
-  void configLines_win() {
+  void configLines_overrideDefaults() {
     try (RedisServer server =
             RedisServer.builder().config("maxmemory 123456").config("appendonly yes").start();
         RawRedis redis = server.raw()) {
@@ -134,7 +136,7 @@ class RedisServerTest {
   }
 
   @Test
-  void pause_stopsAnswers_resumeBringsThem() {
+  void pause_delaysReplies_untilResumed() {
     try (RedisServer server = RedisServer.start();
         RawRedis redis = server.raw()) {
       server.pause();
@@ -172,7 +174,7 @@ class RedisServerTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void restartWithData_keepsIt(RedisVersion version) {
+  void restartWithData_keepsKeys(RedisVersion version) {
     try (RedisServer server = RedisServer.start(version.assumeAvailable())) {
       try (RawRedis redis = server.raw()) {
         redis.command("SET", "k", "v");
@@ -187,7 +189,7 @@ class RedisServerTest {
   }
 
   @Test
-  void kill_withAppendOnlyFile_restartWithData_keepsIt() {
+  void kill_withAppendOnlyFile_restartKeepsKeys() {
     try (RedisServer server =
         RedisServer.builder().config("appendonly yes").config("appendfsync always").start()) {
       try (RawRedis redis = server.raw()) {

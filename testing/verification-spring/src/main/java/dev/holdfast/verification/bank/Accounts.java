@@ -6,7 +6,7 @@ final class Accounts {
   /** Ids below this are contended by all instances. */
   static final int SHARED = 8;
 
-  private static final int FIRST_PRIVATE = SHARED + 3 * BankOptions.STALLED_MAX;
+  private static final int FIRST_PRIVATE = SHARED + 3 * BankOptions.MAX_STALLED;
 
   private Accounts() {}
 

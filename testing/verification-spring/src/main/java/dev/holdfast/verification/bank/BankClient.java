@@ -32,7 +32,7 @@ final class BankClient {
   }
 
   /** Longer than any fault, so that a paused instance's response is still classified. */
-  private static final Duration RESPONSE_WAIT_MAX = Duration.ofMinutes(3);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(3);
 
   private final HttpClient http =
       HttpClient.newBuilder()
@@ -82,7 +82,7 @@ final class BankClient {
     return http.sendAsync(
         HttpRequest.newBuilder(uri)
             .method(method, HttpRequest.BodyPublishers.noBody())
-            .timeout(RESPONSE_WAIT_MAX)
+            .timeout(RESPONSE_TIMEOUT)
             .build(),
         HttpResponse.BodyHandlers.ofString());
   }

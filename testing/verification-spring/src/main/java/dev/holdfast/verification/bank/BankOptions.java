@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 final class BankOptions {
 
   /** The size of Hikari's default pool; each stalled transfer occupies one connection. */
-  static final int STALLED_MAX = 10;
+  static final int MAX_STALLED = 10;
 
   @Option(
       names = "--duration",
@@ -116,7 +116,7 @@ final class BankOptions {
     }
     require("--processes", processes, 2, 8);
     require("--threads", threads, 1, 32);
-    require("--stalled", stalled, 1, STALLED_MAX);
+    require("--stalled", stalled, 1, MAX_STALLED);
     if (faults.isEmpty()) {
       throw new IllegalArgumentException("--faults needs at least one fault");
     }

@@ -76,13 +76,13 @@ final class BankRun {
         load.resume();
         injector.requireAllServing("after a check for leftovers");
       }
-      Instant began = Instant.now();
+      Instant startedAt = Instant.now();
       String line = injector.inject(fault);
       injected.merge(fault, 1, Integer::sum);
       System.err.println("[" + (System.nanoTime() - start) / 1_000_000_000 + "s] " + line);
       Files.writeString(
           logs.resolve("faults.txt"),
-          began + " to " + Instant.now() + " " + line + "\n",
+          startedAt + " to " + Instant.now() + " " + line + "\n",
           StandardOpenOption.CREATE,
           StandardOpenOption.APPEND);
     }

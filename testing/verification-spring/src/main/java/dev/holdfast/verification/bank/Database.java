@@ -19,8 +19,8 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 final class Database implements AutoCloseable {
 
   private static final long OPENING_BALANCE = 1_000_000;
-  private static final int EXAMPLES_MAX = 10;
-  private static final int QUERY_SECONDS_MAX = 60;
+  private static final int MAX_EXAMPLES = 10;
+  private static final int QUERY_TIMEOUT_SECONDS = 60;
 
   /** MariaDB refreshes its list of transactions only after 100 ms without a read. */
   private static final Duration TRANSACTION_LIST_AGE = Duration.ofMillis(150);
@@ -33,7 +33,7 @@ final class Database implements AutoCloseable {
     this.options = options;
     connection = DriverManager.getConnection(jdbcUrl);
     jdbc = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
-    jdbc.setQueryTimeout(QUERY_SECONDS_MAX);
+    jdbc.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
   }
 
   void createTables() {
@@ -75,7 +75,7 @@ final class Database implements AutoCloseable {
     if (total == null || total != expected) {
       violations.add("TOTAL: " + total + " instead of " + expected);
     }
-    List<String> wrong =
+    List<String> violating =
         jdbc.query(
             """
             SELECT id, excess FROM (
@@ -87,7 +87,7 @@ final class Database implements AutoCloseable {
             """,
             (row, number) -> "account " + row.getLong(1) + " is off by " + row.getLong(2),
             OPENING_BALANCE);
-    report(violations, "LOST UPDATE: balances that differ from their transfers", wrong);
+    report(violations, "LOST UPDATE: balances that differ from their transfers", violating);
     return violations;
   }
 
@@ -135,18 +135,18 @@ final class Database implements AutoCloseable {
   }
 
   private static List<String> select(
-      Map<Long, Outcome> outcomes, Map<Long, Long> rows, BiPredicate<Outcome, Long> wrong) {
+      Map<Long, Outcome> outcomes, Map<Long, Long> rows, BiPredicate<Outcome, Long> violating) {
     return outcomes.entrySet().stream()
-        .filter(entry -> wrong.test(entry.getValue(), rows.getOrDefault(entry.getKey(), 0L)))
+        .filter(entry -> violating.test(entry.getValue(), rows.getOrDefault(entry.getKey(), 0L)))
         .sorted(Map.Entry.comparingByKey())
         .map(entry -> "id " + entry.getKey() + " (" + entry.getValue() + ")")
         .toList();
   }
 
-  private static void report(List<String> violations, String what, List<String> cases) {
+  private static void report(List<String> violations, String title, List<String> cases) {
     if (!cases.isEmpty()) {
-      List<String> examples = cases.subList(0, Math.min(cases.size(), EXAMPLES_MAX));
-      violations.add(what + ": " + cases.size() + ", such as " + String.join(", ", examples));
+      List<String> examples = cases.subList(0, Math.min(cases.size(), MAX_EXAMPLES));
+      violations.add(title + ": " + cases.size() + ", such as " + String.join(", ", examples));
     }
   }
 

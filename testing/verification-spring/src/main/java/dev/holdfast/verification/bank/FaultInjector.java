@@ -29,7 +29,7 @@ final class FaultInjector {
   }
 
   /** How many transfers count as serving. */
-  private static final int SERVED_MIN = 3;
+  private static final int MIN_SERVED = 3;
 
   private final BankOptions options;
   private final BankClient client;
@@ -57,20 +57,21 @@ final class FaultInjector {
   String inject(Fault fault) {
     Instance victim = instances.get(random.nextInt(instances.size()));
     List<Instance> healthy = instances.stream().filter(other -> other != victim).toList();
-    Instance heir = healthy.get(random.nextInt(healthy.size()));
+    Instance successorInstance = healthy.get(random.nextInt(healthy.size()));
     Duration expiry = options.ttl.multipliedBy(random.nextInt(110, 150)).dividedBy(100);
-    String what = fault + " of " + victim;
+    String description = fault + " of " + victim;
 
-    List<Call> stalled = stall(victim, fault.breakpoint, what);
+    List<Call> stalled = stall(victim, fault.breakpoint, description);
     begin(fault, victim);
     long before = privateAcknowledged(healthy);
     Poll.sleep(expiry);
-    List<Call> successors = succeed(heir, stalled.size(), expectation(fault), what);
+    List<Call> successors =
+        runSuccessors(successorInstance, stalled.size(), expectation(fault), description);
     // Counted from here, when the successors occupy whatever they are going to occupy.
     for (Instance instance : healthy) {
       requireServing(
           () -> load.privateAcknowledged(instance),
-          instance + " did not serve other accounts during the " + what);
+          instance + " did not serve other accounts during the " + description);
     }
     long served = privateAcknowledged(healthy) - before;
     String successorsDuringFault = successors.toString();
@@ -78,11 +79,11 @@ final class FaultInjector {
 
     if (!Poll.eventually(
         () -> Stream.concat(stalled.stream(), successors.stream()).allMatch(Call::isDone))) {
-      violations.add("BLOCKED: transfers still wait after the " + what);
+      violations.add("BLOCKED: transfers still wait after the " + description);
     }
-    requireAllServing("after the " + what);
+    requireAllServing("after the " + description);
     return "%s: stalled %s, successors %s, %s served on other accounts"
-        .formatted(what, stalled, successorsDuringFault, served);
+        .formatted(description, stalled, successorsDuringFault, served);
   }
 
   void requireAllServing(String when) {
@@ -92,19 +93,19 @@ final class FaultInjector {
     requireServing(load::sharedAcknowledged, "the shared accounts were not served " + when);
   }
 
-  private void requireServing(LongSupplier acknowledged, String otherwise) {
-    long wanted = acknowledged.getAsLong() + SERVED_MIN;
+  private void requireServing(LongSupplier acknowledged, String violation) {
+    long target = acknowledged.getAsLong() + MIN_SERVED;
     // One violation ends the run; waiting for more would only prolong the fault.
-    if (violations.isEmpty() && !Poll.eventually(() -> acknowledged.getAsLong() >= wanted)) {
-      violations.add("BLOCKED: " + otherwise);
+    if (violations.isEmpty() && !Poll.eventually(() -> acknowledged.getAsLong() >= target)) {
+      violations.add("BLOCKED: " + violation);
     }
   }
 
-  private long privateAcknowledged(List<Instance> some) {
-    return some.stream().mapToLong(load::privateAcknowledged).sum();
+  private long privateAcknowledged(List<Instance> selected) {
+    return selected.stream().mapToLong(load::privateAcknowledged).sum();
   }
 
-  private List<Call> stall(Instance victim, Breakpoint breakpoint, String what) {
+  private List<Call> stall(Instance victim, Breakpoint breakpoint, String description) {
     List<Call> calls = new ArrayList<>();
     int count = breakpoint == Breakpoint.NONE ? 0 : options.stalled;
     for (int i = 0; i < count; i++) {
@@ -122,7 +123,7 @@ final class FaultInjector {
               return calls.stream().allMatch(call -> victim.isAtBreakpoint(call.id()));
             });
     if (!reached) {
-      violations.add("VACUOUS: the " + what + " missed its transactions");
+      violations.add("VACUOUS: the " + description + " missed its transactions");
     }
     return calls;
   }
@@ -133,9 +134,9 @@ final class FaultInjector {
   }
 
   /** Has another payee, so that a lost update changes the total and later ones add to the error. */
-  private Call successor(Instance heir, int index) {
+  private Call successor(Instance successorInstance, int index) {
     int payer = Accounts.stalled(index);
-    return client.transfer(heir, payer, payer + 2, 1, Breakpoint.NONE);
+    return client.transfer(successorInstance, payer, payer + 2, 1, Breakpoint.NONE);
   }
 
   private Expectation expectation(Fault fault) {
@@ -153,28 +154,30 @@ final class FaultInjector {
     };
   }
 
-  private List<Call> succeed(Instance heir, int count, Expectation expectation, String what) {
+  private List<Call> runSuccessors(
+      Instance successorInstance, int count, Expectation expectation, String description) {
     List<Call> calls = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      calls.add(successor(heir, i));
+      calls.add(successor(successorInstance, i));
     }
     boolean met =
         Poll.within(
-            expectation == Expectation.NONE ? Instance.LOCK_WAIT : Poll.PATIENCE,
+            expectation == Expectation.NONE ? Instance.LOCK_WAIT : Poll.TIMEOUT,
             () -> {
               if (expectation != Expectation.COMMIT) {
                 return calls.stream().allMatch(Call::isDone);
               }
               for (int i = 0; i < count; i++) {
                 if (calls.get(i).isDone() && !calls.get(i).isAcknowledged()) {
-                  calls.set(i, successor(heir, i));
+                  calls.set(i, successor(successorInstance, i));
                 }
               }
               return calls.stream().allMatch(Call::isAcknowledged);
             });
     if (!met && expectation != Expectation.NONE) {
       String verb = expectation == Expectation.COMMIT ? "commit" : "end";
-      violations.add("BLOCKED: successors did not " + verb + " during the " + what + ": " + calls);
+      violations.add(
+          "BLOCKED: successors did not " + verb + " during the " + description + ": " + calls);
     }
     return calls;
   }

@@ -21,7 +21,7 @@ final class Instance implements AutoCloseable {
   /** How long a transfer waits for each of its locks. */
   static final Duration LOCK_WAIT = Duration.ofSeconds(1);
 
-  private static final Duration START_WAIT_MAX = Duration.ofMinutes(3);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   final int index;
   final TcpProxy redis;
@@ -68,7 +68,7 @@ final class Instance implements AutoCloseable {
   }
 
   void awaitReady() {
-    String line = process.await(BankApplication.READY, START_WAIT_MAX);
+    String line = process.await(BankApplication.READY, START_TIMEOUT);
     port = Integer.parseInt(line.substring(BankApplication.READY.length()));
   }
 

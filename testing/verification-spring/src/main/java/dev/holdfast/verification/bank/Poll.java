@@ -7,15 +7,15 @@ import java.util.function.BooleanSupplier;
 final class Poll {
 
   /** Far longer than a correct service needs, even on a busy machine. */
-  static final Duration PATIENCE = Duration.ofSeconds(40);
+  static final Duration TIMEOUT = Duration.ofSeconds(40);
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
   private Poll() {}
 
-  /** Returns whether the condition became true within {@link #PATIENCE}. */
+  /** Returns whether the condition became true within {@link #TIMEOUT}. */
   static boolean eventually(BooleanSupplier condition) {
-    return within(PATIENCE, condition);
+    return within(TIMEOUT, condition);
   }
 
   static boolean within(Duration max, BooleanSupplier condition) {

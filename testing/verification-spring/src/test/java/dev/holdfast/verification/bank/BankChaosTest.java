@@ -33,8 +33,8 @@ class BankChaosTest {
             balances -> assertThat(balances).startsWith("LOST UPDATE"));
   }
 
-  private List<String> run(String... more) throws Exception {
-    BankOptions options = BankChaos.parse(more);
+  private List<String> run(String... arguments) throws Exception {
+    BankOptions options = BankChaos.parse(arguments);
     options.duration = Duration.ZERO;
     options.processes = 2;
     System.out.println(options + ", logs in " + logs);

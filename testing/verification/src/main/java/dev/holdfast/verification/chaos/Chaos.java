@@ -1,7 +1,7 @@
 package dev.holdfast.verification.chaos;
 
 import dev.holdfast.spi.DurationText;
-import dev.holdfast.verification.chaos.worker.Plant;
+import dev.holdfast.verification.chaos.worker.PlantedBug;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ import picocli.CommandLine.Option;
 public final class Chaos implements Callable<Integer> {
 
   private static final int EXIT_USAGE = 64;
-  private static final int FAULTS_SHOWN_MAX = 60;
+  private static final int FAILURES_SHOWN_MAX = 60;
   private static final Duration TTL_MIN = Duration.ofMillis(500);
   private static final Duration TTL_MAX = Duration.ofMinutes(1);
   private static final Duration PACE_MAX = Duration.ofSeconds(5);
@@ -118,7 +118,7 @@ public final class Chaos implements Callable<Integer> {
           "Plants a bug that the checks must find, and injects only the faults that expose it: deaf,"
               + " split, forged-token, unlocked-read, extra-permit, partial-multi, close-on-term"
               + " or unfenced.")
-  private Plant plant = Plant.NONE;
+  private PlantedBug plantedBug = PlantedBug.NONE;
 
   @Option(names = "--keep-logs", description = "Keep the logs of a successful run too.")
   private boolean keepLogs;
@@ -146,15 +146,16 @@ public final class Chaos implements Callable<Integer> {
    */
   public static int run(String... arguments) {
     return new CommandLine(new Chaos())
-        .registerConverter(Duration.class, Chaos::duration)
+        .registerConverter(Duration.class, Chaos::parseDuration)
         .registerConverter(
-            ChaosStore.class, text -> oneOf(ChaosStore.values(), ChaosStore::toString, text))
-        .registerConverter(Plant.class, text -> oneOf(Plant.values(), ChaosReport::label, text))
-        .setParameterExceptionHandler(Chaos::wrongArguments)
+            ChaosStore.class, text -> parseChoice(ChaosStore.values(), ChaosStore::toString, text))
+        .registerConverter(
+            PlantedBug.class, text -> parseChoice(PlantedBug.values(), ChaosReport::label, text))
+        .setParameterExceptionHandler(Chaos::handleUsageError)
         .execute(arguments);
   }
 
-  private static int wrongArguments(CommandLine.ParameterException e, String[] arguments) {
+  private static int handleUsageError(CommandLine.ParameterException e, String[] arguments) {
     System.err.println(e.getMessage() + " (see dev/chaos --help)");
     return EXIT_USAGE;
   }
@@ -163,25 +164,26 @@ public final class Chaos implements Callable<Integer> {
   public Integer call() throws IOException {
     Duration ttl = this.ttl == null ? store.ttl() : this.ttl;
     if (ttl.compareTo(TTL_MIN) < 0 || ttl.compareTo(TTL_MAX) > 0) {
-      return refuse("--ttl " + DurationText.of(ttl) + " is outside of 500ms to 1m");
+      return usageError("--ttl " + DurationText.of(ttl) + " is outside of 500ms to 1m");
     }
     if (processes < 1 || threads < 1 || names < 1) {
-      return refuse("--processes, --threads and --names must be 1 or more");
+      return usageError("--processes, --threads and --names must be 1 or more");
     }
     if (pace.compareTo(PACE_MAX) > 0) {
-      return refuse("--pace must be at most 5s");
+      return usageError("--pace must be at most 5s");
     }
-    long drawn = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
+    long actualSeed = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
     ChaosOptions options =
-        new ChaosOptions(duration, drawn, ttl, store, processes, threads, names, plant, pace);
+        new ChaosOptions(
+            duration, actualSeed, ttl, store, processes, threads, names, plantedBug, pace);
     if (options.primitives().isEmpty()) {
-      return refuse(
-          "--plant " + ChaosReport.label(plant) + " needs another --store or more --names");
+      return usageError(
+          "--plant " + ChaosReport.label(plantedBug) + " needs another --store or more --names");
     }
     System.out.printf(
         Locale.ROOT,
         "seed %d: %s, TTL %s, %s, %d processes with %d threads, %d names, pace %s%n",
-        drawn,
+        actualSeed,
         DurationText.of(duration),
         DurationText.of(ttl),
         store,
@@ -193,26 +195,30 @@ public final class Chaos implements Callable<Integer> {
     System.err.println("Logging to " + folder);
     ChaosReport report = new ChaosRun(options, folder, System.err::println).run();
     report.lines().forEach(System.out::println);
-    List<String> faults = report.faults();
-    if (faults.isEmpty()) {
+    List<String> failures = report.failures();
+    if (failures.isEmpty()) {
       if (!keepLogs) {
         delete(folder);
       }
       System.out.println("No fault was found.");
       return 0;
     }
-    faults.stream().limit(FAULTS_SHOWN_MAX).forEach(System.out::println);
+    failures.stream().limit(FAILURES_SHOWN_MAX).forEach(System.out::println);
     System.out.printf(
-        Locale.ROOT, "%d faults, seed %d. The logs are in %s%n", faults.size(), drawn, folder);
+        Locale.ROOT,
+        "%d faults, seed %d. The logs are in %s%n",
+        failures.size(),
+        actualSeed,
+        folder);
     return 1;
   }
 
-  private static int refuse(String message) {
+  private static int usageError(String message) {
     System.err.println(message + " (see dev/chaos --help)");
     return EXIT_USAGE;
   }
 
-  private static Duration duration(String text) {
+  private static Duration parseDuration(String text) {
     try {
       Duration duration = DurationText.parse("time", text);
       if (duration.isZero()) {
@@ -224,7 +230,7 @@ public final class Chaos implements Callable<Integer> {
     }
   }
 
-  private static <T> T oneOf(T[] values, Function<T, String> label, String text) {
+  private static <T> T parseChoice(T[] values, Function<T, String> label, String text) {
     List<String> labels = Stream.of(values).map(label).toList();
     if (!labels.contains(text)) {
       throw new CommandLine.TypeConversionException(

@@ -1,7 +1,7 @@
 package dev.holdfast.verification.chaos;
 
 import dev.holdfast.testing.history.Primitive;
-import dev.holdfast.verification.chaos.worker.Plant;
+import dev.holdfast.verification.chaos.worker.PlantedBug;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param processes how many worker processes
  * @param threads how many threads each
  * @param names how many locks
- * @param plant the planted fault
+ * @param plantedBug the planted fault
  * @param pace mean idle time of a thread between two requests
  */
 public record ChaosOptions(
@@ -27,12 +27,12 @@ public record ChaosOptions(
     int processes,
     int threads,
     int names,
-    Plant plant,
+    PlantedBug plantedBug,
     Duration pace) {
 
   /** What the workers acquire. */
   List<Primitive> primitives() {
-    return Stream.of(Primitive.values()).filter(plant::uses).filter(this::supports).toList();
+    return Stream.of(Primitive.values()).filter(plantedBug::uses).filter(this::supports).toList();
   }
 
   private boolean supports(Primitive primitive) {
@@ -44,15 +44,15 @@ public record ChaosOptions(
   }
 
   /** Whether the run injects a fault, provided that it applies to the store. */
-  boolean injects(Mischief mischief) {
+  boolean injects(FaultKind kind) {
     // Only another process can overtake a stopped one.
-    if (mischief == Mischief.AIMED_PAUSE && processes == 1) {
+    if (kind == FaultKind.AIMED_PAUSE && processes == 1) {
       return false;
     }
-    return switch (plant) {
+    return switch (plantedBug) {
       case NONE -> true;
-      case CLOSE_ON_TERM -> mischief == Mischief.TERM;
-      case UNFENCED -> mischief == Mischief.AIMED_PAUSE;
+      case CLOSE_ON_TERM -> kind == FaultKind.TERM;
+      case UNFENCED -> kind == FaultKind.AIMED_PAUSE;
       default -> false;
     };
   }

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * @param options how it was configured
  * @param elapsed from the first fault to the recovery from the last
  * @param history what the checker found in the logs
- * @param counted what the workers counted; for killed ones, up to shortly before the kill
+ * @param workerStats what the workers counted; for killed ones, up to shortly before the kill
  * @param injected how often each possible fault was completed
  * @param writes the guarded writes of all locks
  * @param leftovers keys in the store that should not be there
@@ -31,8 +31,8 @@ record ChaosReport(
     ChaosOptions options,
     Duration elapsed,
     HistoryReport history,
-    Snapshot counted,
-    Map<Mischief, Long> injected,
+    Snapshot workerStats,
+    Map<FaultKind, Long> injected,
     Writes writes,
     List<String> leftovers,
     List<String> problems) {
@@ -47,18 +47,18 @@ record ChaosReport(
   record Writes(long accepted, long rejected, long lost) {}
 
   /** Everything that is wrong; empty if the run has passed. */
-  List<String> faults() {
-    List<String> faults = new ArrayList<>();
-    history.violations().forEach(violation -> faults.add(violation.toString()));
+  List<String> failures() {
+    List<String> failures = new ArrayList<>();
+    history.violations().forEach(violation -> failures.add(violation.toString()));
     if (writes.lost() != 0) {
-      faults.add(
+      failures.add(
           "LOST_UPDATE: %d of %d guarded writes are lost"
               .formatted(writes.lost(), writes.accepted()));
     }
-    leftovers.forEach(key -> faults.add("LEFT_OVER: " + key));
-    problems.forEach(problem -> faults.add("PROBLEM: " + problem));
-    missingEvidence().forEach(missing -> faults.add("VACUOUS: no " + missing));
-    return faults;
+    leftovers.forEach(key -> failures.add("LEFT_OVER: " + key));
+    problems.forEach(problem -> failures.add("PROBLEM: " + problem));
+    missingEvidence().forEach(missing -> failures.add("VACUOUS: no " + missing));
+    return failures;
   }
 
   private List<String> missingEvidence() {
@@ -69,12 +69,12 @@ record ChaosReport(
       }
     }
     injected.forEach(
-        (mischief, count) -> {
-          if (mischief.required() && count == 0) {
-            missing.add(label(mischief) + " fault was completed");
+        (kind, count) -> {
+          if (kind.isRequired() && count == 0) {
+            missing.add(label(kind) + " fault was completed");
           }
         });
-    if (injected.containsKey(Mischief.AIMED_PAUSE) && writes.rejected() == 0) {
+    if (injected.containsKey(FaultKind.AIMED_PAUSE) && writes.rejected() == 0) {
       missing.add("stale write was rejected");
     }
     return missing;
@@ -82,18 +82,18 @@ record ChaosReport(
 
   /** The figures of the run. The last three lines are a Markdown table. */
   List<String> lines() {
-    Map<Mischief, Long> survived = new EnumMap<>(Mischief.class);
+    Map<FaultKind, Long> survived = new EnumMap<>(FaultKind.class);
     injected.keySet().stream()
-        .filter(mischief -> mischief == Mischief.TERM || mischief.changesTopology())
-        .forEach(mischief -> survived.put(mischief, counted.get(mischief.name())));
+        .filter(kind -> kind == FaultKind.TERM || kind.changesTopology())
+        .forEach(kind -> survived.put(kind, workerStats.get(kind.name())));
     return List.of(
         "duration        %d s".formatted(elapsed.toSeconds()),
         "requests        " + counts(history.outcomes()),
         "leases checked  " + counts(history.checked()),
         "  shared        " + counts(history.shared()),
         "  held through  " + counts(survived),
-        "  handed off    " + counted.get(WorkerStats.HANDED_OFF),
-        "leases lost     " + counted.get(WorkerStats.LOST),
+        "  handed off    " + workerStats.get(WorkerStats.HANDED_OFF),
+        "leases lost     " + workerStats.get(WorkerStats.LOST),
         "leases exempt   " + history.exempt(),
         "work intervals  %d checked; %d overlaps, counting work that outran its lease"
             .formatted(history.workIntervals(), history.workOverlaps()),
@@ -115,19 +115,19 @@ record ChaosReport(
         cells,
         history.exempt(),
         sum(injected, any -> true),
-        sum(injected, Mischief.KILL::equals),
-        sum(injected, Mischief.TERM::equals),
-        sum(injected, Mischief::isFailover),
-        sum(injected, Mischief.SLOT_MOVE::equals),
+        sum(injected, FaultKind.KILL::equals),
+        sum(injected, FaultKind.TERM::equals),
+        sum(injected, FaultKind::isFailover),
+        sum(injected, FaultKind.SLOT_MOVE::equals),
         writes.accepted(),
         writes.rejected(),
-        faults().size());
+        failures().size());
     return cells;
   }
 
-  private static <K> long sum(Map<K, Long> counts, Predicate<K> which) {
+  private static <K> long sum(Map<K, Long> counts, Predicate<K> filter) {
     return counts.entrySet().stream()
-        .filter(count -> which.test(count.getKey()))
+        .filter(count -> filter.test(count.getKey()))
         .mapToLong(Map.Entry::getValue)
         .sum();
   }

@@ -8,7 +8,7 @@ import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.verification.chaos.ChaosReport.Writes;
 import dev.holdfast.verification.chaos.worker.GuardedCounter;
-import dev.holdfast.verification.chaos.worker.Plant;
+import dev.holdfast.verification.chaos.worker.PlantedBug;
 import dev.holdfast.verification.chaos.worker.WorkerOptions;
 import dev.holdfast.verification.chaos.worker.WorkerStats;
 import dev.holdfast.verification.chaos.worker.WorkerStats.Snapshot;
@@ -37,7 +37,7 @@ final class ChaosRun {
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** For a process that is gone to leave the queue: its TTL and a slow machine. */
-  private static final Duration FREE_WAIT_MORE = Duration.ofSeconds(10);
+  private static final Duration ACQUIRE_TIMEOUT_SLACK = Duration.ofSeconds(10);
 
   /** How long a run may exceed its duration to complete the required faults and leases. */
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(4);
@@ -48,7 +48,7 @@ final class ChaosRun {
   /** The same with a planted fault, which needs enough chances to show. */
   private static final int PLANTED_LEASES_MIN = 30;
 
-  private final List<Post> posts = new ArrayList<>();
+  private final List<WorkerSlot> slots = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
   private final ChaosOptions options;
   private final Path folder;
@@ -73,61 +73,62 @@ final class ChaosRun {
    * @return what came of it
    */
   ChaosReport run() throws IOException {
-    try (Servers servers = options.store().start(options.ttl());
-        RedisServer guarded = RedisServer.start(RedisVersion.EMBEDDED_6_2);
-        GuardedCounter counter = new GuardedCounter(guarded.host(), guarded.port())) {
+    try (StoreServers servers = options.store().start(options.ttl());
+        RedisServer counterServer = RedisServer.start(RedisVersion.EMBEDDED_6_2);
+        GuardedCounter counter = new GuardedCounter(counterServer.host(), counterServer.port())) {
       setPermits(servers);
       for (int i = 1; i <= options.processes(); i++) {
-        posts.add(new Post(i, options, folder, servers, guarded.port()));
+        slots.add(new WorkerSlot(i, options, folder, servers, counterServer.port()));
       }
-      posts.forEach(Post::awaitReady);
-      await("the first lease of every worker", () -> posts.stream().allMatch(Post::isWarm));
-      Mischiefs mischiefs = new Mischiefs(posts, servers, counter, options);
+      slots.forEach(WorkerSlot::awaitReady);
+      await("the first lease of every worker", () -> slots.stream().allMatch(WorkerSlot::isWarm));
+      FaultScheduler scheduler = new FaultScheduler(slots, servers, counter, options);
       long startNanos = System.nanoTime();
       try {
-        inject(mischiefs);
+        inject(scheduler);
         progress.accept("Waiting until all faults and requests have ended.");
-        recover(mischiefs, servers);
-      } catch (Fault.TimedOut e) {
+        recover(scheduler, servers);
+      } catch (FaultSequence.StepTimeoutException e) {
         // The logs may explain it, so they are still checked.
         problems.add(e.getMessage() + (e.getCause() == null ? "" : ": " + e.getCause()));
       } finally {
-        Files.write(folder.resolve("faults.txt"), mischiefs.timeline());
+        Files.write(folder.resolve("faults.txt"), scheduler.timeline());
       }
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-      posts.forEach(Post::end);
-      posts.forEach(Post::awaitEnd);
-      posts.forEach(post -> problems.addAll(post.problems()));
+      slots.forEach(WorkerSlot::requestExit);
+      slots.forEach(WorkerSlot::awaitNormalExit);
+      slots.forEach(slot -> problems.addAll(slot.problems()));
       return new ChaosReport(
           options,
           elapsed,
-          HistoryChecker.check(folder, mischiefs.killed(), servers.forced(), servers.doubts()),
-          posts.stream().map(Post::total).reduce(Snapshot.ZERO, Snapshot::plus),
-          mischiefs.done(),
+          HistoryChecker.check(
+              folder, scheduler.killed(), servers.forcedSessionEnds(), servers.clockStepWindows()),
+          slots.stream().map(WorkerSlot::finalStats).reduce(Snapshot.ZERO, Snapshot::plus),
+          scheduler.completed(),
           writes(counter),
           leftovers(servers),
           problems);
     } finally {
-      posts.forEach(Post::close);
+      slots.forEach(WorkerSlot::close);
     }
   }
 
-  private void setPermits(Servers servers) {
+  private void setPermits(StoreServers servers) {
     if (options.primitives().contains(Primitive.SEMAPHORE)) {
       try (LockClient client = connect(servers)) {
-        int extra = options.plant() == Plant.EXTRA_PERMIT ? 1 : 0;
+        int extra = options.plantedBug() == PlantedBug.EXTRA_PERMIT ? 1 : 0;
         client.semaphore(WorkerOptions.SEMAPHORE).trySetPermits(WorkerOptions.PERMITS + extra);
       }
     }
   }
 
   /** With long timeouts, because the speed of a busy machine is not under test. */
-  private static LockClient connect(Servers servers) {
+  private static LockClient connect(StoreServers servers) {
     return LockClient.connect(
-        servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.options());
+        servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.addressOptions());
   }
 
-  private void inject(Mischiefs mischiefs) {
+  private void inject(FaultScheduler scheduler) {
     Random random = new Random(options.seed());
     long startNanos = System.nanoTime();
     long nextNanos = 0;
@@ -136,50 +137,50 @@ final class ChaosRun {
       long nanos = System.nanoTime() - startNanos;
       long overtimeNanos = nanos - options.duration().toNanos();
       if (overtimeNanos > OVERTIME_MAX.toNanos()
-          || (overtimeNanos >= 0 && mischiefs.missing().isEmpty() && allHaveWorked())) {
+          || (overtimeNanos >= 0 && scheduler.missingRequired().isEmpty() && allHaveWorked())) {
         return;
       }
       if (nanos >= nextNanos) {
         if (overtimeNanos < 0) {
-          mischiefs.next();
+          scheduler.startNext();
           nextNanos = nanos + quietNanos(random);
         } else {
-          mischiefs.nextMissing();
+          scheduler.startMissing();
           nextNanos = nanos + options.ttl().toNanos() / 10;
         }
       }
-      mischiefs.tick();
+      scheduler.tick();
       if (nanos >= progressNanos) {
         progressNanos += PROGRESS_NANOS;
-        tellProgress(mischiefs, nanos);
+        reportProgress(scheduler, nanos);
       }
       LockSupport.parkNanos(TICK_NANOS);
     }
   }
 
   private boolean allHaveWorked() {
-    int min = options.plant() == Plant.NONE ? LEASES_MIN : PLANTED_LEASES_MIN;
-    return posts.stream()
-        .map(Post::counted)
+    int min = options.plantedBug() == PlantedBug.NONE ? LEASES_MIN : PLANTED_LEASES_MIN;
+    return slots.stream()
+        .map(WorkerSlot::stats)
         .allMatch(
             counts -> options.primitives().stream().allMatch(p -> counts.get(p.name()) >= min));
   }
 
-  private void recover(Mischiefs mischiefs, Servers servers) {
-    while (!mischiefs.isIdle()) {
+  private void recover(FaultScheduler scheduler, StoreServers servers) {
+    while (!scheduler.isIdle()) {
       LockSupport.parkNanos(TICK_NANOS);
-      mischiefs.tick();
+      scheduler.tick();
     }
     await("the servers to recover", servers::isHealthy);
-    for (Post post : posts) {
-      long before = post.counted().leases();
-      await(post.name() + " to acquire a lease again", () -> post.counted().leases() > before);
+    for (WorkerSlot slot : slots) {
+      long before = slot.stats().leases();
+      await(slot.name() + " to acquire a lease again", () -> slot.stats().leases() > before);
     }
   }
 
-  private static void await(String what, BooleanSupplier condition) {
-    Fault waiting = new Fault().await(what, condition);
-    while (!waiting.advance()) {
+  private static void await(String description, BooleanSupplier condition) {
+    FaultSequence poll = new FaultSequence().await(description, condition);
+    while (!poll.advance()) {
       LockSupport.parkNanos(10 * TICK_NANOS);
     }
   }
@@ -190,15 +191,15 @@ final class ChaosRun {
     return options.pace().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
   }
 
-  private void tellProgress(Mischiefs mischiefs, long nanos) {
-    Snapshot sum = posts.stream().map(Post::counted).reduce(Snapshot.ZERO, Snapshot::plus);
+  private void reportProgress(FaultScheduler scheduler, long nanos) {
+    Snapshot sum = slots.stream().map(WorkerSlot::stats).reduce(Snapshot.ZERO, Snapshot::plus);
     progress.accept(
         "%3d s: %d leases, %d lost, %d faults"
             .formatted(
                 TimeUnit.NANOSECONDS.toSeconds(nanos),
                 sum.leases(),
                 sum.get(WorkerStats.LOST),
-                mischiefs.done().values().stream().mapToLong(Long::longValue).sum()));
+                scheduler.completed().values().stream().mapToLong(Long::longValue).sum()));
   }
 
   private Writes writes(GuardedCounter counter) {
@@ -211,23 +212,23 @@ final class ChaosRun {
   }
 
   /** Each lock can be had again, and then nothing is left but the constant keys. */
-  private List<String> leftovers(Servers servers) {
-    Duration wait = options.ttl().plus(FREE_WAIT_MORE);
+  private List<String> leftovers(StoreServers servers) {
+    Duration timeout = options.ttl().plus(ACQUIRE_TIMEOUT_SLACK);
     try (LockClient client = connect(servers)) {
       for (String lock : WorkerOptions.lockNames(options.names())) {
-        try (Lease lease = client.lock(lock).acquire(wait)) {
+        try (Lease lease = client.lock(lock).acquire(timeout)) {
           progress.accept(lock + " is free again; its token is " + lease.fencingToken());
         }
       }
       if (options.primitives().contains(Primitive.SEMAPHORE)) {
-        client.semaphore(WorkerOptions.SEMAPHORE).acquire(WorkerOptions.PERMITS, wait).close();
+        client.semaphore(WorkerOptions.SEMAPHORE).acquire(WorkerOptions.PERMITS, timeout).close();
       }
       return servers.leftovers();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted while looking what is left", e);
     } catch (RuntimeException e) {
-      problems.add("After the run a lock was not free within " + wait + ": " + e);
+      problems.add("After the run a lock was not free within " + timeout + ": " + e);
       return List.of();
     }
   }

@@ -3,7 +3,9 @@ package dev.holdfast.verification.chaos;
 import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
 
-/** The stores of {@code --store}. A new one needs a constant here and a {@link Servers} class. */
+/**
+ * The stores of {@code --store}. A new one needs a constant here and a {@link StoreServers} class.
+ */
 public enum ChaosStore {
 
   /** The oldest Redis that is supported, out of a jar. */
@@ -53,7 +55,7 @@ public enum ChaosStore {
   }
 
   /** Starts the servers for sessions of a TTL. */
-  Servers start(Duration sessionTtl) {
+  StoreServers start(Duration sessionTtl) {
     return switch (this) {
       case REDIS_6_2 -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis");
       case REDIS_7_0 -> new RedisServers(RedisVersion.DISTRIBUTION, "redis");

@@ -6,17 +6,17 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisServer;
-import dev.holdfast.testing.server.SlotMove;
+import dev.holdfast.testing.server.SlotMigration;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /** Three primaries, each with a replica that must confirm grants. Faults hit a shard in use. */
-final class ClusterServers implements Servers {
+final class ClusterServers implements StoreServers {
 
   /** Redis abandons a manual failover after five seconds. */
-  private static final Duration MANUAL_WAIT_MAX = Duration.ofSeconds(10);
+  private static final Duration MANUAL_FAILOVER_TIMEOUT = Duration.ofSeconds(10);
 
   private final RedisCluster cluster =
       RedisCluster.builder()
@@ -30,8 +30,8 @@ final class ClusterServers implements Servers {
           .start();
 
   @Override
-  public Network network() {
-    return Network.ofRedis(cluster.servers());
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofRedis(cluster.servers());
   }
 
   @Override
@@ -40,23 +40,23 @@ final class ClusterServers implements Servers {
   }
 
   @Override
-  public String options() {
+  public String addressOptions() {
     return "&minReplicas=1";
   }
 
   @Override
-  public Set<Mischief> faults() {
-    return Mischief.messagesAnd(
-        Mischief.ONE_WAY,
-        Mischief.CRASH_FAILOVER,
-        Mischief.FREEZE_FAILOVER,
-        Mischief.MANUAL_FAILOVER,
-        Mischief.SLOT_MOVE);
+  public Set<FaultKind> faults() {
+    return FaultKind.messageFaultsAnd(
+        FaultKind.ONE_WAY,
+        FaultKind.CRASH_FAILOVER,
+        FaultKind.FREEZE_FAILOVER,
+        FaultKind.MANUAL_FAILOVER,
+        FaultKind.SLOT_MOVE);
   }
 
   @Override
   public boolean isHealthy() {
-    return cluster.isWhole()
+    return cluster.isHealthy()
         && cluster.servers().stream().map(server -> command(server, "SLOTS")).distinct().count()
             == 1;
   }
@@ -68,25 +68,31 @@ final class ClusterServers implements Servers {
   }
 
   @Override
-  public void plan(Draw draw, Fault fault) {
-    ShardKeys shard = ShardKeys.inCluster("hf", ShardKeys.of(draw.lock(), ShardKeys.count(true)));
+  public void plan(FaultParameters params, FaultSequence fault) {
+    ShardKeys shard = ShardKeys.inCluster("hf", ShardKeys.of(params.lock(), ShardKeys.count(true)));
     RedisServer primary = cluster.primaryOf(shard.sessions()).orElseThrow();
     RedisServer replica = cluster.replicasOf(primary).get(0);
     BooleanSupplier promoted = () -> RedisServers.replication(replica, "role").equals("master");
-    switch (draw.mischief()) {
-      case CRASH_FAILOVER, FREEZE_FAILOVER -> RedisServers.failOver(draw, fault, primary, promoted);
+    switch (params.kind()) {
+      case CRASH_FAILOVER, FREEZE_FAILOVER ->
+          RedisServers.failOver(params, fault, primary, promoted);
       case MANUAL_FAILOVER ->
-          fault.run(() -> command(replica, "FAILOVER")).orMiss(MANUAL_WAIT_MAX, promoted);
+          fault
+              .run(() -> command(replica, "FAILOVER"))
+              .awaitOrSkip(MANUAL_FAILOVER_TIMEOUT, promoted);
       case SLOT_MOVE -> {
         RedisServer target =
-            draw.oneOf(cluster.primaries().stream().filter(other -> other != primary).toList());
-        SlotMove move = cluster.move(shard.sessions(), primary, target);
-        String record = shard.lock(new ResourceId(ResourceKind.LOCK, draw.lock())).record();
-        String first = draw.oneOf(List.of(shard.sessions(), record));
+            params.pick(cluster.primaries().stream().filter(other -> other != primary).toList());
+        SlotMigration migration = cluster.slotMigration(shard.sessions(), primary, target);
+        String record = shard.lock(new ResourceId(ResourceKind.LOCK, params.lock())).record();
+        String first = params.pick(List.of(shard.sessions(), record));
         // Sometimes longer than a TTL, so that leases depend on renewals during the move.
-        fault.lasting(draw.time().multipliedBy(3), () -> move.begin().keys(first), move::end);
+        fault.applyFor(
+            params.duration().multipliedBy(3),
+            () -> migration.begin().migrateKeys(first),
+            migration::complete);
       }
-      default -> throw draw.unsupported();
+      default -> throw params.unsupported();
     }
   }
 

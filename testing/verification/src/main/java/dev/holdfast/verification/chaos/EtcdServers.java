@@ -1,6 +1,6 @@
 package dev.holdfast.verification.chaos;
 
-import dev.holdfast.testing.history.ForcedEnd;
+import dev.holdfast.testing.history.ForcedSessionEnd;
 import dev.holdfast.testing.server.EtcdCluster;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
@@ -12,12 +12,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Three members of an etcd cluster, of which one at a time may be down. */
-final class EtcdServers implements Servers {
+final class EtcdServers implements StoreServers {
 
   private static final String SESSIONS = "hf/session/";
 
   private final EtcdCluster cluster = EtcdCluster.start();
-  private final List<ForcedEnd> forced = new ArrayList<>();
+  private final List<ForcedSessionEnd> forcedEnds = new ArrayList<>();
   private final long ttlNanos;
 
   /** As of the last health check. */
@@ -28,8 +28,8 @@ final class EtcdServers implements Servers {
   }
 
   @Override
-  public Network network() {
-    return Network.ofBytes(cluster.members().stream().map(EtcdServer::port));
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofBytes(cluster.members().stream().map(EtcdServer::port));
   }
 
   @Override
@@ -38,13 +38,13 @@ final class EtcdServers implements Servers {
   }
 
   @Override
-  public Set<Mischief> faults() {
+  public Set<FaultKind> faults() {
     return EnumSet.of(
-        Mischief.SERVER_PAUSE,
-        Mischief.SERVER_RESTART,
-        Mischief.LEADER_MOVE,
-        Mischief.COMPACTION,
-        Mischief.REVOCATION);
+        FaultKind.SERVER_PAUSE,
+        FaultKind.SERVER_RESTART,
+        FaultKind.LEADER_MOVE,
+        FaultKind.COMPACTION,
+        FaultKind.REVOCATION);
   }
 
   @Override
@@ -55,40 +55,40 @@ final class EtcdServers implements Servers {
   }
 
   @Override
-  public void plan(Draw draw, Fault fault) {
-    EtcdServer member = draw.random().nextInt(3) > 0 ? leader : draw.oneOf(cluster.members());
-    switch (draw.mischief()) {
-      case SERVER_PAUSE -> fault.lasting(draw.time(), member::pause, member::resume);
-      case SERVER_RESTART -> fault.lasting(draw.time(), member::kill, member::restart);
+  public void plan(FaultParameters params, FaultSequence fault) {
+    EtcdServer member = params.random().nextInt(3) > 0 ? leader : params.pick(cluster.members());
+    switch (params.kind()) {
+      case SERVER_PAUSE -> fault.applyFor(params.duration(), member::pause, member::resume);
+      case SERVER_RESTART -> fault.applyFor(params.duration(), member::kill, member::restart);
       // A request to the leader fails if an election intervenes.
-      default -> fault.orMiss(Duration.ZERO, () -> administer(draw));
+      default -> fault.awaitOrSkip(Duration.ZERO, () -> runAdminOperation(params));
     }
   }
 
-  private boolean administer(Draw draw) {
-    switch (draw.mischief()) {
+  private boolean runAdminOperation(FaultParameters params) {
+    switch (params.kind()) {
       case LEADER_MOVE -> {
-        EtcdServer next = draw.oneOf(cluster.members().stream().filter(m -> m != leader).toList());
+        EtcdServer next = params.pick(cluster.members().stream().filter(m -> m != leader).toList());
         leader.raw().moveLeader(next.raw().member());
       }
       case COMPACTION -> leader.raw().compact();
       case REVOCATION -> {
-        return revoke(leader.raw(), draw.post().name());
+        return revoke(leader.raw(), params.slot().name());
       }
-      default -> throw draw.unsupported();
+      default -> throw params.unsupported();
     }
     return true;
   }
 
   private boolean revoke(RawEtcd raw, String client) {
-    for (RawEtcd.Stored session : raw.keys(SESSIONS)) {
+    for (RawEtcd.StoredKey session : raw.keys(SESSIONS)) {
       if (session.value().contains(" client=" + client + " ")) {
         long before = System.nanoTime();
         try {
           raw.revoke(session.lease());
         } finally {
           // A revocation that timed out may still have been applied.
-          forced.add(new ForcedEnd(client, before, System.nanoTime() + ttlNanos));
+          forcedEnds.add(new ForcedSessionEnd(client, before, System.nanoTime() + ttlNanos));
         }
         return true;
       }
@@ -97,15 +97,15 @@ final class EtcdServers implements Servers {
   }
 
   @Override
-  public List<ForcedEnd> forced() {
-    return List.copyOf(forced);
+  public List<ForcedSessionEnd> forcedSessionEnds() {
+    return List.copyOf(forcedEnds);
   }
 
   @Override
   public List<String> leftovers() {
     return Stream.of("hf/lock/", "hf/semaphore/")
         .flatMap(prefix -> leader.raw().keys(prefix).stream())
-        .map(RawEtcd.Stored::key)
+        .map(RawEtcd.StoredKey::key)
         // A semaphore's capacity stays.
         .filter(key -> !key.endsWith("/"))
         .toList();

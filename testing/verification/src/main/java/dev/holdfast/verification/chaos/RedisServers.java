@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /** One Redis, with the native layout or plain locks. */
-final class RedisServers implements Servers {
+final class RedisServers implements StoreServers {
 
   private final RedisServer server;
   private final String scheme;
@@ -20,8 +20,8 @@ final class RedisServers implements Servers {
   }
 
   @Override
-  public Network network() {
-    return Network.ofRedis(List.of(server));
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofRedis(List.of(server));
   }
 
   @Override
@@ -30,16 +30,16 @@ final class RedisServers implements Servers {
   }
 
   @Override
-  public Set<Mischief> faults() {
-    return Mischief.messagesAnd(Mischief.SERVER_PAUSE, Mischief.SERVER_RESTART);
+  public Set<FaultKind> faults() {
+    return FaultKind.messageFaultsAnd(FaultKind.SERVER_PAUSE, FaultKind.SERVER_RESTART);
   }
 
   @Override
-  public void plan(Draw draw, Fault fault) {
-    switch (draw.mischief()) {
-      case SERVER_PAUSE -> fault.lasting(draw.time(), server::pause, server::resume);
+  public void plan(FaultParameters params, FaultSequence fault) {
+    switch (params.kind()) {
+      case SERVER_PAUSE -> fault.applyFor(params.duration(), server::pause, server::resume);
       case SERVER_RESTART -> fault.run(server::restartWithData);
-      default -> throw draw.unsupported();
+      default -> throw params.unsupported();
     }
   }
 
@@ -71,8 +71,9 @@ final class RedisServers implements Servers {
   }
 
   /** Kills or freezes a primary until it has been replaced, and then brings it back. */
-  static void failOver(Draw draw, Fault fault, RedisServer primary, BooleanSupplier replaced) {
-    if (draw.mischief() == Mischief.FREEZE_FAILOVER) {
+  static void failOver(
+      FaultParameters params, FaultSequence fault, RedisServer primary, BooleanSupplier replaced) {
+    if (params.kind() == FaultKind.FREEZE_FAILOVER) {
       fault.run(primary::pause).await("a failover", replaced).run(primary::resume);
       return;
     }

@@ -1,6 +1,6 @@
 package dev.holdfast.verification.chaos;
 
-import dev.holdfast.testing.history.Doubt;
+import dev.holdfast.testing.history.ClockStepWindow;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.SteppableClock;
 import java.time.Duration;
@@ -18,30 +18,31 @@ import java.util.concurrent.locks.LockSupport;
  * Five independent Redis for Redlock. They are paused, restarted with their data and without, and
  * their clocks are stepped, if the machine has what is needed for that.
  */
-final class RedlockServers implements Servers {
+final class RedlockServers implements StoreServers {
 
   private static final int NODES = 5;
   private static final Duration HOUR = Duration.ofHours(1);
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final boolean clocks = SteppableClock.isAvailable();
+  private final boolean canStepClocks = SteppableClock.isAvailable();
   private final List<RedisServer> nodes = new ArrayList<>();
   private final Duration ttl;
-  private final List<Doubt> doubts = new ArrayList<>();
+  private final List<ClockStepWindow> clockSteps = new ArrayList<>();
 
   /** When nodes have lost their data. */
-  private final Deque<Long> forgotNanos = new ArrayDeque<>();
+  private final Deque<Long> dataLossNanos = new ArrayDeque<>();
 
   RedlockServers(Duration ttl) {
     this.ttl = ttl;
     for (int i = 0; i < NODES; i++) {
-      nodes.add(clocks ? RedisServer.builder().ownClock().start() : RedisServer.start());
+      nodes.add(
+          canStepClocks ? RedisServer.builder().steppableClock().start() : RedisServer.start());
     }
   }
 
   @Override
-  public Network network() {
-    return Network.ofRedis(nodes);
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofRedis(nodes);
   }
 
   @Override
@@ -51,17 +52,20 @@ final class RedlockServers implements Servers {
   }
 
   @Override
-  public String options() {
+  public String addressOptions() {
     return "&ttl=%1$dms&longestTtl=%1$dms".formatted(ttl.toMillis());
   }
 
   @Override
-  public Set<Mischief> faults() {
-    Set<Mischief> possible =
-        Mischief.messagesAnd(
-            Mischief.ONE_WAY, Mischief.SERVER_PAUSE, Mischief.SERVER_RESTART, Mischief.SERVER_LOSS);
-    if (clocks) {
-      possible.add(Mischief.CLOCK_STEP);
+  public Set<FaultKind> faults() {
+    Set<FaultKind> possible =
+        FaultKind.messageFaultsAnd(
+            FaultKind.ONE_WAY,
+            FaultKind.SERVER_PAUSE,
+            FaultKind.SERVER_RESTART,
+            FaultKind.SERVER_LOSS);
+    if (canStepClocks) {
+      possible.add(FaultKind.CLOCK_STEP);
     }
     return possible;
   }
@@ -72,16 +76,16 @@ final class RedlockServers implements Servers {
   }
 
   @Override
-  public void plan(Draw draw, Fault fault) {
-    RedisServer node = draw.oneOf(nodes);
-    switch (draw.mischief()) {
-      case SERVER_PAUSE -> fault.lasting(draw.time(), node::pause, node::resume);
+  public void plan(FaultParameters params, FaultSequence fault) {
+    RedisServer node = params.pick(nodes);
+    switch (params.kind()) {
+      case SERVER_PAUSE -> fault.applyFor(params.duration(), node::pause, node::resume);
       // A paused server cannot shut down.
       case SERVER_RESTART -> fault.run(node::resume).run(node::restartWithData);
       case SERVER_LOSS ->
-          fault.orMiss(Duration.ZERO, this::mayForget).run(node::restartWithoutData);
-      case CLOCK_STEP -> step(draw, fault);
-      default -> throw draw.unsupported();
+          fault.awaitOrSkip(Duration.ZERO, this::tryReserveDataLoss).run(node::restartWithoutData);
+      case CLOCK_STEP -> stepClocks(params, fault);
+      default -> throw params.unsupported();
     }
   }
 
@@ -89,50 +93,53 @@ final class RedlockServers implements Servers {
    * Tokens rise over leases that share a node which has kept its data. So fewer nodes than a quorum
    * may forget before the others have told them the numbers, which happens with the next leases.
    */
-  private boolean mayForget() {
+  private boolean tryReserveDataLoss() {
     long now = System.nanoTime();
-    forgotNanos.removeIf(then -> now - then > 3 * ttl.toNanos());
-    if (forgotNanos.size() >= NODES / 2) {
+    dataLossNanos.removeIf(lossNanos -> now - lossNanos > 3 * ttl.toNanos());
+    if (dataLossNanos.size() >= NODES / 2) {
       return false;
     }
-    forgotNanos.add(now);
+    dataLossNanos.add(now);
     return true;
   }
 
   /** Steps the clocks of one to all nodes, and sets them right in the end, which is a step too. */
-  private void step(Draw draw, Fault fault) {
-    Random random = draw.random();
-    Duration by = draw.oneOf(List.of(HOUR, HOUR.negated(), ttl, ttl.negated()));
-    List<RedisServer> some = new ArrayList<>(nodes);
-    Collections.shuffle(some, random);
-    List<RedisServer> stepped = some.subList(0, 1 + random.nextInt(NODES));
-    fault.lasting(draw.time(), () -> step(stepped, by), () -> step(stepped, by.negated()));
+  private void stepClocks(FaultParameters params, FaultSequence fault) {
+    Random random = params.random();
+    Duration offset = params.pick(List.of(HOUR, HOUR.negated(), ttl, ttl.negated()));
+    List<RedisServer> shuffled = new ArrayList<>(nodes);
+    Collections.shuffle(shuffled, random);
+    List<RedisServer> stepped = shuffled.subList(0, 1 + random.nextInt(NODES));
+    fault.applyFor(
+        params.duration(),
+        () -> stepClocks(stepped, offset),
+        () -> stepClocks(stepped, offset.negated()));
   }
 
   /** A step forward ends keys under their holders, who find out with their next renewal. */
-  private void step(List<RedisServer> stepped, Duration by) {
+  private void stepClocks(List<RedisServer> stepped, Duration offset) {
     long before = System.nanoTime();
-    stepped.forEach(node -> node.stepClock(by));
-    if (!by.isNegative()) {
-      doubts.add(new Doubt(before, System.nanoTime() + ttl.toNanos()));
+    stepped.forEach(node -> node.stepClock(offset));
+    if (!offset.isNegative()) {
+      clockSteps.add(new ClockStepWindow(before, System.nanoTime() + ttl.toNanos()));
     }
   }
 
   @Override
-  public List<Doubt> doubts() {
-    return List.copyOf(doubts);
+  public List<ClockStepWindow> clockStepWindows() {
+    return List.copyOf(clockSteps);
   }
 
   /** What killed processes have left lasts for their TTL, and nobody may have asked since. */
   @Override
   public List<String> leftovers() {
     long startNanos = System.nanoTime();
-    List<String> left = RedisServers.lockKeys(nodes);
-    while (!left.isEmpty() && System.nanoTime() - startNanos < 2 * ttl.toNanos()) {
-      LockSupport.parkNanos(LOOK_NANOS);
-      left = RedisServers.lockKeys(nodes);
+    List<String> remaining = RedisServers.lockKeys(nodes);
+    while (!remaining.isEmpty() && System.nanoTime() - startNanos < 2 * ttl.toNanos()) {
+      LockSupport.parkNanos(POLL_NANOS);
+      remaining = RedisServers.lockKeys(nodes);
     }
-    return left;
+    return remaining;
   }
 
   @Override

@@ -9,14 +9,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** A primary, two replicas and three sentinels. One replica must confirm each grant. */
-final class SentinelServers implements Servers {
+final class SentinelServers implements StoreServers {
 
   private final RedisSentinel group =
       RedisSentinel.builder().downAfter(Duration.ofSeconds(2)).start();
 
   @Override
-  public Network network() {
-    return Network.ofRedis(
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofRedis(
         Stream.concat(group.servers().stream(), group.sentinels().stream()).toList());
   }
 
@@ -26,28 +26,28 @@ final class SentinelServers implements Servers {
   }
 
   @Override
-  public String options() {
+  public String addressOptions() {
     return "&minReplicas=1";
   }
 
   @Override
-  public Set<Mischief> faults() {
-    return Mischief.messagesAnd(
-        Mischief.SERVER_PAUSE, Mischief.CRASH_FAILOVER, Mischief.FREEZE_FAILOVER);
+  public Set<FaultKind> faults() {
+    return FaultKind.messageFaultsAnd(
+        FaultKind.SERVER_PAUSE, FaultKind.CRASH_FAILOVER, FaultKind.FREEZE_FAILOVER);
   }
 
   @Override
   public boolean isHealthy() {
-    return group.isWhole();
+    return group.isHealthy();
   }
 
   @Override
-  public void plan(Draw draw, Fault fault) {
+  public void plan(FaultParameters params, FaultSequence fault) {
     RedisServer primary = group.primary();
     List<RedisServer> replicas = group.replicas();
-    if (draw.mischief() == Mischief.SERVER_PAUSE) {
-      fault.lasting(
-          draw.time(),
+    if (params.kind() == FaultKind.SERVER_PAUSE) {
+      fault.applyFor(
+          params.duration(),
           () -> replicas.forEach(RedisServer::pause),
           () -> replicas.forEach(RedisServer::resume));
       return;
@@ -57,7 +57,7 @@ final class SentinelServers implements Servers {
     Predicate<RedisServer> follows =
         replica -> RedisServers.replication(replica, "master_port").equals(port);
     RedisServers.failOver(
-        draw,
+        params,
         fault,
         primary,
         () -> group.primary() != primary && replicas.stream().noneMatch(follows));

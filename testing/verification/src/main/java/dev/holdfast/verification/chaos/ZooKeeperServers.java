@@ -13,7 +13,7 @@ import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooKeeper;
 
 /** Three ZooKeeper servers, of which one at a time may be down or partitioned. */
-final class ZooKeeperServers implements Servers {
+final class ZooKeeperServers implements StoreServers {
 
   private final ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.startPartitionable();
 
@@ -21,8 +21,8 @@ final class ZooKeeperServers implements Servers {
   private ZooKeeperNode leader = ensemble.leader();
 
   @Override
-  public Network network() {
-    return Network.ofBytes(ensemble.members().stream().map(ZooKeeperNode::port));
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofBytes(ensemble.members().stream().map(ZooKeeperNode::port));
   }
 
   @Override
@@ -31,15 +31,15 @@ final class ZooKeeperServers implements Servers {
   }
 
   @Override
-  public Set<Mischief> faults() {
+  public Set<FaultKind> faults() {
     return EnumSet.of(
-        Mischief.ONE_WAY,
-        Mischief.SERVER_PAUSE,
-        Mischief.SERVER_RESTART,
-        Mischief.SERVER_PARTITION,
-        Mischief.CRASH_FAILOVER,
-        Mischief.FREEZE_FAILOVER,
-        Mischief.PARTITION_FAILOVER);
+        FaultKind.ONE_WAY,
+        FaultKind.SERVER_PAUSE,
+        FaultKind.SERVER_RESTART,
+        FaultKind.SERVER_PARTITION,
+        FaultKind.CRASH_FAILOVER,
+        FaultKind.FREEZE_FAILOVER,
+        FaultKind.PARTITION_FAILOVER);
   }
 
   @Override
@@ -53,27 +53,27 @@ final class ZooKeeperServers implements Servers {
   }
 
   @Override
-  public void plan(Draw draw, Fault fault) {
-    ZooKeeperNode member = draw.mischief().isFailover() ? leader : draw.oneOf(ensemble.members());
-    switch (draw.mischief()) {
+  public void plan(FaultParameters params, FaultSequence fault) {
+    ZooKeeperNode member = params.kind().isFailover() ? leader : params.pick(ensemble.members());
+    switch (params.kind()) {
       case SERVER_PAUSE, FREEZE_FAILOVER ->
-          outage(draw, fault.run(member::pause), member).run(member::resume);
+          outage(params, fault.run(member::pause), member).run(member::resume);
       case SERVER_RESTART, CRASH_FAILOVER ->
-          outage(draw, fault.run(member::kill), member).run(member::restart);
+          outage(params, fault.run(member::kill), member).run(member::restart);
       case SERVER_PARTITION, PARTITION_FAILOVER ->
-          outage(draw, fault.run(() -> ensemble.isolate(member)), member).run(ensemble::heal);
-      default -> throw draw.unsupported();
+          outage(params, fault.run(() -> ensemble.isolate(member)), member).run(ensemble::heal);
+      default -> throw params.unsupported();
     }
   }
 
-  private Fault outage(Draw draw, Fault fault, ZooKeeperNode down) {
-    return draw.mischief().isFailover()
+  private FaultSequence outage(FaultParameters params, FaultSequence fault, ZooKeeperNode down) {
+    return params.kind().isFailover()
         ? fault.await(
             "a new leader",
             () ->
                 ensemble.members().stream()
                     .anyMatch(member -> member != down && member.mode().equals("leader")))
-        : fault.delay(draw.time());
+        : fault.delay(params.duration());
   }
 
   @Override

@@ -1,6 +1,6 @@
 package dev.holdfast.verification.load;
 
-import dev.holdfast.verification.chaos.Network;
+import dev.holdfast.verification.chaos.ProxyNetwork;
 import java.util.List;
 
 /** The running servers of a store, and what they report. For one thread. */
@@ -10,7 +10,7 @@ public interface Deployment extends AutoCloseable {
   String uri();
 
   /** Starts a proxy for each server. The caller closes them. */
-  Network network();
+  ProxyNetwork createNetwork();
 
   /** The commands that the servers have executed, including those inside of scripts. */
   long commands();

@@ -2,7 +2,7 @@ package dev.holdfast.verification.load;
 
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
-import dev.holdfast.verification.chaos.Network;
+import dev.holdfast.verification.chaos.ProxyNetwork;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +19,8 @@ final class EtcdDeployment implements Deployment {
   }
 
   @Override
-  public Network network() {
-    return Network.ofBytes(Stream.of(server.port()));
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofBytes(Stream.of(server.port()));
   }
 
   @Override
@@ -36,7 +36,7 @@ final class EtcdDeployment implements Deployment {
   public Keys keys() {
     List<String> sessions = new ArrayList<>();
     List<String> locks = new ArrayList<>();
-    for (RawEtcd.Stored stored : server.raw().keys("hf/")) {
+    for (RawEtcd.StoredKey stored : server.raw().keys("hf/")) {
       (stored.key().startsWith("hf/session/") ? sessions : locks).add(stored.key());
     }
     return new Keys(sessions, locks, 0);

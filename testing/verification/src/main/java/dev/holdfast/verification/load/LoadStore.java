@@ -56,16 +56,16 @@ public enum LoadStore {
   }
 
   /** Appends this store's options, and further ones such as {@code ttl=5s}, to an address. */
-  public String address(String uri, String... further) {
+  public String address(String uri, String... extraOptions) {
     String query =
-        Stream.concat(Stream.of(options), Stream.of(further))
+        Stream.concat(Stream.of(options), Stream.of(extraOptions))
             .filter(option -> !option.isEmpty())
             .collect(Collectors.joining("&"));
     return query.isEmpty() ? uri : uri + "?" + query;
   }
 
   /** Whether the store has these primitives. */
-  public boolean has(Features needed) {
+  public boolean supports(Features needed) {
     return features.compareTo(needed) >= 0;
   }
 

@@ -72,20 +72,20 @@ public final class MeasuredJvm implements AutoCloseable {
   }
 
   /** Sends a command and waits for its reply. */
-  public Counts ask(Object... words) {
+  public Counts call(Object... words) {
     process.send(String.join(" ", List.of(words).stream().map(String::valueOf).toList()));
     return Counts.parse(process.await(REPLY, REPLY_TIMEOUT).substring(REPLY.length()));
   }
 
   /** Runs a full collection in the child and measures what remains. */
   public Heap heap() {
-    Counts reply = ask("heap");
+    Counts reply = call("heap");
     return new Heap(reply.get(BYTES), reply.without(BYTES));
   }
 
   /** Counts the child's threads and resets their peak. */
   public Threads threads() {
-    Counts reply = ask("threads");
+    Counts reply = call("threads");
     return new Threads(reply.get("live"), reply.get("peak"));
   }
 

@@ -4,7 +4,7 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
-import dev.holdfast.verification.chaos.Network;
+import dev.holdfast.verification.chaos.ProxyNetwork;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,11 +27,11 @@ final class RedisDeployment implements Deployment {
 
   private final String uri;
   private final List<RedisServer> primaries;
-  private final Supplier<Network> network;
+  private final Supplier<ProxyNetwork> network;
   private final Runnable stop;
 
   private RedisDeployment(
-      String uri, List<RedisServer> primaries, Supplier<Network> network, Runnable stop) {
+      String uri, List<RedisServer> primaries, Supplier<ProxyNetwork> network, Runnable stop) {
     this.uri = uri;
     this.primaries = primaries;
     this.network = network;
@@ -46,7 +46,7 @@ final class RedisDeployment implements Deployment {
             .map(server -> server.host() + ":" + server.port())
             .collect(Collectors.joining(",", scheme + "://", "")),
         servers,
-        () -> Network.ofBytes(servers.stream().map(RedisServer::port)),
+        () -> ProxyNetwork.ofBytes(servers.stream().map(RedisServer::port)),
         () -> servers.forEach(RedisServer::close));
   }
 
@@ -55,7 +55,7 @@ final class RedisDeployment implements Deployment {
     List<RedisServer> all =
         Stream.concat(group.servers().stream(), group.sentinels().stream()).toList();
     return new RedisDeployment(
-        group.uri(), List.of(group.primary()), () -> Network.ofRedis(all), group::close);
+        group.uri(), List.of(group.primary()), () -> ProxyNetwork.ofRedis(all), group::close);
   }
 
   static Deployment cluster() {
@@ -63,7 +63,7 @@ final class RedisDeployment implements Deployment {
     return new RedisDeployment(
         cluster.uri(),
         cluster.primaries(),
-        () -> Network.ofRedis(cluster.servers()),
+        () -> ProxyNetwork.ofRedis(cluster.servers()),
         cluster::close);
   }
 
@@ -73,7 +73,7 @@ final class RedisDeployment implements Deployment {
   }
 
   @Override
-  public Network network() {
+  public ProxyNetwork createNetwork() {
     return network.get();
   }
 

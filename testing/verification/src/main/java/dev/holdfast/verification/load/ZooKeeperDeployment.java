@@ -1,7 +1,7 @@
 package dev.holdfast.verification.load;
 
 import dev.holdfast.testing.server.ZooKeeperNode;
-import dev.holdfast.verification.chaos.Network;
+import dev.holdfast.verification.chaos.ProxyNetwork;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,8 +26,8 @@ final class ZooKeeperDeployment implements Deployment {
   }
 
   @Override
-  public Network network() {
-    return Network.ofBytes(Stream.of(server.port()));
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofBytes(Stream.of(server.port()));
   }
 
   @Override

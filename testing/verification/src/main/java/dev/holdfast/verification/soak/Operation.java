@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 enum Operation {
   LOCK(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      DistributedLock lock = turn.client().lock(turn.name());
+    boolean run(OperationContext context) throws InterruptedException {
+      DistributedLock lock = context.client().lock(context.name());
       if (!lock.tryLock(WAIT)) {
         return false;
       }
@@ -38,8 +38,8 @@ enum Operation {
   /** All threads of both clients use the same name. */
   SHARED_NAME(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      try (Lease lease = turn.client().lock("shared").acquire(WAIT)) {
+    boolean run(OperationContext context) throws InterruptedException {
+      try (Lease lease = context.client().lock("shared").acquire(WAIT)) {
         TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
         return lease.isHeld();
       }
@@ -48,8 +48,8 @@ enum Operation {
 
   ASYNC(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      turn.client().lock(turn.name()).acquireAsync(LONG).thenCompose(Lease::closeAsync).get();
+    boolean run(OperationContext context) throws InterruptedException, ExecutionException {
+      context.client().lock(context.name()).acquireAsync(LONG).thenCompose(Lease::closeAsync).get();
       return true;
     }
   },
@@ -57,8 +57,8 @@ enum Operation {
   /** A lease that is released long before its lease time ends. */
   LEASE_TIME(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      try (Lease lease = turn.client().lock(turn.name()).leaseTime(LONG).acquire(WAIT)) {
+    boolean run(OperationContext context) throws InterruptedException {
+      try (Lease lease = context.client().lock(context.name()).leaseTime(LONG).acquire(WAIT)) {
         lease.onLost(() -> {});
         return lease.isHeld();
       }
@@ -68,24 +68,24 @@ enum Operation {
   /** A lease that is never released, and ends with its lease time. */
   EXPIRY(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      return turn.client().lock(turn.name()).leaseTime(SHORT).acquire(WAIT).isHeld();
+    boolean run(OperationContext context) throws InterruptedException {
+      return context.client().lock(context.name()).leaseTime(SHORT).acquire(WAIT).isHeld();
     }
   },
 
   MINIMUM_HOLD(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      turn.client().lock(turn.name()).atLeast(SHORT).acquire(WAIT).close();
+    boolean run(OperationContext context) throws InterruptedException {
+      context.client().lock(context.name()).atLeast(SHORT).acquire(WAIT).close();
       return true;
     }
   },
 
   TIMEOUT(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      try (Lease held = turn.rival().lock(turn.name()).acquire(WAIT)) {
-        turn.client().lock(held.name()).acquire(BRIEF).close();
+    boolean run(OperationContext context) throws InterruptedException {
+      try (Lease held = context.rival().lock(context.name()).acquire(WAIT)) {
+        context.client().lock(held.name()).acquire(BRIEF).close();
         return false;
       } catch (LockNotAcquiredException expected) {
         return true;
@@ -95,9 +95,9 @@ enum Operation {
 
   CANCELLATION(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      try (Lease held = turn.rival().lock(turn.name()).acquire(WAIT)) {
-        CompletableFuture<Lease> waiter = turn.client().lock(held.name()).acquireAsync(LONG);
+    boolean run(OperationContext context) throws InterruptedException, ExecutionException {
+      try (Lease held = context.rival().lock(context.name()).acquire(WAIT)) {
+        CompletableFuture<Lease> waiter = context.client().lock(held.name()).acquireAsync(LONG);
         TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
         if (waiter.cancel(false)) {
           return true;
@@ -110,17 +110,17 @@ enum Operation {
 
   HANDOFF(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      return handOver(turn.rival().lock(turn.name()), turn.client().lock(turn.name()));
+    boolean run(OperationContext context) throws InterruptedException, ExecutionException {
+      return handOff(context.rival().lock(context.name()), context.client().lock(context.name()));
     }
   },
 
   MULTI_LOCK(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      LockClient client = turn.client();
+    boolean run(OperationContext context) throws InterruptedException {
+      LockClient client = context.client();
       client
-          .multiLock(client.lock(turn.name()), client.lock(turn.name() + "b"))
+          .multiLock(client.lock(context.name()), client.lock(context.name() + "b"))
           .acquire(WAIT)
           .close();
       return true;
@@ -129,8 +129,8 @@ enum Operation {
 
   ELECTION(Features.LOCKS) {
     @Override
-    boolean run(Turn turn) throws InterruptedException {
-      try (LeaderElection election = turn.client().election(turn.name())) {
+    boolean run(OperationContext context) throws InterruptedException {
+      try (LeaderElection election = context.client().election(context.name())) {
         return election.tryCampaign(WAIT).isPresent() && election.leader().isPresent();
       }
     }
@@ -138,27 +138,28 @@ enum Operation {
 
   FAIR_LOCK(Features.FAIR) {
     @Override
-    boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      return handOver(turn.rival().fairLock(turn.name()), turn.client().fairLock(turn.name()));
+    boolean run(OperationContext context) throws InterruptedException, ExecutionException {
+      return handOff(
+          context.rival().fairLock(context.name()), context.client().fairLock(context.name()));
     }
   },
 
   READ_WRITE_LOCK(Features.ALL) {
     @Override
-    boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      DistributedReadWriteLock writer = turn.client().readWriteLock(turn.name());
-      return handOver(turn.rival().readWriteLock(turn.name()).readLock(), writer.writeLock());
+    boolean run(OperationContext context) throws InterruptedException, ExecutionException {
+      DistributedReadWriteLock writer = context.client().readWriteLock(context.name());
+      return handOff(context.rival().readWriteLock(context.name()).readLock(), writer.writeLock());
     }
   },
 
   SEMAPHORE(Features.ALL) {
     @Override
-    boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      DistributedSemaphore semaphore = turn.client().semaphore(turn.name());
-      turn.cleanup().add(semaphore::delete);
+    boolean run(OperationContext context) throws InterruptedException, ExecutionException {
+      DistributedSemaphore semaphore = context.client().semaphore(context.name());
+      context.cleanup().add(semaphore::delete);
       semaphore.trySetPermits(3);
       CompletableFuture<Void> waiter;
-      try (Permits held = turn.rival().semaphore(turn.name()).acquire(2, WAIT)) {
+      try (Permits held = context.rival().semaphore(context.name()).acquire(2, WAIT)) {
         waiter = semaphore.acquireAsync(held.count(), WAIT).thenCompose(Permits::closeAsync);
       }
       waiter.get();
@@ -168,11 +169,12 @@ enum Operation {
 
   LATCH(Features.ALL) {
     @Override
-    boolean run(Turn turn) throws InterruptedException, ExecutionException {
-      DistributedCountDownLatch latch = turn.client().countDownLatch(turn.name());
-      turn.cleanup().add(latch::delete);
+    boolean run(OperationContext context) throws InterruptedException, ExecutionException {
+      DistributedCountDownLatch latch = context.client().countDownLatch(context.name());
+      context.cleanup().add(latch::delete);
       latch.trySetCount(2);
-      CompletableFuture<Boolean> waiter = turn.rival().countDownLatch(turn.name()).awaitAsync(WAIT);
+      CompletableFuture<Boolean> waiter =
+          context.rival().countDownLatch(context.name()).awaitAsync(WAIT);
       latch.countDown();
       latch.countDownAsync().get();
       return waiter.get();
@@ -186,19 +188,21 @@ enum Operation {
   /** Longer than a run, so that anything kept until this time ends shows as growth. */
   private static final Duration LONG = Duration.ofDays(7);
 
-  private final Features needs;
+  private final Features requiredFeatures;
 
-  Operation(Features needs) {
-    this.needs = needs;
+  Operation(Features requiredFeatures) {
+    this.requiredFeatures = requiredFeatures;
   }
 
   /** The operations that a store supports. */
-  static List<Operation> on(LoadStore store) {
-    return Stream.of(values()).filter(operation -> store.has(operation.needs)).toList();
+  static List<Operation> supportedBy(LoadStore store) {
+    return Stream.of(values())
+        .filter(operation -> store.supports(operation.requiredFeatures))
+        .toList();
   }
 
   /** Returns whether the operation took its intended course; an outage may prevent that. */
-  abstract boolean run(Turn turn) throws InterruptedException, ExecutionException;
+  abstract boolean run(OperationContext context) throws InterruptedException, ExecutionException;
 
   private static boolean reenter(DistributedLock lock) {
     if (!lock.tryLock()) {
@@ -208,7 +212,7 @@ enum Operation {
     return true;
   }
 
-  private static boolean handOver(DistributedLock from, DistributedLock to)
+  private static boolean handOff(DistributedLock from, DistributedLock to)
       throws InterruptedException, ExecutionException {
     CompletableFuture<Void> waiter;
     Lease held = from.acquire(WAIT);

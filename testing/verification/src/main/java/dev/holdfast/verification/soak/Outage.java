@@ -20,11 +20,11 @@ enum Outage {
   STALL(Duration.ofMillis(2_500), TcpProxy::blackHole),
   SLOW_LINK(Duration.ofSeconds(3), proxy -> proxy.limitBandwidth(2_000));
 
-  final Duration length;
-  final Consumer<TcpProxy> begin;
+  final Duration duration;
+  final Consumer<TcpProxy> inject;
 
-  Outage(Duration length, Consumer<TcpProxy> begin) {
-    this.length = length;
-    this.begin = begin;
+  Outage(Duration duration, Consumer<TcpProxy> inject) {
+    this.duration = duration;
+    this.inject = inject;
   }
 }

@@ -80,19 +80,19 @@ public final class Soak implements Callable<Integer> {
 
   static int run(String... arguments) {
     return new CommandLine(new Soak())
-        .registerConverter(Duration.class, Soak::duration)
-        .registerConverter(LoadStore.class, Soak::store)
-        .setParameterExceptionHandler((e, unused) -> refuse(String.valueOf(e.getMessage())))
+        .registerConverter(Duration.class, Soak::parseDuration)
+        .registerConverter(LoadStore.class, Soak::parseStore)
+        .setParameterExceptionHandler((e, unused) -> usageError(String.valueOf(e.getMessage())))
         .execute(arguments);
   }
 
   @Override
   public Integer call() throws InterruptedException {
     if (duration.compareTo(DURATION_MIN) < 0 || duration.compareTo(DURATION_MAX) > 0) {
-      return refuse("--duration must be from 20s to 1d");
+      return usageError("--duration must be from 20s to 1d");
     }
     if (pace.compareTo(PACE_MIN) < 0 || pace.compareTo(PACE_MAX) > 0) {
-      return refuse("--pace must be from 1ms to 5s");
+      return usageError("--pace must be from 1ms to 5s");
     }
     System.out.println(
         store + " for " + DurationText.of(duration) + ", pace " + DurationText.of(pace));
@@ -104,12 +104,12 @@ public final class Soak implements Callable<Integer> {
     return problems.isEmpty() ? 0 : 1;
   }
 
-  private static int refuse(String message) {
+  private static int usageError(String message) {
     System.err.println(message + " (see dev/soak --help)");
     return EXIT_USAGE;
   }
 
-  private static Duration duration(String text) {
+  private static Duration parseDuration(String text) {
     try {
       return DurationText.parse("time", text);
     } catch (IllegalArgumentException e) {
@@ -117,7 +117,7 @@ public final class Soak implements Callable<Integer> {
     }
   }
 
-  private static LoadStore store(String text) {
+  private static LoadStore parseStore(String text) {
     return Stream.of(LoadStore.values())
         .filter(store -> store.toString().equals(text))
         .findAny()

@@ -72,7 +72,7 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
       problems.add("UNEXPECTED: " + work.get(Workload.UNEXPECTED) + " undocumented exceptions");
     }
     Counts secondHalf = work.increaseOver(samples.get(SAMPLES / 2 - 1).work(), 0);
-    for (Operation operation : Operation.on(store)) {
+    for (Operation operation : Operation.supportedBy(store)) {
       if (secondHalf.get(operation.name()) == 0) {
         problems.add("VACUOUS: no " + operation + " operation completed in the second half");
       }
@@ -98,12 +98,12 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
   }
 
   private void checkGrowth(
-      String what, ToLongFunction<Sample> figure, long tolerance, List<String> problems) {
-    long second = minimum(2, figure);
-    long third = minimum(3, figure);
-    long fourth = minimum(4, figure);
+      String description, ToLongFunction<Sample> metric, long tolerance, List<String> problems) {
+    long second = minimum(2, metric);
+    long third = minimum(3, metric);
+    long fourth = minimum(4, metric);
     if (third - second > tolerance && fourth - third > tolerance) {
-      problems.add("GROWTH: " + what + " " + second + ", " + third + ", " + fourth);
+      problems.add("GROWTH: " + description + " " + second + ", " + third + ", " + fourth);
     }
   }
 
@@ -113,8 +113,8 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     return sample.keys().stream().filter(earlier.keys()::contains).count();
   }
 
-  private long minimum(int quarter, ToLongFunction<Sample> figure) {
-    return quarter(quarter).mapToLong(figure).min().orElseThrow();
+  private long minimum(int quarter, ToLongFunction<Sample> metric) {
+    return quarter(quarter).mapToLong(metric).min().orElseThrow();
   }
 
   private Stream<Sample> quarter(int number) {
@@ -146,7 +146,7 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
             problems().isEmpty() ? "no growth" : "failed"));
   }
 
-  private String minima(ToLongFunction<Sample> figure) {
-    return minimum(2, figure) + ", " + minimum(3, figure) + ", " + minimum(4, figure);
+  private String minima(ToLongFunction<Sample> metric) {
+    return minimum(2, metric) + ", " + minimum(3, metric) + ", " + minimum(4, metric);
   }
 }

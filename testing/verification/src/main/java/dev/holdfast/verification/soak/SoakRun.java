@@ -1,7 +1,7 @@
 package dev.holdfast.verification.soak;
 
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.verification.chaos.Network;
+import dev.holdfast.verification.chaos.ProxyNetwork;
 import dev.holdfast.verification.load.Counts;
 import dev.holdfast.verification.load.Deployment;
 import dev.holdfast.verification.load.LoadStore;
@@ -46,9 +46,9 @@ final class SoakRun {
 
   SoakReport run() throws InterruptedException {
     try (Deployment servers = store.start();
-        Network network = servers.network();
+        ProxyNetwork network = servers.createNetwork();
         MeasuredJvm workload = start(network.translate(servers.uri()))) {
-      workload.ask(Workload.STATUS);
+      workload.call(Workload.STATUS);
       List<Sample> samples = new ArrayList<>();
       long start = System.nanoTime();
       long intervalNanos = duration.toNanos() / SoakReport.SAMPLES;
@@ -66,19 +66,19 @@ final class SoakRun {
           untilSampleNanos = intervalNanos;
         } else {
           Outage outage = OUTAGES.get(outages++ % OUTAGES.size());
-          network.each(outage.begin);
-          TimeUnit.NANOSECONDS.sleep(outage.length.toNanos());
-          network.each(TcpProxy::restore);
-          untilOutageNanos = outage.length.multipliedBy(QUIET_FACTOR).plus(QUIET_MIN).toNanos();
+          network.forEach(outage.inject);
+          TimeUnit.NANOSECONDS.sleep(outage.duration.toNanos());
+          network.forEach(TcpProxy::restore);
+          untilOutageNanos = outage.duration.multipliedBy(QUIET_FACTOR).plus(QUIET_MIN).toNanos();
           // A sample waits for the clients to recover.
           untilSampleNanos =
-              Math.max(untilSampleNanos - outage.length.toNanos(), outage.length.toNanos());
+              Math.max(untilSampleNanos - outage.duration.toNanos(), outage.duration.toNanos());
         }
       }
       SoakReport report =
           new SoakReport(store, Duration.ofNanos(System.nanoTime() - start), outages, samples);
       if (!report.problems().isEmpty()) {
-        explain(servers, workload);
+        printDiagnostics(servers, workload);
       }
       return report;
     }
@@ -94,11 +94,11 @@ final class SoakRun {
   }
 
   private Sample sample(int index, Deployment servers, MeasuredJvm workload, long startNanos) {
-    Counts work = workload.ask(Workload.PAUSE);
+    Counts work = workload.call(Workload.PAUSE);
     MeasuredJvm.Heap heap = workload.heap();
     long threads = workload.threads().live();
     Deployment.Keys keys = servers.keys();
-    workload.ask(Workload.RESUME);
+    workload.call(Workload.RESUME);
     Set<String> all = new HashSet<>(keys.sessions());
     all.addAll(keys.locks());
     out.accept(
@@ -115,8 +115,8 @@ final class SoakRun {
     return new Sample(index, work, heap, threads, all, keys.expiring());
   }
 
-  private void explain(Deployment servers, MeasuredJvm workload) {
-    workload.ask(Workload.PAUSE);
+  private void printDiagnostics(Deployment servers, MeasuredJvm workload) {
+    workload.call(Workload.PAUSE);
     Deployment.Keys keys = servers.keys();
     out.accept("Some keys of sessions: " + keys.sessions().stream().limit(SHOWN_MAX).toList());
     out.accept("Some keys of locks: " + keys.locks().stream().limit(SHOWN_MAX).toList());

@@ -2,11 +2,11 @@ package dev.holdfast.verification.soak;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.LockFailure;
-import dev.holdfast.verification.load.Clients;
 import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.EventCounters;
 import dev.holdfast.verification.load.LoadStore;
 import dev.holdfast.verification.load.MeasuredJvm;
-import dev.holdfast.verification.load.Tally;
+import dev.holdfast.verification.load.RetryingConnector;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -37,7 +37,7 @@ final class Workload {
   private final List<Operation> operations;
   private final Duration pace;
   private final boolean plantLeak;
-  private final Tally tally = new Tally();
+  private final EventCounters counters = new EventCounters();
   private final AtomicLong names = new AtomicLong();
   private final Queue<Object> leaked = new ConcurrentLinkedQueue<>();
 
@@ -45,8 +45,8 @@ final class Workload {
   private final Semaphore running = new Semaphore(WORKERS, true);
 
   private Workload(String uri, LoadStore store, Duration pace, boolean plantLeak) {
-    this.clients = List.of(Clients.connect(uri), Clients.connect(uri));
-    this.operations = Operation.on(store);
+    this.clients = List.of(RetryingConnector.connect(uri), RetryingConnector.connect(uri));
+    this.operations = Operation.supportedBy(store);
     this.pace = pace;
     this.plantLeak = plantLeak;
   }
@@ -79,7 +79,7 @@ final class Workload {
     if (words.contains(RESUME)) {
       running.release(WORKERS);
     }
-    return tally.counts();
+    return counters.counts();
   }
 
   private void work() {
@@ -91,43 +91,44 @@ final class Workload {
       try {
         int first = random.nextInt(2);
         long number = names.incrementAndGet();
-        Turn turn = new Turn(clients.get(first), clients.get(1 - first), "n" + number, cleanup);
-        perform(operations.get(random.nextInt(operations.size())), turn);
+        OperationContext context =
+            new OperationContext(clients.get(first), clients.get(1 - first), "n" + number, cleanup);
+        perform(operations.get(random.nextInt(operations.size())), context);
       } finally {
         running.release();
       }
     }
   }
 
-  private void perform(Operation operation, Turn turn) {
+  private void perform(Operation operation, OperationContext context) {
     try {
-      if (operation.run(turn)) {
-        tally.add(COMPLETED);
-        tally.add(operation.name());
+      if (operation.run(context)) {
+        counters.add(COMPLETED);
+        counters.add(operation.name());
       } else {
-        tally.add(FAILED);
+        counters.add(FAILED);
       }
-      while (!turn.cleanup().isEmpty()) {
-        turn.cleanup().element().run();
-        turn.cleanup().remove();
+      while (!context.cleanup().isEmpty()) {
+        context.cleanup().element().run();
+        context.cleanup().remove();
       }
       if (plantLeak && operation == Operation.LOCK) {
-        leak(turn);
+        leak(context);
       }
     } catch (InterruptedException | ExecutionException | RuntimeException e) {
       Throwable cause = e instanceof ExecutionException ? e.getCause() : e;
       if (cause instanceof LockFailure) {
-        tally.add(FAILED);
+        counters.add(FAILED);
       } else {
         log(e);
-        tally.add(UNEXPECTED);
+        counters.add(UNEXPECTED);
       }
     }
   }
 
   /** Keeps a lease, memory and a thread forever. */
-  private void leak(Turn turn) throws InterruptedException {
-    leaked.add(turn.client().lock(turn.name()).acquire());
+  private void leak(OperationContext context) throws InterruptedException {
+    leaked.add(context.client().lock(context.name()).acquire());
     leaked.add(new byte[32 * 1024]);
     new Thread(new Semaphore(0)::acquireUninterruptibly, "leaked").start();
   }

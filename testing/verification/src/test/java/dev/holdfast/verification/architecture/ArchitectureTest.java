@@ -14,16 +14,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ArchitectureTest {
 
-  private static JavaClasses ours;
+  private static JavaClasses mainClasses;
 
   @BeforeAll
   static void readClasses() {
-    ours = new ClassFileImporter().importPaths(Project.classFolders());
+    mainClasses = new ClassFileImporter().importPaths(Project.classFolders());
   }
 
   @Test
   void everySourceFileIsChecked() {
-    List<String> names = ours.stream().map(JavaClass::getName).toList();
+    List<String> names = mainClasses.stream().map(JavaClass::getName).toList();
 
     assertThat(Project.sourceClassNames()).contains("dev.holdfast.LockClient");
     assertThat(names).containsAll(Project.sourceClassNames());
@@ -31,23 +31,23 @@ class ArchitectureTest {
 
   @ParameterizedTest
   @EnumSource
-  void arrowHolds(Arrow arrow) {
-    arrow.rule().check(ours);
+  void rule_holdsForMainClasses(ArchitectureRule rule) {
+    rule.archRule().check(mainClasses);
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
-  void arrowCanFail(Arrow arrow) {
-    JavaClasses violation = new ClassFileImporter().importClasses(arrow.violation());
+  void rule_failsForItsFixture(ArchitectureRule rule) {
+    JavaClasses violation = new ClassFileImporter().importClasses(rule.violatingClasses());
 
-    assertThat(arrow.rule().evaluate(violation).hasViolation()).isTrue();
+    assertThat(rule.archRule().evaluate(violation).hasViolation()).isTrue();
   }
 
   @Test
   void everyExemptionIsNeeded() {
-    assertThat(ours.stream().map(JavaClass::getName))
-        .containsAll(Exemption.FROM_NO_THREAD_AND_NO_LOCK.keySet());
-    assertThat(Exemption.FROM_NO_THREAD_AND_NO_LOCK.values()).noneMatch(String::isBlank);
+    assertThat(mainClasses.stream().map(JavaClass::getName))
+        .containsAll(Exemptions.MAY_USE_THREADS_AND_LOCKS.keySet());
+    assertThat(Exemptions.MAY_USE_THREADS_AND_LOCKS.values()).noneMatch(String::isBlank);
   }
 }

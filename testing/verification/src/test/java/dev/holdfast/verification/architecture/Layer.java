@@ -13,12 +13,12 @@ final class Layer {
   static final String ENGINE = "dev.holdfast.engine..";
   static final String STORE_LAYER = "dev.holdfast.store..";
 
-  private static final Set<String> DOOR_OF_ENGINE =
+  private static final Set<String> ENGINE_ENTRY_POINTS =
       Set.of("dev.holdfast.engine.ClientFactory", "dev.holdfast.engine.ClientOptions");
 
   static final String DEMOS = "dev.holdfast.demo..";
   static final String GUARDS = "dev.holdfast.guard..";
-  static final String GUARDS_OF_SPRING = "dev.holdfast.guard.spring..";
+  static final String SPRING_GUARDS = "dev.holdfast.guard.spring..";
 
   /** What lets other libraries use the locks. */
   static final String[] ADAPTERS = {
@@ -39,12 +39,12 @@ final class Layer {
   private Layer() {}
 
   /** What of the engine the API may know: the factory, and what it is given. */
-  static DescribedPredicate<JavaClass> doorOfEngine() {
+  static DescribedPredicate<JavaClass> engineEntryPoints() {
     return DescribedPredicate.describe(
-        "door of the engine", javaClass -> DOOR_OF_ENGINE.contains(javaClass.getName()));
+        "door of the engine", javaClass -> ENGINE_ENTRY_POINTS.contains(javaClass.getName()));
   }
 
-  static String[] plus(String[] some, String... more) {
-    return Stream.concat(Stream.of(some), Stream.of(more)).toArray(String[]::new);
+  static String[] concat(String[] first, String... more) {
+    return Stream.concat(Stream.of(first), Stream.of(more)).toArray(String[]::new);
   }
 }

@@ -20,7 +20,7 @@ final class VirtualThreadsMain {
 
   private final LockClient client;
   private final AtomicInteger failures = new AtomicInteger();
-  private final int[] inside = new int[NAMES];
+  private final int[] holders = new int[NAMES];
 
   private VirtualThreadsMain(LockClient client) {
     this.client = client;
@@ -30,7 +30,7 @@ final class VirtualThreadsMain {
     try (LockClient client = LockClient.connect(arguments[0])) {
       VirtualThreadsMain main = new VirtualThreadsMain(client);
       main.lockAndUnlock();
-      main.inheritNothing();
+      main.checkNoInheritance();
       System.out.println("failures " + main.failures.get());
     }
   }
@@ -56,12 +56,12 @@ final class VirtualThreadsMain {
     try {
       lock.lock();
       // No two of them are here at once, so this needs no other protection.
-      inside[name]++;
+      holders[name]++;
       LockSupport.parkNanos(5_000_000);
-      if (inside[name] != 1 || !lock.isHeldByCurrentThread()) {
+      if (holders[name] != 1 || !lock.isHeldByCurrentThread()) {
         failures.incrementAndGet();
       }
-      inside[name]--;
+      holders[name]--;
       lock.unlock();
     } catch (RuntimeException e) {
       System.err.println(e);
@@ -70,7 +70,7 @@ final class VirtualThreadsMain {
   }
 
   /** A thread that ended without unlocking leaves its lock to nobody. */
-  private void inheritNothing() throws Exception {
+  private void checkNoInheritance() throws Exception {
     start(() -> client.lock("left").lock()).join();
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < NEWCOMERS; i++) {

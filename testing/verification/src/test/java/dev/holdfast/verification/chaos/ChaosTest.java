@@ -3,7 +3,7 @@ package dev.holdfast.verification.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RedisVersion;
-import dev.holdfast.verification.chaos.worker.Plant;
+import dev.holdfast.verification.chaos.worker.PlantedBug;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,10 +86,10 @@ class ChaosTest {
             3,
             8,
             2,
-            Plant.NONE,
+            PlantedBug.NONE,
             Duration.ofMillis(50)),
         report -> {
-          assertThat(report.faults()).as("%s, seed %d", store, seed).isEmpty();
+          assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
           assertThat(report.history().workIntervals()).isPositive();
           assertThat(report.writes().rejected()).isPositive();
         });
@@ -98,25 +98,27 @@ class ChaosTest {
   @TestFactory
   List<DynamicTest> plantedBugs_areFound() {
     return List.of(
-        planted(Plant.CLOSE_ON_TERM, finds("WORK_OVERLAP")),
-        planted(Plant.UNFENCED, finds("LOST_UPDATE").andThen(finds("VACUOUS: no stale write"))),
-        planted(Plant.SPLIT, finds("EXCLUSION")),
-        planted(Plant.UNLOCKED_READ, finds("READ_WRITE")),
-        planted(Plant.EXTRA_PERMIT, finds("PERMITS")),
-        planted(Plant.PARTIAL_MULTI, finds("EXCLUSION")),
-        planted(Plant.FORGED_TOKEN, finds("LOST_UPDATE")),
+        planted(PlantedBug.CLOSE_ON_TERM, reports("WORK_OVERLAP")),
         planted(
-            Plant.DEAF,
-            finds("EXCLUSION")
+            PlantedBug.UNFENCED,
+            reports("LOST_UPDATE").andThen(reports("VACUOUS: no stale write"))),
+        planted(PlantedBug.SPLIT, reports("EXCLUSION")),
+        planted(PlantedBug.UNLOCKED_READ, reports("READ_WRITE")),
+        planted(PlantedBug.EXTRA_PERMIT, reports("PERMITS")),
+        planted(PlantedBug.PARTIAL_MULTI, reports("EXCLUSION")),
+        planted(PlantedBug.FORGED_TOKEN, reports("LOST_UPDATE")),
+        planted(
+            PlantedBug.DEAF,
+            reports("EXCLUSION")
                 .andThen(report -> assertThat(report.writes().rejected()).isPositive())
                 .andThen(report -> assertThat(report.writes().lost()).isZero())));
   }
 
-  private DynamicTest planted(Plant plant, Consumer<ChaosReport> check) {
+  private DynamicTest planted(PlantedBug plantedBug, Consumer<ChaosReport> check) {
     // After SIGTERM the work lasts at least a quarter of the TTL, in which a successor must start.
-    Duration ttl = Duration.ofSeconds(plant == Plant.CLOSE_ON_TERM ? 10 : 3);
+    Duration ttl = Duration.ofSeconds(plantedBug == PlantedBug.CLOSE_ON_TERM ? 10 : 3);
     return start(
-        ChaosReport.label(plant),
+        ChaosReport.label(plantedBug),
         new ChaosOptions(
             Duration.ofSeconds(1),
             1,
@@ -125,17 +127,17 @@ class ChaosTest {
             2,
             8,
             2,
-            plant,
+            plantedBug,
             Duration.ofMillis(50)),
         check);
   }
 
-  private static Consumer<ChaosReport> finds(String fault) {
-    return report -> assertThat(report.faults()).anyMatch(found -> found.startsWith(fault));
+  private static Consumer<ChaosReport> reports(String prefix) {
+    return report -> assertThat(report.failures()).anyMatch(found -> found.startsWith(prefix));
   }
 
   @Test
-  void wrongArguments_areRefused() {
+  void invalidArguments_exitWithUsageError() {
     assertThat(Chaos.run("--ttl", "30")).isEqualTo(64);
     assertThat(Chaos.run("--ttl", "10ms")).isEqualTo(64);
     assertThat(Chaos.run("--store", "redis-5.0")).isEqualTo(64);

@@ -22,7 +22,7 @@ class MixedSweepTest {
   @Test
   void sweep_keepsTheLockOfAReleasedClient() throws Exception {
     SteppableClock.assumeAvailable();
-    try (RedisServer server = RedisServer.builder().ownClock().start();
+    try (RedisServer server = RedisServer.builder().steppableClock().start();
         RawRedis redis = server.raw();
         LockClient released = Version.RELEASED.connect(uri(server));
         LockClient current = LockClient.connect(uri(server))) {

@@ -16,8 +16,9 @@ class CommandReferenceTest {
   @Test
   void everyExitCode_isInTheReference() {
     List<String> codes =
-        found("^  [A-Z_]+\\((\\d+)\\)[,;]", Repository.read(CLI_SOURCES + "report/ExitCode.java"));
-    List<String> rows = found("^\\| (\\d+) \\|", Repository.read(CLI));
+        findAll(
+            "^  [A-Z_]+\\((\\d+)\\)[,;]", Repository.read(CLI_SOURCES + "report/ExitCode.java"));
+    List<String> rows = findAll("^\\| (\\d+) \\|", Repository.read(CLI));
 
     assertThat(codes).isNotEmpty();
     assertThat(rows).containsExactlyInAnyOrderElementsOf(codes);
@@ -30,7 +31,7 @@ class CommandReferenceTest {
             .stream()
             .map(Repository::read)
             .collect(Collectors.joining());
-    List<String> options = found("\"(--[a-z-]+)\"", sources);
+    List<String> options = findAll("\"(--[a-z-]+)\"", sources);
     String page = Repository.read(CLI);
 
     assertThat(options)
@@ -38,7 +39,7 @@ class CommandReferenceTest {
         .allSatisfy(name -> assertThat(page).contains("`" + name));
   }
 
-  private static List<String> found(String pattern, String text) {
+  private static List<String> findAll(String pattern, String text) {
     return Pattern.compile(pattern, Pattern.MULTILINE)
         .matcher(text)
         .results()

@@ -13,8 +13,8 @@ class DocsChecksTest {
 
   @TempDir Path folder;
 
-  private static Page page(String... lines) {
-    return Page.parse("docs/sample.md", List.of(lines));
+  private static MarkdownPage page(String... lines) {
+    return MarkdownPage.parse("docs/sample.md", List.of(lines));
   }
 
   private static JavaProgram program(String... lines) {
@@ -32,7 +32,7 @@ class DocsChecksTest {
   }
 
   @Test
-  void javaThatUsesWhatTheApiLacks_isFound() {
+  void javaThatCallsAMissingMethod_isFound() {
     JavaProgram program =
         program("```java", "LockClient.connect(\"memory:\").lock(\"a\").lockForEver();", "```");
 
@@ -49,8 +49,8 @@ class DocsChecksTest {
   }
 
   @Test
-  void blocksThatBelongTogether_areOneProgram() {
-    Page page =
+  void continuedBlocks_formOneProgram() {
+    MarkdownPage page =
         page(
             "```java",
             "int one = 1;",
@@ -68,13 +68,14 @@ class DocsChecksTest {
   }
 
   @Test
-  void otherOutputThanThePageSays_isFound() {
-    Page page = page("```java", "```", "<!-- test: output -->", "```text", "held: …, 3", "```");
-    Block expected = page.blocks().get(1);
+  void unexpectedOutput_isFound() {
+    MarkdownPage page =
+        page("```java", "```", "<!-- test: output -->", "```text", "held: …, 3", "```");
+    CodeBlock expected = page.blocks().get(1);
 
-    assertThat(Output.expectedAfter(page, page.blocks().get(0))).containsExactly(expected);
-    assertThat(Output.matches(expected, "held: (true), 3\n")).isTrue();
-    assertThat(Output.matches(expected, "held: true, 4")).isFalse();
+    assertThat(ExpectedOutput.blockAfter(page, page.blocks().get(0))).containsExactly(expected);
+    assertThat(ExpectedOutput.matches(expected, "held: (true), 3\n")).isTrue();
+    assertThat(ExpectedOutput.matches(expected, "held: true, 4")).isFalse();
   }
 
   @Test
@@ -88,51 +89,53 @@ class DocsChecksTest {
   }
 
   @Test
-  void aLinkToNowhere_isFound() {
-    assertThat(Links.problems(page("[a](../README.md) and", "[b](../NONE.md)")))
+  void linkToMissingFile_isFound() {
+    assertThat(LinkChecker.problems(page("[a](../README.md) and", "[b](../NONE.md)")))
         .containsExactly("docs/sample.md:2: there is no NONE.md");
   }
 
   @Test
-  void aLinkToNoHeading_isFound() {
-    Page page = page("## What it's for: `a`, b", "", "[a](#what-its-for-a-b) [b](#none)");
+  void linkToMissingHeading_isFound() {
+    MarkdownPage page = page("## What it's for: `a`, b", "", "[a](#what-its-for-a-b) [b](#none)");
 
-    assertThat(Links.problems(page))
+    assertThat(LinkChecker.problems(page))
         .containsExactly("docs/sample.md:3: docs/sample.md has no heading #none");
   }
 
   @Test
   void aLongLine_aTab_anUnknownLanguageAndDirective_areFound() {
-    Page page = page("x".repeat(101), "\t", "<!-- test: maybe -->", "```", "```");
+    MarkdownPage page = page("x".repeat(101), "\t", "<!-- test: maybe -->", "```", "```");
 
-    assertThat(Form.problems(page)).hasSize(4);
+    assertThat(PageFormat.problems(page)).hasSize(4);
   }
 
   @Test
-  void notRunning_needsAReason() {
-    assertThat(Form.problems(page("<!-- test: not run -->", "```sh", "```"))).hasSize(1);
+  void notRunDirective_requiresAReason() {
+    assertThat(PageFormat.problems(page("<!-- test: not run -->", "```sh", "```"))).hasSize(1);
   }
 
   @Test
-  void namesOfNothing_areFound() {
-    Page page = page("`LeaseClockWrongTest` and `C999_nothingTest`, but `JavaRunner.run` is there");
+  void referencesToMissingCode_areFound() {
+    MarkdownPage page =
+        page("`LeaseClockWrongTest` and `NoSuchCaseTest`, but `JavaRunner.run` is there");
 
-    assertThat(new Names().problems(page)).hasSize(2);
-    assertThat(new Names().problems(page("`Lease.isHold()`"))).hasSize(1);
+    assertThat(new CodeReferences().problems(page)).hasSize(2);
+    assertThat(new CodeReferences().problems(page("`Lease.isHold()`"))).hasSize(1);
   }
 
   @Test
   void aWrongVersion_isFound() {
-    Page page =
+    MarkdownPage page =
         page(
             "```xml", "<artifactId>holdfast-redis</artifactId>", "<version>0.0.9</version>", "```");
 
-    assertThat(Names.wrongCoordinates(page)).hasSize(1);
+    assertThat(CodeReferences.invalidCoordinates(page)).hasSize(1);
   }
 
   @Test
-  void aMessageIsCutAtWhatDiffers() {
-    assertThat(Messages.quotedIn(page("says *Lock 'order:42' is … not free* and **bold**.")))
+  void quotedMessage_isSplitAtVariableParts() {
+    assertThat(
+            QuotedMessages.fragmentsOf(page("says *Lock 'order:42' is … not free* and **bold**.")))
         .containsExactly("Lock '", "' is", "not free");
   }
 }

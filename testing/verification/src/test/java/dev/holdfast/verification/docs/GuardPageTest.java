@@ -10,23 +10,23 @@ import org.junit.jupiter.api.Test;
 class GuardPageTest {
 
   @Test
-  void everyStatementThatMakesATable_isOnThePage() {
-    List<String> shown =
+  void everyCreateTableStatement_isDocumented() {
+    List<String> documented =
         Repository.page("docs/guards.md").blocks().stream()
             .map(
                 block ->
                     block.lines().stream()
-                        .map(Block.Line::text)
+                        .map(CodeBlock.Line::text)
                         .collect(Collectors.joining("\n", "", "\n")))
             .filter(text -> text.startsWith("CREATE TABLE IF NOT EXISTS"))
             .toList();
-    List<String> made =
+    List<String> actual =
         Repository.files(name -> name.matches("holdfast-guard/src/main/.*\\.sql")).stream()
             .map(Repository::read)
             .map(sql -> sql.replace(";", ""))
             .toList();
 
-    assertThat(shown).hasSize(4);
-    assertThat(shown).hasSameElementsAs(made);
+    assertThat(documented).hasSize(4);
+    assertThat(documented).hasSameElementsAs(actual);
   }
 }

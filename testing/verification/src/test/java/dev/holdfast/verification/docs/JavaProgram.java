@@ -1,6 +1,6 @@
 package dev.holdfast.verification.docs;
 
-import dev.holdfast.verification.docs.Block.Line;
+import dev.holdfast.verification.docs.CodeBlock.Line;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -9,12 +9,12 @@ import java.util.regex.Pattern;
 /**
  * A source file made of the Java blocks of a page that belong together.
  *
- * @param at where it stands, for messages
+ * @param location where it stands, for messages
  * @param className the class whose main method is to be run
  * @param lines its lines, each with its number in the page; 0 for those that were added here
  * @param run whether it is run after it was compiled
  */
-record JavaProgram(String at, String className, List<Line> lines, boolean run) {
+record JavaProgram(String location, String className, List<Line> lines, boolean run) {
 
   /** What every snippet may use without an import, as its reader would let the editor add it. */
   private static final List<String> IMPORTS =
@@ -29,31 +29,31 @@ record JavaProgram(String at, String className, List<Line> lines, boolean run) {
   private static final Pattern CLASS = Pattern.compile(".*\\bclass (\\w+) .*");
 
   /** The programs of a page in order. */
-  static List<JavaProgram> of(Page page) {
+  static List<JavaProgram> of(MarkdownPage page) {
     List<JavaProgram> programs = new ArrayList<>();
-    List<Block> together = new ArrayList<>();
-    for (Block block : page.blocks()) {
+    List<CodeBlock> group = new ArrayList<>();
+    for (CodeBlock block : page.blocks()) {
       if (!block.language().equals("java")) {
         continue;
       }
-      if (!block.is("continues") && !together.isEmpty()) {
-        programs.add(of(together));
-        together.clear();
+      if (!block.hasDirective("continues") && !group.isEmpty()) {
+        programs.add(of(group));
+        group.clear();
       }
-      together.add(block);
+      group.add(block);
     }
-    if (!together.isEmpty()) {
-      programs.add(of(together));
+    if (!group.isEmpty()) {
+      programs.add(of(group));
     }
     return programs;
   }
 
-  private static JavaProgram of(List<Block> blocks) {
-    Block first = blocks.get(0);
-    boolean run = blocks.stream().allMatch(block -> block.notRun().isEmpty());
-    List<Line> body = blocks.stream().flatMap(block -> block.all().stream()).toList();
-    if (first.is("main")) {
-      return new JavaProgram(first.at(), mainClass(first), body, run);
+  private static JavaProgram of(List<CodeBlock> blocks) {
+    CodeBlock first = blocks.get(0);
+    boolean run = blocks.stream().allMatch(block -> block.skipReason().isEmpty());
+    List<Line> body = blocks.stream().flatMap(block -> block.linesWithHidden().stream()).toList();
+    if (first.hasDirective("main")) {
+      return new JavaProgram(first.location(), mainClass(first), body, run);
     }
     List<Line> lines = new ArrayList<>();
     IMPORTS.forEach(text -> lines.add(new Line(0, text)));
@@ -64,21 +64,21 @@ record JavaProgram(String at, String className, List<Line> lines, boolean run) {
     lines.add(new Line(0, "public static void main(String[] args) throws Exception {"));
     body.stream().filter(line -> !isImport(line)).forEach(lines::add);
     lines.add(new Line(0, "} }"));
-    return new JavaProgram(first.at(), "Snippet", lines, run);
+    return new JavaProgram(first.location(), "Snippet", lines, run);
   }
 
   private static boolean isImport(Line line) {
     return line.text().startsWith("import ");
   }
 
-  private static String mainClass(Block block) {
+  private static String mainClass(CodeBlock block) {
     for (Line line : block.lines()) {
       Matcher declaration = CLASS.matcher(line.text());
       if (declaration.matches()) {
         return declaration.group(1);
       }
     }
-    throw new IllegalStateException(block.at() + "no class in a block marked main");
+    throw new IllegalStateException(block.location() + "no class in a block marked main");
   }
 
   String source() {

@@ -27,7 +27,7 @@ import javax.tools.ToolProvider;
 /** Compiles programs out of pages against our own class path, and runs them in this JVM. */
 final class JavaRunner {
 
-  private static final long RUN_SECONDS_MAX = 30;
+  private static final long RUN_TIMEOUT_SECONDS = 30;
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 
@@ -48,23 +48,23 @@ final class JavaRunner {
    * @return what the compiler complains of
    */
   List<String> compile(JavaProgram program, String source) {
-    DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
+    DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
     List<String> options =
         List.of("-d", folder.toString(), "-proc:none", "-parameters", "--release", "17");
     COMPILER
-        .getTask(null, FILES, found, options, null, List.of(new Source(program, source)))
+        .getTask(null, FILES, diagnostics, options, null, List.of(new Source(program, source)))
         .call();
     List<String> problems = new ArrayList<>();
-    found
+    diagnostics
         .getDiagnostics()
         .forEach(
-            one ->
+            diagnostic ->
                 problems.add(
-                    program.at()
+                    program.location()
                         + "line "
-                        + program.pageLine(one.getLineNumber())
+                        + program.pageLine(diagnostic.getLineNumber())
                         + ": "
-                        + one.getMessage(Locale.ROOT)));
+                        + diagnostic.getMessage(Locale.ROOT)));
     return problems;
   }
 
@@ -76,7 +76,7 @@ final class JavaRunner {
    */
   String run(JavaProgram program) {
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
-    PrintStream before = System.out;
+    PrintStream originalOut = System.out;
     try (URLClassLoader loader =
             new URLClassLoader(new URL[] {folder.toUri().toURL()}, getClass().getClassLoader());
         PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8)) {
@@ -94,18 +94,19 @@ final class JavaRunner {
       // As in a program that is started by itself, for libraries that make classes.
       thread.setContextClassLoader(loader);
       thread.start();
-      Object unused = task.get(RUN_SECONDS_MAX, TimeUnit.SECONDS);
+      Object unused = task.get(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       return printed.toString(StandardCharsets.UTF_8);
     } catch (ExecutionException failure) {
       Throwable cause = failure.getCause();
       boolean wrapped = cause instanceof InvocationTargetException;
-      throw new AssertionError(program.at() + "it failed", wrapped ? cause.getCause() : cause);
-    } catch (TimeoutException late) {
-      throw new AssertionError(program.at() + "it has not ended", late);
+      throw new AssertionError(
+          program.location() + "it failed", wrapped ? cause.getCause() : cause);
+    } catch (TimeoutException timeout) {
+      throw new AssertionError(program.location() + "it has not ended", timeout);
     } catch (InterruptedException | IOException | ReflectiveOperationException e) {
-      throw new AssertionError(program.at() + "it could not be run", e);
+      throw new AssertionError(program.location() + "it could not be run", e);
     } finally {
-      System.setOut(before);
+      System.setOut(originalOut);
     }
   }
 

@@ -3,7 +3,7 @@ package dev.holdfast.verification.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.verification.docs.Block.Line;
+import dev.holdfast.verification.docs.CodeBlock.Line;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,28 +26,28 @@ class JavaSnippetsTest {
         .flatMap(page -> JavaProgram.of(page).stream().map(program -> test(page, program)));
   }
 
-  private DynamicTest test(Page page, JavaProgram program) {
-    return DynamicTest.dynamicTest(program.at(), () -> check(page, program));
+  private DynamicTest test(MarkdownPage page, JavaProgram program) {
+    return DynamicTest.dynamicTest(program.location(), () -> check(page, program));
   }
 
-  private void check(Page page, JavaProgram program) {
-    try (TestStore store = TestStore.neededBy(program.source())) {
+  private void check(MarkdownPage page, JavaProgram program) {
+    try (SnippetServers store = SnippetServers.neededBy(program.source())) {
       JavaRunner runner = new JavaRunner(folder);
-      assertThat(runner.compile(program, store.addressed(program.source()))).isEmpty();
+      assertThat(runner.compile(program, store.replaceAddresses(program.source()))).isEmpty();
       if (!program.run()) {
         return;
       }
       String printed = runner.run(program);
-      for (Block expected : Output.expectedAfter(page, lastBlock(page, program))) {
-        assertThat(Output.matches(expected, printed))
-            .as("%sprinted: %s", expected.at(), printed)
+      for (CodeBlock expected : ExpectedOutput.blockAfter(page, lastBlock(page, program))) {
+        assertThat(ExpectedOutput.matches(expected, printed))
+            .as("%sprinted: %s", expected.location(), printed)
             .isTrue();
       }
       await("no thread is left").atMost(Duration.ofSeconds(20)).until(() -> threads().isEmpty());
     }
   }
 
-  private static Block lastBlock(Page page, JavaProgram program) {
+  private static CodeBlock lastBlock(MarkdownPage page, JavaProgram program) {
     List<Integer> numbers = program.lines().stream().map(Line::number).toList();
     return page.blocks().stream()
         .filter(block -> block.lines().stream().anyMatch(line -> numbers.contains(line.number())))

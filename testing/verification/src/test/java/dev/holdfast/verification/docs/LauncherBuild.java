@@ -19,13 +19,13 @@ final class LauncherBuild {
   private LauncherBuild() {}
 
   /** Does nothing where the command has not been packaged in this run, so that no jar is old. */
-  static void placeIn(Path tree) throws IOException {
-    Optional<Path> command =
+  static void installInto(Path tree) throws IOException {
+    Optional<Path> cliJar =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
             .map(Path::of)
             .filter(entry -> entry.getFileName().toString().matches("holdfast-cli-[^/]*\\.jar"))
             .findFirst();
-    if (command.isEmpty()) {
+    if (cliJar.isEmpty()) {
       return;
     }
     Path launcher = Files.createDirectories(tree.resolve("target/launcher"));
@@ -34,7 +34,7 @@ final class LauncherBuild {
     Files.copy(
         tree.resolve("cli/holdfast-cli/src/main/sh/holdfast"),
         Files.createDirectory(build.resolve("bin")).resolve("holdfast"));
-    for (Path jar : jars(command.get())) {
+    for (Path jar : jars(cliJar.get())) {
       Files.copy(jar, lib.resolve(jar.getFileName().toString()));
     }
     Path java = Path.of(System.getProperty("java.home"), "bin", "java");
@@ -43,9 +43,9 @@ final class LauncherBuild {
     Files.writeString(launcher.resolve("current"), build.getFileName() + "\n");
   }
 
-  private static List<Path> jars(Path command) throws IOException {
-    try (Stream<Path> libraries = Files.list(command.resolveSibling("lib"))) {
-      return Stream.concat(Stream.of(command), libraries.toList().stream()).toList();
+  private static List<Path> jars(Path cliJar) throws IOException {
+    try (Stream<Path> libraries = Files.list(cliJar.resolveSibling("lib"))) {
+      return Stream.concat(Stream.of(cliJar), libraries.toList().stream()).toList();
     }
   }
 }

@@ -9,15 +9,15 @@ import org.junit.jupiter.api.Test;
 class LinksTest {
 
   @Test
-  void everyLink_leadsToAFileAndAHeading() {
+  void everyLink_resolvesToAFileAndHeading() {
     List<String> problems =
-        Repository.pages().stream().flatMap(page -> Links.problems(page).stream()).toList();
+        Repository.pages().stream().flatMap(page -> LinkChecker.problems(page).stream()).toList();
 
     assertThat(problems).isEmpty();
   }
 
   @Test
-  void everyPageOfTheDocs_isReachedFromTheReadme() {
-    assertThat(Links.unreachable("README.md", name -> name.startsWith("docs/"))).isEmpty();
+  void everyDocsPage_isReachableFromTheReadme() {
+    assertThat(LinkChecker.unreachable("README.md", name -> name.startsWith("docs/"))).isEmpty();
   }
 }

@@ -13,7 +13,7 @@ class PicturesTest {
   private static final int CHARACTERS_MAX = 60_000;
 
   @Test
-  void everyDemo_hasItsPictureOnThePageAboutThem() {
+  void everyDemo_hasAPictureOnTheDemosPage() {
     List<String> demos =
         Arrays.stream(DemoName.values())
             .filter(name -> name != DemoName.all)
@@ -21,7 +21,7 @@ class PicturesTest {
             .toList();
     List<String> shown =
         Repository.page("docs/what-a-lock-can-promise.md").links().stream()
-            .map(Block.Line::text)
+            .map(CodeBlock.Line::text)
             .filter(link -> link.endsWith(".svg"))
             .toList();
 
@@ -38,7 +38,7 @@ class PicturesTest {
   }
 
   @Test
-  void everyDemo_isInTheReferenceOfTheCommand() {
+  void everyDemo_isInTheCliReference() {
     String page = Repository.read("docs/reference/cli.md");
 
     assertThat(DemoName.values())

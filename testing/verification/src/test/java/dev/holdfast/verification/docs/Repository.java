@@ -14,33 +14,33 @@ final class Repository {
 
   static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
-  private static final List<String> FOLDERS_LEFT_OUT = List.of("target", ".git", ".idea");
+  private static final List<String> IGNORED_FOLDERS = List.of("target", ".git", ".idea");
 
   private Repository() {}
 
   /** All Markdown pages. */
-  static List<Page> pages() {
+  static List<MarkdownPage> pages() {
     return files(name -> name.endsWith(".md")).stream().map(Repository::page).toList();
   }
 
   /** One page. */
-  static Page page(String name) {
+  static MarkdownPage page(String name) {
     try {
-      return Page.parse(name, Files.readAllLines(ROOT.resolve(name)));
+      return MarkdownPage.parse(name, Files.readAllLines(ROOT.resolve(name)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /** The names of all files, below the root and with slashes, that a test of the name lets pass. */
-  static List<String> files(Predicate<String> wanted) {
+  static List<String> files(Predicate<String> filter) {
     try (Stream<Path> found = Files.walk(ROOT)) {
       return found
           .filter(Files::isRegularFile)
           .map(ROOT::relativize)
-          .filter(Repository::isOurs)
+          .filter(Repository::isSourceFile)
           .map(path -> path.toString().replace('\\', '/'))
-          .filter(wanted)
+          .filter(filter)
           .sorted()
           .toList();
     } catch (IOException e) {
@@ -48,9 +48,9 @@ final class Repository {
     }
   }
 
-  private static boolean isOurs(Path path) {
+  private static boolean isSourceFile(Path path) {
     for (Path part : path) {
-      if (FOLDERS_LEFT_OUT.contains(part.toString())) {
+      if (IGNORED_FOLDERS.contains(part.toString())) {
         return false;
       }
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ShellRunner {
 
-  private static final long SECONDS_MAX = 110;
+  private static final long TIMEOUT_SECONDS = 110;
 
   private final Path folder;
 
@@ -60,7 +60,7 @@ final class ShellRunner {
       builder.environment().remove("HOLDFAST_URL");
       Process process = builder.start();
       try {
-        if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
           process.descendants().forEach(ProcessHandle::destroyForcibly);
           throw new AssertionError("It has not ended; so far: " + Files.readString(output));
         }
@@ -80,13 +80,14 @@ final class ShellRunner {
     new ProcessBuilder("/bin/bash", "-c", "kill -KILL -- -" + shell.pid())
         .redirectError(ProcessBuilder.Redirect.DISCARD)
         .start()
-        .waitFor(SECONDS_MAX, TimeUnit.SECONDS);
+        .waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Whether an embedded Redis of a script still runs, or is just ending. */
-  boolean embeddedRedisRuns() {
+  boolean isEmbeddedRedisRunning() {
     // While it removes its own folder "run", that has a longer name.
-    String[] its = folder.resolve("state").toFile().list((state, name) -> name.startsWith("run"));
-    return its != null && its.length > 0;
+    String[] runFolders =
+        folder.resolve("state").toFile().list((state, name) -> name.startsWith("run"));
+    return runFolders != null && runFolders.length > 0;
   }
 }

@@ -32,7 +32,7 @@ class ShellSnippetsTest {
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   static void build() throws IOException, InterruptedException {
     Repository.copyTo(tree);
-    LauncherBuild.placeIn(tree);
+    LauncherBuild.installInto(tree);
     Path log = tree.resolve("build.txt");
     Process launcher =
         new ProcessBuilder(tree.resolve("holdfast").toString(), "--version")
@@ -40,7 +40,7 @@ class ShellSnippetsTest {
             .redirectOutput(log.toFile())
             .start();
     assertThat(launcher.waitFor()).as(Files.readString(log)).isZero();
-    assertThat(Files.readString(log)).contains("holdfast " + Names.projectVersion());
+    assertThat(Files.readString(log)).contains("holdfast " + CodeReferences.projectVersion());
   }
 
   @TestFactory
@@ -49,33 +49,33 @@ class ShellSnippetsTest {
         .flatMap(page -> ShellScript.of(page).stream().map(script -> test(page, script)));
   }
 
-  private DynamicTest test(Page page, ShellScript script) {
-    return DynamicTest.dynamicTest(script.at(), () -> check(page, script));
+  private DynamicTest test(MarkdownPage page, ShellScript script) {
+    return DynamicTest.dynamicTest(script.location(), () -> check(page, script));
   }
 
-  private void check(Page page, ShellScript script) throws IOException {
+  private void check(MarkdownPage page, ShellScript script) throws IOException {
     ShellRunner runner = new ShellRunner(folder).withLauncherOf(tree);
     if (!script.run()) {
       assertThat(runner.parse(script.text()).printed()).isEmpty();
       return;
     }
-    try (TestStore store = TestStore.neededBy(script.text())) {
-      ShellRunner.Result result = runner.run(store.addressed(script.text()));
+    try (SnippetServers store = SnippetServers.neededBy(script.text())) {
+      ShellRunner.Result result = runner.run(store.replaceAddresses(script.text()));
       assertThat(result.exitCode()).as(result.printed()).isEqualTo(script.exitCode());
-      for (Block expected : Output.expectedAfter(page, script.last())) {
-        assertThat(Output.matches(expected, result.printed()))
-            .as("%sprinted: %s", expected.at(), result.printed())
+      for (CodeBlock expected : ExpectedOutput.blockAfter(page, script.last())) {
+        assertThat(ExpectedOutput.matches(expected, result.printed()))
+            .as("%sprinted: %s", expected.location(), result.printed())
             .isTrue();
       }
     } finally {
       await("the embedded Redis has ended")
           .atMost(Duration.ofSeconds(20))
-          .until(() -> !runner.embeddedRedisRuns());
+          .until(() -> !runner.isEmbeddedRedisRunning());
     }
   }
 
   @Test
-  void theCommandOfTheReadme_isFound() {
+  void readmeCommand_isAmongTheScripts() {
     assertThat(ShellScript.of(Repository.page("README.md")))
         .anyMatch(script -> script.run() && script.text().contains("./holdfast run demo -- "));
   }

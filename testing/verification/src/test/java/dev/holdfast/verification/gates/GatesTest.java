@@ -23,24 +23,24 @@ class GatesTest {
   @BeforeAll
   @Timeout(value = 6, unit = TimeUnit.MINUTES)
   static void build(@TempDir Path folder) throws Exception {
-    log = TrialProject.create(folder).build();
+    log = GateTestProject.create(folder).build();
   }
 
   @Test
-  void soundModule_passes() {
-    assertThat(summaryOf(TrialProject.GOOD_MODULE)).contains("SUCCESS");
+  void validModule_passes() {
+    assertThat(summaryOf(GateTestProject.GOOD_MODULE)).contains("SUCCESS");
   }
 
   @ParameterizedTest
   @EnumSource
   void faultyModule_failsWithTheMessageOfItsGate(Gate gate) {
-    assumeTrue(isInForce(gate), "Not in force on the JDK that compiles; see the root pom.xml.");
+    assumeTrue(isEnforced(gate), "Not in force on the JDK that compiles; see the root pom.xml.");
 
     assertThat(summaryOf(gate.module())).contains("FAILURE");
     assertThat(sectionOf(gate.module())).contains(gate.message());
   }
 
-  private static boolean isInForce(Gate gate) {
+  private static boolean isEnforced(Gate gate) {
     int compiler = Integer.getInteger("compiling.jdk");
     return switch (gate) {
       case NO_WARNING, DOCUMENTED_API -> compiler == 17;

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LinkageTest {
 
   private static final String ACQUIRED = "acquired";
-  private static final String NOTHING = "no.such.Class";
+  private static final String NO_HIDDEN_CLASS = "no.such.Class";
 
   @AutoClose private final RedisServer redis = RedisServer.start();
   @AutoClose private final EtcdServer etcd = EtcdServer.start();
@@ -46,7 +46,7 @@ class LinkageTest {
   @ValueSource(booleans = {true, false})
   void everyStore_worksWhenServiceFilesOverwroteEachOther(boolean firstWins) throws Exception {
     Loader loader =
-        new Loader(NOTHING, files -> List.of(files.get(firstWins ? 0 : files.size() - 1)));
+        new Loader(NO_HIDDEN_CLASS, files -> List.of(files.get(firstWins ? 0 : files.size() - 1)));
     for (String uri :
         List.of(
             "memory:",

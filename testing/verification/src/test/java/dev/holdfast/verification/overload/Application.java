@@ -6,10 +6,10 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.verification.load.Clients;
 import dev.holdfast.verification.load.Counts;
+import dev.holdfast.verification.load.EventCounters;
 import dev.holdfast.verification.load.MeasuredJvm;
-import dev.holdfast.verification.load.Tally;
+import dev.holdfast.verification.load.RetryingConnector;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -71,9 +71,9 @@ final class Application {
     RELEASE,
     /** Tries new names without waiting, and calls {@code tryLock()} on one name meanwhile. */
     TRY,
-    /** Waits for a {@link Contended} primitive, until it is granted or {@link #CANCEL}. */
+    /** Waits for a {@link ContendedPrimitive} primitive, until it is granted or {@link #CANCEL}. */
     WAIT,
-    /** Waits for a {@link Contended} primitive for two seconds. */
+    /** Waits for a {@link ContendedPrimitive} primitive for two seconds. */
     WAIT_BRIEFLY,
     /** Cancels the waiters, newest first. */
     CANCEL,
@@ -83,7 +83,7 @@ final class Application {
 
   private final LockClient client;
   private final Lease bystander;
-  private final Tally tally = new Tally();
+  private final EventCounters counters = new EventCounters();
   private final Queue<Lease> held = new ConcurrentLinkedQueue<>();
   private final Deque<CompletableFuture<?>> waiters = new ArrayDeque<>();
   private final ThreadPoolExecutor workers =
@@ -93,13 +93,13 @@ final class Application {
   private Application(LockClient client) throws InterruptedException {
     this.client = client;
     bystander = client.lock(BYSTANDER).acquire();
-    bystander.onLost(() -> tally.add(LOST));
+    bystander.onLost(() -> counters.add(LOST));
     workers.prestartAllCoreThreads();
   }
 
   public static void main(String[] arguments) throws Exception {
     Thread.currentThread().setUncaughtExceptionHandler(Application::crash);
-    LockClient client = Clients.connect(arguments[0]);
+    LockClient client = RetryingConnector.connect(arguments[0]);
     MeasuredJvm.serve(new Application(client)::execute);
     Runtime.getRuntime().halt(0);
   }
@@ -127,7 +127,7 @@ final class Application {
       case CANCEL -> waiters.forEach(waiter -> waiter.cancel(false));
       case PROBE -> probe();
     }
-    Map<String, Long> status = new HashMap<>(tally.counts().values());
+    Map<String, Long> status = new HashMap<>(counters.counts().values());
     status.put(BYSTANDER_MILLIS, bystander.isHeld() ? bystander.remaining().toMillis() : 0);
     return new Counts(status);
   }
@@ -144,14 +144,14 @@ final class Application {
 
   private CompletableFuture<?> await(String primitive, Duration wait) {
     CompletableFuture<? extends AutoCloseable> request =
-        Contended.valueOf(primitive).request(client, wait);
+        ContendedPrimitive.valueOf(primitive).request(client, wait);
     track(request, this::closeLater);
     return request;
   }
 
   private void hold(int count) {
     String prefix = "held-" + names++ + "-";
-    tally.add(PENDING);
+    counters.add(PENDING);
     workers.execute(
         () -> {
           Semaphore slots = new Semaphore(GRADUAL_REQUESTS_MAX);
@@ -161,19 +161,19 @@ final class Application {
             track(request, this::keep);
             var unused = request.whenComplete((lease, failure) -> slots.release());
           }
-          tally.add(PENDING, -1);
+          counters.add(PENDING, -1);
         });
   }
 
   private void keep(Lease lease) {
-    lease.onLost(() -> tally.add(LOST));
+    lease.onLost(() -> counters.add(LOST));
     held.add(lease);
-    tally.add(PENDING, -1);
+    counters.add(PENDING, -1);
   }
 
   private void release() {
     for (Lease lease = held.poll(); lease != null; lease = held.poll()) {
-      tally.add(PENDING);
+      counters.add(PENDING);
       closeLater(lease);
     }
   }
@@ -195,30 +195,30 @@ final class Application {
   }
 
   private void probe() {
-    tally.add(PROBES_PENDING);
+    counters.add(PROBES_PENDING);
     CompletableFuture<Lease> request = newLock().acquireAsync(LONG);
     track(request, this::closeLater);
     var unused =
         request.whenComplete(
             (lease, failure) -> {
-              tally.add(PROBES_SERVED, failure == null ? 1 : 0);
-              tally.add(PROBES_PENDING, -1);
+              counters.add(PROBES_SERVED, failure == null ? 1 : 0);
+              counters.add(PROBES_PENDING, -1);
             });
   }
 
   /** Counts a request's outcome. {@code onGrant} must end its {@code PENDING} count. */
   private <T> void track(CompletableFuture<T> request, Consumer<? super T> onGrant) {
-    tally.add(REQUESTS);
-    tally.add(PENDING);
+    counters.add(REQUESTS);
+    counters.add(PENDING);
     var unused =
         request.whenComplete(
             (grant, failure) -> {
               if (failure == null) {
-                tally.add(SERVED);
+                counters.add(SERVED);
                 onGrant.accept(grant);
               } else {
-                tally.add(outcome(failure));
-                tally.add(PENDING, -1);
+                counters.add(outcome(failure));
+                counters.add(PENDING, -1);
               }
             });
   }
@@ -258,12 +258,12 @@ final class Application {
   private void onClosed(@Nullable Throwable failure) {
     if (failure != null && unwrap(failure) instanceof ReleaseUnknownException) {
       // The client keeps retrying, and the test checks the store afterwards.
-      tally.add("release-unknown");
+      counters.add("release-unknown");
     } else if (failure != null) {
       log(failure);
-      tally.add(UNEXPECTED);
+      counters.add(UNEXPECTED);
     }
-    tally.add(PENDING, -1);
+    counters.add(PENDING, -1);
   }
 
   private static Throwable unwrap(Throwable failure) {

@@ -59,15 +59,15 @@ class OverloadTest {
   private static final Pattern CACHE_TYPES =
       Pattern.compile("\\[B|.*\\.(String|ResourceId|QueueHistory\\$.*|ConcurrentHashMap\\$Node)");
 
-  private static final Duration SETTLING = Duration.ofSeconds(30);
+  private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(30);
 
   /** Short, because the bystander lease cannot be renewed meanwhile. */
-  private static final Duration OUTAGE_SETTLING = Duration.ofSeconds(4);
+  private static final Duration OUTAGE_SETTLE_TIMEOUT = Duration.ofSeconds(4);
 
   /** One client lives through all scenarios of a store, unless one fails. */
-  private @Nullable Rig rig;
+  private @Nullable OverloadFixture fixture;
 
-  private @Nullable LoadStore rigStore;
+  private @Nullable LoadStore fixtureStore;
 
   /** What one run cost. The larger run's commands and bytes exclude periodic renewals. */
   private record Cost(
@@ -97,71 +97,76 @@ class OverloadTest {
   }
 
   @AfterAll
-  void closeRig() {
-    Rig open = rig;
-    rig = null;
+  void closeFixture() {
+    OverloadFixture open = fixture;
+    fixture = null;
     if (open != null) {
       open.close();
     }
   }
 
-  private Rig rigFor(LoadStore store) {
-    if (rig == null || rigStore != store) {
-      closeRig();
-      rig = new Rig(store);
-      rigStore = store;
+  private OverloadFixture fixtureFor(LoadStore store) {
+    if (fixture == null || fixtureStore != store) {
+      closeFixture();
+      fixture = new OverloadFixture(store);
+      fixtureStore = store;
     }
-    return rig;
+    return fixture;
   }
 
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("cases")
-  void overload_costsNoLease_andLinearWork(LoadStore store, Scenario scenario) throws Exception {
+  void overload_losesNoLease_andCostGrowsLinearly(LoadStore store, Scenario scenario)
+      throws Exception {
     try {
-      Rig current = rigFor(store);
+      OverloadFixture current = fixtureFor(store);
       long connections = current.traffic(TcpProxy::connectionsOpen);
       Cost small = run(current, store, scenario, store.burst() / FACTOR, null);
       Cost large = run(current, store, scenario, store.burst(), small.heap);
       compare(store, scenario, small, large, connections);
     } catch (Exception | AssertionError e) {
-      closeRig();
+      closeFixture();
       throw e;
     }
   }
 
   private static Cost run(
-      Rig rig, LoadStore store, Scenario scenario, int size, @Nullable Heap baseline)
+      OverloadFixture fixture,
+      LoadStore store,
+      Scenario scenario,
+      int size,
+      @Nullable Heap baseline)
       throws InterruptedException {
     long start = System.nanoTime();
-    Counts before = rig.send(Command.STATUS);
-    long commandsBefore = rig.commands();
-    long bytesBefore = rig.traffic(TcpProxy::bytes);
-    long connectionsBefore = rig.traffic(TcpProxy::connectionsMade);
+    Counts before = fixture.send(Command.STATUS);
+    long commandsBefore = fixture.commands();
+    long bytesBefore = fixture.traffic(TcpProxy::bytes);
+    long connectionsBefore = fixture.traffic(TcpProxy::connectionsAccepted);
 
-    scenario.run(rig, store, size);
-    rig.awaitOutcomes();
+    scenario.run(fixture, store, size);
+    fixture.awaitOutcomes();
     Counts outcomes =
-        rig.send(Command.STATUS).increaseOver(before, 0).without(Application.BYSTANDER_MILLIS);
+        fixture.send(Command.STATUS).increaseOver(before, 0).without(Application.BYSTANDER_MILLIS);
     int tolerance = scenario.retainedMax(size);
     // Failed calls must not be retained until an outage ends.
     Heap duringOutage =
         scenario == Scenario.OUTAGE
-            ? settledHeap(rig, store, baseline, tolerance, OUTAGE_SETTLING)
+            ? settledHeap(fixture, store, baseline, tolerance, OUTAGE_SETTLE_TIMEOUT)
             : null;
-    rig.network(TcpProxy::restore);
-    rig.awaitNewAcquisition();
-    rig.awaitOutcomes();
-    rig.awaitEmptyStore();
-    rig.assertRivalIsExcluded();
+    fixture.applyToProxies(TcpProxy::restore);
+    fixture.awaitNewAcquisition();
+    fixture.awaitOutcomes();
+    fixture.awaitEmptyStore();
+    fixture.assertRivalIsExcluded();
 
-    long commands = rig.commands() - commandsBefore;
-    long bytes = rig.traffic(TcpProxy::bytes) - bytesBefore;
-    long connections = rig.traffic(TcpProxy::connectionsMade) - connectionsBefore;
-    long threads = rig.addedThreads();
+    long commands = fixture.commands() - commandsBefore;
+    long bytes = fixture.traffic(TcpProxy::bytes) - bytesBefore;
+    long connections = fixture.traffic(TcpProxy::connectionsAccepted) - connectionsBefore;
+    long threads = fixture.addedThreads();
     Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
     Heap heap =
         duringOutage == null
-            ? settledHeap(rig, store, baseline, tolerance, SETTLING)
+            ? settledHeap(fixture, store, baseline, tolerance, SETTLE_TIMEOUT)
             : duringOutage;
     System.out.printf(
         Locale.ROOT,
@@ -194,14 +199,18 @@ class OverloadTest {
 
   /** Measures until nothing is retained or the time is over, since short timers may remain. */
   private static Heap settledHeap(
-      Rig rig, LoadStore store, @Nullable Heap baseline, int tolerance, Duration max) {
-    long end = System.nanoTime() + max.toNanos();
-    Heap heap = rig.application().heap();
+      OverloadFixture fixture,
+      LoadStore store,
+      @Nullable Heap baseline,
+      int tolerance,
+      Duration timeout) {
+    long end = System.nanoTime() + timeout.toNanos();
+    Heap heap = fixture.application().heap();
     while (baseline != null
         && !retained(store, baseline, heap, tolerance).isEmpty()
         && System.nanoTime() - end < 0) {
-      rig.pass(Duration.ofSeconds(1));
-      heap = rig.application().heap();
+      fixture.waitFor(Duration.ofSeconds(1));
+      heap = fixture.application().heap();
     }
     return heap;
   }

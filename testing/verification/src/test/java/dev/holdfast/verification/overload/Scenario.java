@@ -15,54 +15,60 @@ enum Scenario {
   /** Many names at once, with lease times, released without blocking. */
   BURST {
     @Override
-    void run(Rig rig, LoadStore store, int size) {
-      rig.send(Command.BURST, size);
+    void run(OverloadFixture fixture, LoadStore store, int size) {
+      fixture.send(Command.BURST, size);
     }
   },
 
   SEMAPHORE_WAITERS(Features.ALL) {
     @Override
-    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
-      queueUp(rig, Contended.SEMAPHORE, size).run();
+    void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
+      queueUp(fixture, ContendedPrimitive.SEMAPHORE, size).run();
     }
   },
 
   /** Waiters of one lock, which is fair if the store supports that. */
   LOCK_WAITERS {
     @Override
-    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
-      queueUp(rig, store.has(Features.FAIR) ? Contended.FAIR_LOCK : Contended.LOCK, size / 2).run();
+    void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
+      queueUp(
+              fixture,
+              store.supports(Features.FAIR)
+                  ? ContendedPrimitive.FAIR_LOCK
+                  : ContendedPrimitive.LOCK,
+              size / 2)
+          .run();
     }
   },
 
   /** Requests time out in a stall while the client holds many other leases. */
   STALL {
     @Override
-    void run(Rig rig, LoadStore store, int size) {
-      rig.send(Command.HOLD, size);
-      rig.awaitOutcomes();
-      rig.awaitValidity(Duration.ofSeconds(20));
-      rig.network(TcpProxy::blackHole);
-      rig.send(Command.REQUEST, size / 4);
-      rig.pass(STALL_TIME);
-      rig.network(TcpProxy::restore);
-      rig.awaitOutcomes();
-      rig.awaitNewAcquisition();
-      rig.send(Command.RELEASE);
+    void run(OverloadFixture fixture, LoadStore store, int size) {
+      fixture.send(Command.HOLD, size);
+      fixture.awaitOutcomes();
+      fixture.awaitValidity(Duration.ofSeconds(20));
+      fixture.applyToProxies(TcpProxy::blackHole);
+      fixture.send(Command.REQUEST, size / 4);
+      fixture.waitFor(STALL_TIME);
+      fixture.applyToProxies(TcpProxy::restore);
+      fixture.awaitOutcomes();
+      fixture.awaitNewAcquisition();
+      fixture.send(Command.RELEASE);
     }
   },
 
   /** The link is healthy, but needs longer than the command timeout to carry the backlog. */
   SLOW_LINK {
     @Override
-    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
-      Contended primitive = Contended.heaviestOn(store);
-      Runnable unblock = rig.block(primitive);
-      rig.network(proxy -> proxy.limitBandwidth(store.slowBytesPerSecond()));
-      rig.send(Command.WAIT, size / 2, primitive);
-      rig.send(Command.REQUEST, size / 2);
-      rig.awaitNewAcquisition();
-      rig.network(TcpProxy::restore);
+    void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
+      ContendedPrimitive primitive = ContendedPrimitive.heaviestOn(store);
+      Runnable unblock = fixture.block(primitive);
+      fixture.applyToProxies(proxy -> proxy.limitBandwidth(store.slowBytesPerSecond()));
+      fixture.send(Command.WAIT, size / 2, primitive);
+      fixture.send(Command.REQUEST, size / 2);
+      fixture.awaitNewAcquisition();
+      fixture.applyToProxies(TcpProxy::restore);
       unblock.run();
     }
   },
@@ -70,15 +76,15 @@ enum Scenario {
   /** Callers keep calling while the store refuses connections. */
   OUTAGE {
     @Override
-    void run(Rig rig, LoadStore store, int size) {
-      rig.awaitValidity(Duration.ofSeconds(27));
-      rig.network(TcpProxy::refuse);
-      rig.network(TcpProxy::cut);
+    void run(OverloadFixture fixture, LoadStore store, int size) {
+      fixture.awaitValidity(Duration.ofSeconds(27));
+      fixture.applyToProxies(TcpProxy::refuse);
+      fixture.applyToProxies(TcpProxy::cut);
       for (int wave = 1; wave <= 8; wave++) {
-        rig.send(Command.TRY, size);
-        rig.awaitOutcomes();
+        fixture.send(Command.TRY, size);
+        fixture.awaitOutcomes();
         // On a slow machine, the outage must still end before the bystander lease does.
-        if (wave >= 2 && rig.send(Command.STATUS).get(Application.BYSTANDER_MILLIS) < 20_000) {
+        if (wave >= 2 && fixture.send(Command.STATUS).get(Application.BYSTANDER_MILLIS) < 20_000) {
           return;
         }
       }
@@ -101,13 +107,13 @@ enum Scenario {
   /** Half of the waiters time out behind the other half, which is then cancelled. */
   TIMEOUTS_AND_CANCELLATIONS {
     @Override
-    void run(Rig rig, LoadStore store, int size) throws InterruptedException {
-      Contended primitive = Contended.heaviestOn(store);
-      Runnable unblock = queueUp(rig, primitive, size / 2);
-      rig.send(Command.WAIT_BRIEFLY, size / 2, primitive);
-      rig.await("the timeouts", now -> now.get(Application.PENDING) <= size / 2);
-      rig.send(Command.CANCEL);
-      rig.awaitOutcomes();
+    void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
+      ContendedPrimitive primitive = ContendedPrimitive.heaviestOn(store);
+      Runnable unblock = queueUp(fixture, primitive, size / 2);
+      fixture.send(Command.WAIT_BRIEFLY, size / 2, primitive);
+      fixture.await("the timeouts", counts -> counts.get(Application.PENDING) <= size / 2);
+      fixture.send(Command.CANCEL);
+      fixture.awaitOutcomes();
       unblock.run();
     }
 
@@ -124,8 +130,8 @@ enum Scenario {
   /** Many grants at once, whose callbacks block while they release. Last: its threads linger. */
   BLOCKING_CALLBACKS {
     @Override
-    void run(Rig rig, LoadStore store, int size) {
-      rig.send(Command.BLOCKING_BURST, size);
+    void run(OverloadFixture fixture, LoadStore store, int size) {
+      fixture.send(Command.BLOCKING_BURST, size);
     }
 
     /** The pool grows with the time that callbacks block, which is longer on a busy machine. */
@@ -138,22 +144,22 @@ enum Scenario {
   /** Longer than the default command timeout of two seconds. */
   private static final Duration STALL_TIME = Duration.ofSeconds(3);
 
-  private final Features needs;
+  private final Features requiredFeatures;
 
   Scenario() {
     this(Features.LOCKS);
   }
 
-  Scenario(Features needs) {
-    this.needs = needs;
+  Scenario(Features requiredFeatures) {
+    this.requiredFeatures = requiredFeatures;
   }
 
   boolean appliesTo(LoadStore store) {
-    return store.has(needs);
+    return store.supports(requiredFeatures);
   }
 
   /** Applies the load. The caller awaits the outcomes and then restores the network. */
-  abstract void run(Rig rig, LoadStore store, int size) throws InterruptedException;
+  abstract void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException;
 
   /** How many more instances of a class the larger run may leave than the smaller one. */
   int retainedMax(int size) {
@@ -173,11 +179,12 @@ enum Scenario {
   }
 
   /** Queues waiters behind the rival, and returns the action that makes the rival release. */
-  private static Runnable queueUp(Rig rig, Contended primitive, int waiters)
+  private static Runnable queueUp(
+      OverloadFixture fixture, ContendedPrimitive primitive, int waiters)
       throws InterruptedException {
-    Runnable unblock = rig.block(primitive);
-    rig.send(Command.WAIT, waiters, primitive);
-    rig.awaitNewAcquisition();
+    Runnable unblock = fixture.block(primitive);
+    fixture.send(Command.WAIT, waiters, primitive);
+    fixture.awaitNewAcquisition();
     return unblock;
   }
 }

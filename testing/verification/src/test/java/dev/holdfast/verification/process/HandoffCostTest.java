@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.verification.scenario.RedisFixture;
 import dev.holdfast.verification.scenario.RemoteClient;
-import dev.holdfast.verification.scenario.Scene;
-import dev.holdfast.verification.scenario.Slack;
+import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -28,26 +28,26 @@ class HandoffCostTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void fortyWaiters_costTwoCommandsEach(boolean fair) throws Exception {
-    try (Scene scene = Scene.set()) {
-      DistributedLock lock = scene.client(TTL).lock("k");
+    try (RedisFixture fixture = RedisFixture.create()) {
+      DistributedLock lock = fixture.client(TTL).lock("k");
       lock.lock();
-      List<RemoteClient> processes = scene.processes(PROCESSES, TTL);
+      List<RemoteClient> processes = fixture.processes(PROCESSES, TTL);
       for (RemoteClient process : processes) {
         for (int i = 0; i < THREADS; i++) {
-          process.tell("t" + i + " serve " + (fair ? "k!fair" : "k") + " 1");
+          process.send("t" + i + " serve " + (fair ? "k!fair" : "k") + " 1");
         }
       }
-      Scene.awaitQueue(lock, fair ? PROCESSES * THREADS : PROCESSES);
-      RawRedis raw = scene.raw();
+      RedisFixture.awaitQueue(lock, fair ? PROCESSES * THREADS : PROCESSES);
+      RawRedis raw = fixture.raw();
       raw.resetStats();
 
       lock.unlock();
       for (RemoteClient process : processes) {
-        process.awaitAll("serve", THREADS, Slack.LONG);
+        process.awaitAll("serve", THREADS, TestTimeouts.LONG);
       }
 
       int handoffs = PROCESSES * THREADS;
-      long commands = Scene.scriptCalls(raw);
+      long commands = RedisFixture.scriptCalls(raw);
       System.out.printf(
           "%s: %d commands for %d handoffs%n", fair ? "fair" : "not fair", commands, handoffs);
       assertThat(commands).isLessThanOrEqualTo(2L * handoffs);

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.verification.scenario.RedisFixture;
 import dev.holdfast.verification.scenario.RemoteClient;
-import dev.holdfast.verification.scenario.Scene;
-import dev.holdfast.verification.scenario.Slack;
+import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -19,28 +19,29 @@ class LatchProcessTest {
 
   private static final Duration TTL = Duration.ofSeconds(4);
 
-  private static void awaitAwaiting(Scene scene, long count) {
+  private static void awaitLatchWaiters(RedisFixture fixture, long count) {
     await(count + " to await the latch")
-        .atMost(Slack.LONG)
+        .atMost(TestTimeouts.LONG)
         .until(
             () -> {
               // Not one connection for all looks: a server may be restarted.
-              try (RawRedis raw = scene.server().raw()) {
+              try (RawRedis raw = fixture.server().raw()) {
                 return raw.command("HLEN", "{hf:0}:dw:n").equals(count);
               }
             });
   }
 
   @Test
-  void oneIsKilledBeforeItCounts_itIsMissed_untilSomebodyCountsInItsPlace() throws Exception {
-    try (Scene scene = Scene.set()) {
-      List<RemoteClient> all = scene.processes(4, TTL);
+  void processKilledBeforeCountingDown_keepsTheLatchClosed_untilAnotherCountsDown()
+      throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      List<RemoteClient> all = fixture.processes(4, TTL);
       RemoteClient awaiting = all.get(0);
-      DistributedCountDownLatch latch = scene.client(TTL).countDownLatch("n");
+      DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
       latch.trySetCount(3);
-      awaiting.tell("t1 latchAwait n 100000");
-      awaiting.tell("t2 latchAwait n 100000");
-      awaitAwaiting(scene, 1);
+      awaiting.send("t1 latchAwait n 100000");
+      awaiting.send("t2 latchAwait n 100000");
+      awaitLatchWaiters(fixture, 1);
 
       all.get(1).call("t1", "countDown", "n");
       all.get(2).process().kill();
@@ -49,78 +50,79 @@ class LatchProcessTest {
       assertThat(latch.getCount()).isEqualTo(1);
       assertThat(awaiting.call("t3", "latchAwait", "n 1000").get(0)).isEqualTo("false");
       latch.countDown();
-      awaiting.awaitAll("latchAwait true", 2, Slack.LONG);
+      awaiting.awaitAll("latchAwait true", 2, TestTimeouts.LONG);
     }
   }
 
   @Test
-  void oneIsKilledAfterItHasCounted_itCounts() throws Exception {
-    try (Scene scene = Scene.set()) {
-      List<RemoteClient> all = scene.processes(2, TTL);
-      DistributedCountDownLatch latch = scene.client(TTL).countDownLatch("n");
+  void processKilledAfterCountingDown_stillCounts() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      List<RemoteClient> all = fixture.processes(2, TTL);
+      DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
       latch.trySetCount(2);
-      all.get(0).tell("t1 latchAwait n 100000");
-      awaitAwaiting(scene, 1);
+      all.get(0).send("t1 latchAwait n 100000");
+      awaitLatchWaiters(fixture, 1);
 
       all.get(1).call("t1", "countDown", "n");
       all.get(1).process().kill();
       latch.countDown();
 
-      assertThat(all.get(0).await("t1", "latchAwait", Slack.LONG).get(0)).isEqualTo("true");
+      assertThat(all.get(0).await("t1", "latchAwait", TestTimeouts.LONG).get(0)).isEqualTo("true");
     }
   }
 
   @Test
-  void oneIsKilledWhileItAwaits_theOthersGetThrough_andNothingOfItIsLeft() throws Exception {
-    try (Scene scene = Scene.set()) {
-      List<RemoteClient> all = scene.processes(2, TTL);
-      DistributedCountDownLatch latch = scene.client(TTL).countDownLatch("n");
+  void processKilledWhileAwaiting_blocksNoOther_andLeavesNothing() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      List<RemoteClient> all = fixture.processes(2, TTL);
+      DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
       latch.trySetCount(1);
-      all.forEach(one -> one.tell("t1 latchAwait n 100000"));
-      awaitAwaiting(scene, 2);
+      all.forEach(process -> process.send("t1 latchAwait n 100000"));
+      awaitLatchWaiters(fixture, 2);
 
       all.get(0).process().kill();
       latch.countDown();
 
-      assertThat(all.get(1).await("t1", "latchAwait", Slack.LONG).get(0)).isEqualTo("true");
-      awaitAwaiting(scene, 0);
+      assertThat(all.get(1).await("t1", "latchAwait", TestTimeouts.LONG).get(0)).isEqualTo("true");
+      awaitLatchWaiters(fixture, 0);
     }
   }
 
   @Test
-  void serverIsRestartedWithoutData_whoAwaits_isToldThatTheLatchIsLost() throws Exception {
-    try (Scene scene = Scene.set()) {
-      assertLost(scene, () -> scene.server().restartWithoutData());
+  void restartWithoutData_failsWaitersWithLatchLostException() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      assertLost(fixture, () -> fixture.server().restartWithoutData());
     }
   }
 
   @Test
-  void flushall_whoAwaits_isToldThatTheLatchIsLost() throws Exception {
-    try (Scene scene = Scene.set()) {
-      RawRedis raw = scene.raw();
-      assertLost(scene, () -> raw.command("FLUSHALL"));
+  void flushAll_failsWaitersWithLatchLostException() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      RawRedis raw = fixture.raw();
+      assertLost(fixture, () -> raw.command("FLUSHALL"));
     }
   }
 
-  private static void assertLost(Scene scene, Runnable losing) throws Exception {
-    List<RemoteClient> awaiting = scene.processes(2, TTL);
-    DistributedCountDownLatch latch = scene.client(TTL).countDownLatch("n");
+  private static void assertLost(RedisFixture fixture, Runnable loseData) throws Exception {
+    List<RemoteClient> awaiting = fixture.processes(2, TTL);
+    DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
     latch.trySetCount(2);
-    awaiting.forEach(one -> one.tell("t1 latchAwait n 100000"));
-    awaitAwaiting(scene, 2);
+    awaiting.forEach(process -> process.send("t1 latchAwait n 100000"));
+    awaitLatchWaiters(fixture, 2);
 
-    losing.run();
+    loseData.run();
     // Even when the count is set anew, nobody takes the new round for the lost one.
     assertThat(latch.trySetCount(1)).isTrue();
 
-    for (RemoteClient one : awaiting) {
-      assertThat(one.await("t1", "latchAwait", Slack.LONG))
+    for (RemoteClient process : awaiting) {
+      assertThat(process.await("t1", "latchAwait", TestTimeouts.LONG))
           .startsWith("failed", "LatchLostException");
     }
     assertThat(latch.getCount()).isEqualTo(1);
-    awaiting.get(0).tell("t1 latchAwait n 100000");
-    awaitAwaiting(scene, 1);
+    awaiting.get(0).send("t1 latchAwait n 100000");
+    awaitLatchWaiters(fixture, 1);
     latch.countDown();
-    assertThat(awaiting.get(0).await("t1", "latchAwait", Slack.LONG).get(0)).isEqualTo("true");
+    assertThat(awaiting.get(0).await("t1", "latchAwait", TestTimeouts.LONG).get(0))
+        .isEqualTo("true");
   }
 }

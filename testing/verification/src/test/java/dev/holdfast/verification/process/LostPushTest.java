@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.proxy.FaultTrap;
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.proxy.Trap;
-import dev.holdfast.verification.scenario.Scene;
-import dev.holdfast.verification.scenario.Slack;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -20,22 +20,22 @@ class LostPushTest {
   private static final Duration TTL = Duration.ofHours(1);
 
   @Test
-  void messageIsLost_waiterIsIn_rightAfterTheReconnect() throws Exception {
-    try (Scene scene = Scene.set()) {
-      TcpProxy network = scene.network();
-      LockClient waiting = scene.client(network, TTL);
-      DistributedLock lock = scene.client(TTL).lock("k");
+  void lostNotification_waiterAcquiresRightAfterTheReconnect() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      TcpProxy network = fixture.network();
+      LockClient waiting = fixture.client(network, TTL);
+      DistributedLock lock = fixture.client(TTL).lock("k");
       lock.lock();
       var waiter =
-          scene.start(
+          fixture.start(
               () -> {
                 waiting.lock("k").lock();
                 return waiting.lock("k").isHeldByCurrentThread();
               });
-      Scene.awaitQueue(lock, 1);
-      Trap lost = network.dropPush(1);
+      RedisFixture.awaitQueue(lock, 1);
+      FaultTrap lost = network.dropPush(1);
       lock.unlock();
-      lost.awaitSprung(Slack.LONG);
+      lost.awaitTriggered(TestTimeouts.LONG);
 
       network.cut();
 

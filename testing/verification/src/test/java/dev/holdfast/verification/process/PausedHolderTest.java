@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.scenario.RedisFixture;
 import dev.holdfast.verification.scenario.RemoteClient;
-import dev.holdfast.verification.scenario.Scene;
-import dev.holdfast.verification.scenario.Slack;
+import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -22,17 +22,17 @@ class PausedHolderTest {
 
   @Test
   void afterThePause_theLossIsKnown_beforeAnyNetworkTraffic() throws Exception {
-    try (Scene scene = Scene.set()) {
-      TcpProxy network = scene.network();
-      RemoteClient a = scene.process(network, TTL);
-      LockClient b = scene.client(Slack.LONG);
-      long tokenOfA = Long.parseLong(a.call("t1", "acquire", "handle 5000").get(0));
+    try (RedisFixture fixture = RedisFixture.create()) {
+      TcpProxy network = fixture.network();
+      RemoteClient a = fixture.process(network, TTL);
+      LockClient b = fixture.client(TestTimeouts.LONG);
+      long tokenA = Long.parseLong(a.call("t1", "acquire", "handle 5000").get(0));
       a.call("t1", "lock", "owned");
 
       a.process().pause();
-      try (Lease handle = b.lock("handle").acquire(TTL.plus(Slack.LONG));
-          Lease owned = b.lock("owned").acquire(TTL.plus(Slack.LONG))) {
-        assertThat(handle.fencingToken()).isGreaterThan(tokenOfA);
+      try (Lease handle = b.lock("handle").acquire(TTL.plus(TestTimeouts.LONG));
+          Lease owned = b.lock("owned").acquire(TTL.plus(TestTimeouts.LONG))) {
+        assertThat(handle.fencingToken()).isGreaterThan(tokenA);
         network.blackHole();
         a.process().resume();
 
@@ -43,7 +43,7 @@ class PausedHolderTest {
         assertThat(a.call("t1", "unlock", "owned")).startsWith("failed", "LockLostException");
         assertThat(a.call("t1", "close", "handle")).startsWith("failed", "LockLostException");
         await()
-            .atMost(Slack.LONG)
+            .atMost(TestTimeouts.LONG)
             .untilAsserted(
                 () -> assertThat(a.call("t1", "losses", "")).isEqualTo(List.of("2", "1")));
         assertThat(handle.isHeld()).isTrue();
@@ -51,7 +51,7 @@ class PausedHolderTest {
       }
       // It goes on with a fresh session, and is not told again of the old one.
       assertThat(Long.parseLong(a.call("t1", "acquire", "handle 20000").get(0)))
-          .isGreaterThan(tokenOfA);
+          .isGreaterThan(tokenA);
       assertThat(a.call("t1", "losses", "")).isEqualTo(List.of("2", "1"));
     }
   }

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Permits;
+import dev.holdfast.verification.scenario.RedisFixture;
 import dev.holdfast.verification.scenario.RemoteClient;
-import dev.holdfast.verification.scenario.Scene;
-import dev.holdfast.verification.scenario.Slack;
+import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -25,96 +25,97 @@ class SharedByProcessesTest {
 
   private static final int PROCESSES = 3;
   private static final int ROUNDS = 40;
-  private static final int FOR_EVER = 1_000_000;
+  private static final int ENDLESS = 1_000_000;
 
   /** A writer counts as more than all readers together. */
-  private static final int WRITER = 1_000;
+  private static final int WRITER_UNITS = 1_000;
 
   private static final int PERMITS = 4;
 
   @Test
-  void readersTogether_writersAlone() throws Exception {
-    try (Scene scene = Scene.set()) {
-      List<RemoteClient> processes = scene.processes(PROCESSES, Slack.LONG);
+  void readersOverlap_andWritersAreExclusive() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      List<RemoteClient> processes = fixture.processes(PROCESSES, TestTimeouts.LONG);
       for (RemoteClient process : processes) {
-        process.tell("r1 visits k read " + ROUNDS);
-        process.tell("r2 visits k read " + ROUNDS);
-        process.tell("w visits k write " + ROUNDS);
+        process.send("r1 cycleLock k read " + ROUNDS);
+        process.send("r2 cycleLock k read " + ROUNDS);
+        process.send("w cycleLock k write " + ROUNDS);
       }
-      Visits reads = new Visits();
-      Visits all = new Visits();
+      HoldIntervals reads = new HoldIntervals();
+      HoldIntervals all = new HoldIntervals();
       for (RemoteClient process : processes) {
         process
-            .results("visits", 3, Slack.LONG)
+            .results("cycleLock", 3, TestTimeouts.LONG)
             .forEach(
-                (thread, visits) -> {
+                (thread, intervals) -> {
                   if (thread.startsWith("r")) {
-                    reads.add(visits, 1);
+                    reads.add(intervals, 1);
                   }
-                  all.add(visits, thread.startsWith("r") ? 1 : WRITER);
+                  all.add(intervals, thread.startsWith("r") ? 1 : WRITER_UNITS);
                 });
       }
       assertThat(all.count()).isEqualTo(3 * PROCESSES * ROUNDS);
-      assertThat(all.mostAtOnce()).isEqualTo(WRITER);
-      assertThat(reads.mostAtOnce()).isBetween(2L, 2L * PROCESSES);
-      assertThat(scene.lockKeys()).isEmpty();
+      assertThat(all.maxConcurrentUnits()).isEqualTo(WRITER_UNITS);
+      assertThat(reads.maxConcurrentUnits()).isBetween(2L, 2L * PROCESSES);
+      assertThat(fixture.lockKeys()).isEmpty();
     }
   }
 
   @Test
-  void neverMorePermitsThanThereAre() throws Exception {
-    try (Scene scene = Scene.set()) {
-      List<RemoteClient> processes = scene.processes(PROCESSES, Slack.LONG);
-      DistributedSemaphore semaphore = scene.client(Slack.LONG).semaphore("s");
+  void heldPermits_neverExceedTheCapacity() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      List<RemoteClient> processes = fixture.processes(PROCESSES, TestTimeouts.LONG);
+      DistributedSemaphore semaphore = fixture.client(TestTimeouts.LONG).semaphore("s");
       semaphore.trySetPermits(PERMITS);
       for (RemoteClient process : processes) {
         for (int permits = 1; permits <= PERMITS; permits++) {
-          process.tell("t" + permits + " uses s " + ROUNDS + " " + permits);
+          process.send("t" + permits + " cyclePermits s " + ROUNDS + " " + permits);
         }
       }
-      Visits visits = new Visits();
+      HoldIntervals intervals = new HoldIntervals();
       for (RemoteClient process : processes) {
         process
-            .results("uses", PERMITS, Slack.LONG)
-            .forEach((thread, times) -> visits.add(times, Integer.parseInt(thread.substring(1))));
+            .results("cyclePermits", PERMITS, TestTimeouts.LONG)
+            .forEach(
+                (thread, times) -> intervals.add(times, Integer.parseInt(thread.substring(1))));
       }
-      assertThat(visits.count()).isEqualTo(PERMITS * PROCESSES * ROUNDS);
-      assertThat(visits.mostAtOnce()).isEqualTo(PERMITS);
+      assertThat(intervals.count()).isEqualTo(PERMITS * PROCESSES * ROUNDS);
+      assertThat(intervals.maxConcurrentUnits()).isEqualTo(PERMITS);
       assertThat(semaphore.availablePermits()).isEqualTo(PERMITS);
-      assertThat(scene.lockKeys()).isEmpty();
+      assertThat(fixture.lockKeys()).isEmpty();
     }
   }
 
   @Test
   void killedProcess_leavesNothing_whateverItWasDoing() throws Exception {
-    try (Scene scene = Scene.set()) {
-      List<RemoteClient> processes = scene.processes(PROCESSES, TTL);
-      DistributedReadWriteLock lock = scene.client(Slack.LONG).readWriteLock("k");
-      DistributedSemaphore semaphore = scene.client(Slack.LONG).semaphore("s");
+    try (RedisFixture fixture = RedisFixture.create()) {
+      List<RemoteClient> processes = fixture.processes(PROCESSES, TTL);
+      DistributedReadWriteLock lock = fixture.client(TestTimeouts.LONG).readWriteLock("k");
+      DistributedSemaphore semaphore = fixture.client(TestTimeouts.LONG).semaphore("s");
       semaphore.trySetPermits(PERMITS);
       for (RemoteClient process : processes) {
-        process.tell("r visits k read " + FOR_EVER);
-        process.tell("w visits k write " + FOR_EVER);
-        process.tell("u1 uses s " + FOR_EVER + " 1");
-        process.tell("u4 uses s " + FOR_EVER + " " + PERMITS);
+        process.send("r cycleLock k read " + ENDLESS);
+        process.send("w cycleLock k write " + ENDLESS);
+        process.send("u1 cyclePermits s " + ENDLESS + " 1");
+        process.send("u4 cyclePermits s " + ENDLESS + " " + PERMITS);
       }
       for (RemoteClient process : processes) {
         // In the midst of it: all have been served for a while.
         for (int i = 0; i < 20; i++) {
-          assertThat(lock.writeLock().tryLock(Slack.LONG)).isTrue();
+          assertThat(lock.writeLock().tryLock(TestTimeouts.LONG)).isTrue();
           lock.writeLock().unlock();
-          semaphore.acquire(PERMITS, Slack.LONG).close();
+          semaphore.acquire(PERMITS, TestTimeouts.LONG).close();
         }
         process.process().kill();
       }
-      assertThat(lock.writeLock().tryLock(Slack.LONG)).isTrue();
+      assertThat(lock.writeLock().tryLock(TestTimeouts.LONG)).isTrue();
       lock.writeLock().unlock();
-      try (Permits all = semaphore.acquire(PERMITS, Slack.LONG)) {
+      try (Permits all = semaphore.acquire(PERMITS, TestTimeouts.LONG)) {
         assertThat(all.isHeld()).isTrue();
       }
       await("all to be free")
-          .atMost(Slack.LONG)
-          .until(() -> semaphore.availablePermits() == PERMITS && scene.lockKeys().isEmpty());
+          .atMost(TestTimeouts.LONG)
+          .until(() -> semaphore.availablePermits() == PERMITS && fixture.lockKeys().isEmpty());
     }
   }
 }

@@ -76,8 +76,8 @@ final class InstanceMain {
           counter.seek(0);
           long value = counter.readLong() + 1;
           long token =
-              lock instanceof DistributedLock ours
-                  ? ours.currentLease().orElseThrow().fencingToken()
+              lock instanceof DistributedLock holdfastLock
+                  ? holdfastLock.currentLease().orElseThrow().fencingToken()
                   : 0;
           // Work between the read and the write, so that any overlap loses an update.
           Thread.sleep(2);

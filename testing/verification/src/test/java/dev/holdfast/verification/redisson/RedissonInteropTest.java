@@ -11,9 +11,9 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
-import dev.holdfast.cli.look.ListTask;
-import dev.holdfast.cli.look.Look;
-import dev.holdfast.cli.look.ShowTask;
+import dev.holdfast.cli.admin.AdminCommand;
+import dev.holdfast.cli.admin.ListTask;
+import dev.holdfast.cli.admin.ShowTask;
 import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.engine.time.TimerThread;
 import dev.holdfast.redis.RedisStoreProvider;
@@ -28,7 +28,7 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.tck.arena.SessionLog;
+import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -58,7 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class RedissonInteropTest {
 
-  private static final Duration WAIT = Instance.WAIT;
+  private static final Duration WAIT = InstanceProcess.WAIT;
 
   /** Lock names and their channels. */
   private static final Map<String, String> NAMES =
@@ -75,41 +75,43 @@ class RedissonInteropTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
   void librariesExcludeAndWakeEachOther(int major) throws Exception {
-    try (Instance redisson = Instance.withRedisson(major)) {
-      share(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
+    try (InstanceProcess redisson = InstanceProcess.withRedisson(major)) {
+      assertLocksAreShared(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
       if (major == 4) {
         // Version 3.27 has no such setting, and uses either kind of message by chance.
-        redisson.ask("shutdown client");
-        redisson.ask("sharding OFF");
-        share(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
+        redisson.call("shutdown client");
+        redisson.call("sharding OFF");
+        assertLocksAreShared(
+            redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
       }
-      redisson.ask("shutdown client");
-      share(redisson, SENTINEL.uri(), name -> SENTINEL.primary());
-      redisson.ask("shutdown client");
-      share(redisson, SINGLE.uri(), name -> SINGLE);
-      display(redisson);
-      forceUnlock(redisson);
-      crash(redisson);
+      redisson.call("shutdown client");
+      assertLocksAreShared(redisson, SENTINEL.uri(), name -> SENTINEL.primary());
+      redisson.call("shutdown client");
+      assertLocksAreShared(redisson, SINGLE.uri(), name -> SINGLE);
+      assertCliShowsRedissonHolder(redisson);
+      assertForceUnlockLosesLease(redisson);
+      assertCrashedHolderExpires(redisson);
     }
   }
 
-  private static void share(Instance redisson, String uri, Function<String, RedisServer> primaryOf)
+  private static void assertLocksAreShared(
+      InstanceProcess redisson, String uri, Function<String, RedisServer> primaryOf)
       throws Exception {
-    redisson.ask("redisson " + uri);
+    redisson.call("redisson " + uri);
     try (TimerThread timer = new TimerThread("timer");
-        LockClient client = connect(uri + Instance.LAYOUT)) {
+        LockClient client = connect(uri + InstanceProcess.REDISSON_LAYOUT)) {
       Scheduler noPolling =
           (task, nanos) -> isPoll(task, nanos) ? () -> {} : timer.schedule(task, nanos);
       LockStore store =
           new RedisStoreProvider()
               .create(
-                  StoreAddress.parse(uri + Instance.LAYOUT),
+                  StoreAddress.parse(uri + InstanceProcess.REDISSON_LAYOUT),
                   new StoreContext("new", "host", 1, new SystemTime(), noPolling));
       try {
         for (String name : NAMES.keySet()) {
           try (RawRedis raw = primaryOf.apply(name).raw()) {
             String channel = "redisson_lock__channel:" + NAMES.get(name);
-            takeTurns(
+            assertHandoffsBothWays(
                 redisson,
                 store,
                 client,
@@ -135,15 +137,19 @@ class RedissonInteropTest {
         && nanos > TimeUnit.MILLISECONDS.toNanos(10);
   }
 
-  private static void takeTurns(
-      Instance redisson, LockStore store, LockClient client, String name, LongSupplier subscribers)
+  private static void assertHandoffsBothWays(
+      InstanceProcess redisson,
+      LockStore store,
+      LockClient client,
+      String name,
+      LongSupplier subscribers)
       throws Exception {
     ResourceId lock = new ResourceId(ResourceKind.LOCK, name);
     SessionLog log = new SessionLog();
     StoreSession session = get(store.openSession(store.shardOf(lock), Duration.ofMinutes(10), log));
     Request request = new Request(new RequestId("r1"), lock, true, false, Optional.empty(), "", "");
 
-    redisson.ask("lock " + name);
+    redisson.call("lock " + name);
     assertThat(client.lock(name).tryLock()).isFalse();
     assertThat(client.list("*")).extracting(LockSummary::name).containsExactly(name);
     assertThat(get(session.request(request))).isInstanceOf(RequestAnswer.Queued.class);
@@ -153,53 +159,60 @@ class RedissonInteropTest {
     assertThat(view.queue()).extracting(waiter -> waiter.party().client()).containsExactly("new");
     assertThat(client.list("*")).extracting(LockSummary::waiting).containsExactly(1);
     assertThat(log.grants()).isEmpty();
-    redisson.ask("unlock " + name);
+    redisson.call("unlock " + name);
     until(() -> log.grants().size() == 1 && subscribers.getAsLong() == 0);
 
-    assertThat(redisson.ask("tryLock " + name)).isEqualTo("false");
+    assertThat(redisson.call("tryLock " + name)).isEqualTo("false");
     redisson.process().send("lock " + name);
     until(() -> subscribers.getAsLong() == 1);
     assertThat(get(session.release(lock, request.id())).outcome())
         .isEqualTo(ReleaseAnswer.Outcome.RELEASED);
-    redisson.answer();
-    redisson.ask("unlock " + name);
+    redisson.awaitReply();
+    redisson.call("unlock " + name);
     get(session.close());
   }
 
-  private static void display(Instance redisson) throws InterruptedException {
-    redisson.ask("lock shown");
+  private static void assertCliShowsRedissonHolder(InstanceProcess redisson)
+      throws InterruptedException {
+    redisson.call("lock shown");
     assertThat(output(new ListTask("*", 10))).containsPattern("shown +lock +Redisson ");
     assertThat(output(new ShowTask("shown"))).contains("lock 'shown': held", "Redisson ");
-    redisson.ask("unlock shown");
+    redisson.call("unlock shown");
   }
 
-  private static String output(Look.Task command) throws InterruptedException {
+  private static String output(AdminCommand.Task command) throws InterruptedException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    Look look = new Look(false, new PrintStream(bytes, true, StandardCharsets.UTF_8), System.err);
-    assertThat(look.run(Optional.of(SINGLE.uri() + Instance.LAYOUT), Optional.empty(), command))
+    AdminCommand admin =
+        new AdminCommand(false, new PrintStream(bytes, true, StandardCharsets.UTF_8), System.err);
+    assertThat(
+            admin.run(
+                Optional.of(SINGLE.uri() + InstanceProcess.REDISSON_LAYOUT),
+                Optional.empty(),
+                command))
         .isZero();
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  private static void forceUnlock(Instance redisson) throws Exception {
-    try (LockClient client = connect(SINGLE.uri() + Instance.LAYOUT.replace("10m", "6s"))) {
+  private static void assertForceUnlockLosesLease(InstanceProcess redisson) throws Exception {
+    try (LockClient client =
+        connect(SINGLE.uri() + InstanceProcess.REDISSON_LAYOUT.replace("10m", "6s"))) {
       Lease lease = client.lock("renewed").acquire(WAIT);
       DistributedLock lock = client.lock("released");
       lock.lock();
-      assertThat(redisson.ask("forceUnlock renewed")).isEqualTo("true");
-      redisson.ask("forceUnlock released");
-      redisson.ask("lock released");
+      assertThat(redisson.call("forceUnlock renewed")).isEqualTo("true");
+      redisson.call("forceUnlock released");
+      redisson.call("lock released");
       assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
-      redisson.ask("unlock released");
+      redisson.call("unlock released");
       until(() -> !lease.isHeld());
       assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
     }
   }
 
-  private static void crash(Instance redisson) throws Exception {
-    try (LockClient client = connect(SINGLE.uri() + Instance.LAYOUT);
+  private static void assertCrashedHolderExpires(InstanceProcess redisson) throws Exception {
+    try (LockClient client = connect(SINGLE.uri() + InstanceProcess.REDISSON_LAYOUT);
         RawRedis raw = SINGLE.raw()) {
-      redisson.ask("lock crashed");
+      redisson.call("lock crashed");
       redisson.process().kill();
       CompletableFuture<Lease> waiting = client.lock("crashed").acquireAsync(WAIT);
       until(() -> client.lock("crashed").inspect().queue().size() == 1);

@@ -25,28 +25,31 @@ class RollingMigrationTest {
   private record Update(long value, long token) {}
 
   @TempDir Path folder;
-  private final List<Instance> started = new ArrayList<>();
+  private final List<InstanceProcess> started = new ArrayList<>();
 
   @Test
   @Timeout(300)
-  void redissonToNative_losesNoUpdate_andTokensRise() throws Exception {
+  void redissonToNative_losesNoUpdate_andTokensIncrease() throws Exception {
     Files.write(folder.resolve("counter"), new byte[Long.BYTES]);
     try (RedisServer redis = RedisServer.start()) {
-      List<Instance> running = new ArrayList<>();
+      List<InstanceProcess> running = new ArrayList<>();
       for (int major : List.of(4, 3, 4)) {
-        running.add(counting(Instance.withRedisson(major), "redisson " + redis.uri()));
+        running.add(startCounting(InstanceProcess.withRedisson(major), "redisson " + redis.uri()));
       }
       awaitProgress(running);
-      for (String options : List.of(Instance.LAYOUT, Instance.PATIENT)) {
+      for (String options :
+          List.of(InstanceProcess.REDISSON_LAYOUT, InstanceProcess.LONG_TIMEOUTS)) {
         for (int i = 0; i < running.size(); i++) {
           stop(running.get(i));
-          running.set(i, counting(Instance.withHoldfast(), "holdfast " + redis.uri() + options));
+          running.set(
+              i,
+              startCounting(InstanceProcess.withHoldfast(), "holdfast " + redis.uri() + options));
           awaitProgress(running);
         }
       }
       running.forEach(RollingMigrationTest::stop);
     } finally {
-      started.forEach(Instance::close);
+      started.forEach(InstanceProcess::close);
     }
 
     List<Update> all =
@@ -63,28 +66,28 @@ class RollingMigrationTest {
         .doesNotHaveDuplicates();
   }
 
-  private Instance counting(Instance instance, String connect) {
+  private InstanceProcess startCounting(InstanceProcess instance, String connect) {
     started.add(instance);
-    instance.ask(connect);
+    instance.call(connect);
     instance.process().send("count " + folder);
     return instance;
   }
 
-  private static void stop(Instance instance) {
-    instance.ask("stop");
+  private static void stop(InstanceProcess instance) {
+    instance.call("stop");
     instance.process().closeInput();
-    assertThat(instance.process().awaitExit(Instance.WAIT)).isZero();
+    assertThat(instance.process().awaitExit(InstanceProcess.WAIT)).isZero();
   }
 
   /** Neither library starves the other. */
-  private static void awaitProgress(List<Instance> running) {
-    for (Instance instance : running) {
-      long wanted = updates(instance).count() + UPDATES_PER_STEP;
-      await().atMost(Instance.WAIT).until(() -> updates(instance).count() >= wanted);
+  private static void awaitProgress(List<InstanceProcess> running) {
+    for (InstanceProcess instance : running) {
+      long target = updates(instance).count() + UPDATES_PER_STEP;
+      await().atMost(InstanceProcess.WAIT).until(() -> updates(instance).count() >= target);
     }
   }
 
-  private static Stream<Update> updates(Instance instance) {
+  private static Stream<Update> updates(InstanceProcess instance) {
     return instance.process().lines().stream()
         .filter(line -> line.startsWith("wrote "))
         .map(line -> line.split(" ", 3))

@@ -8,7 +8,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
-import dev.holdfast.verification.scenario.Scene;
+import dev.holdfast.verification.scenario.RedisFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,35 +74,35 @@ class CommandCountTest {
   }
 
   @Test
-  void severalFreeLocksOfAShard_areOneCommandToTake() throws InterruptedException {
+  void freeLocksInOneShard_areAcquiredInOneCommand() throws InterruptedException {
     try (LockClient client = connect(TTL)) {
       List<DistributedLock> members = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
         members.add(client.lock("together-" + i));
       }
-      DistributedLock together = client.multiLock(members);
-      warmUp(together);
+      DistributedLock multiLock = client.multiLock(members);
+      warmUp(multiLock);
       for (int i = 0; i < 100; i++) {
         raw.resetStats();
-        assertThat(together.tryLock()).isTrue();
+        assertThat(multiLock.tryLock()).isTrue();
         assertThat(scriptCalls()).isEqualTo(1);
-        together.unlock();
+        multiLock.unlock();
         // Releases that are waiting at the same time share a call.
         assertThat(scriptCalls()).isBetween(2L, 1L + members.size());
 
         raw.resetStats();
-        Lease all = together.acquire(Duration.ofSeconds(1));
+        Lease all = multiLock.acquire(Duration.ofSeconds(1));
         assertThat(scriptCalls()).isEqualTo(1);
         all.close();
         assertThat(scriptCalls()).isBetween(2L, 1L + members.size());
       }
       try (Lease busy = members.get(3).acquire(Duration.ofSeconds(1));
           LockClient other = connect(TTL)) {
-        DistributedLock theirs =
+        DistributedLock otherLock =
             other.multiLock(members.stream().map(lock -> other.lock(lock.name())).toList());
-        assertThat(theirs.tryLock()).isFalse();
+        assertThat(otherLock.tryLock()).isFalse();
         raw.resetStats();
-        assertThat(theirs.tryLock()).isFalse();
+        assertThat(otherLock.tryLock()).isFalse();
         assertThat(scriptCalls()).as("to be refused").isEqualTo(1);
         assertThat(busy.isHeld()).isTrue();
       }
@@ -110,7 +110,7 @@ class CommandCountTest {
   }
 
   @Test
-  void asManyFreeLocksAsThereMayBe_areOneCommandToTake() throws InterruptedException {
+  void largestMultiLock_isAcquiredInOneCommand() throws InterruptedException {
     try (LockClient client = connect(TTL)) {
       List<DistributedLock> members = new ArrayList<>();
       for (int i = 0; i < 128; i++) {
@@ -122,7 +122,7 @@ class CommandCountTest {
         assertThat(scriptCalls()).isEqualTo(1);
         assertThat(all.isHeld()).isTrue();
       }
-      await().untilAsserted(() -> assertThat(Leftovers.of(raw)).isEmpty());
+      await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
     }
   }
 
@@ -151,10 +151,10 @@ class CommandCountTest {
       raw.resetStats();
       CompletableFuture<Lease> waiting = lock.acquireAsync(Duration.ofMinutes(1));
       await().until(() -> lock.inspect().queue().size() == 1);
-      long toQueue = raw.commandStats().getOrDefault("publish", 0L);
-      assertThat(toQueue).as("the holder is told that somebody waits").isEqualTo(1);
+      long notifications = raw.commandStats().getOrDefault("publish", 0L);
+      assertThat(notifications).as("the holder is told that somebody waits").isEqualTo(1);
       raw.resetStats();
-      Scene.pass(Duration.ofSeconds(2));
+      RedisFixture.sleep(Duration.ofSeconds(2));
       assertThat(scriptCalls()).isZero();
       held.close();
       waiting.get().close();
@@ -164,7 +164,7 @@ class CommandCountTest {
 
   /** C047; that it costs no processor time either is seen on every store. */
   @Test
-  void waiterForSeveralLocks_withALeaseOfAMinute_asksNextToNothing() throws Exception {
+  void multiLockWaiter_withALongLeaseTime_sendsNoCommands() throws Exception {
     try (LockClient holder = connect(TTL);
         LockClient waiter = connect(TTL)) {
       Lease busy = holder.lock("idle-b").acquire(Duration.ofSeconds(5));
@@ -173,7 +173,7 @@ class CommandCountTest {
           both.leaseTime(Duration.ofMinutes(1)).acquireAsync(Duration.ofMinutes(1));
       await().until(() -> waiter.lock("idle-b").inspect().queue().size() == 1);
       raw.resetStats();
-      Scene.pass(Duration.ofSeconds(3));
+      RedisFixture.sleep(Duration.ofSeconds(3));
       assertThat(scriptCalls()).isZero();
       assertThat(waiting).isNotDone();
       busy.close();
@@ -185,12 +185,12 @@ class CommandCountTest {
   void tenThousandHeld_areRenewedByOneCommand() throws Exception {
     Duration ttl = Duration.ofSeconds(9);
     try (LockClient client = connect(ttl)) {
-      List<CompletableFuture<Lease>> asked = new ArrayList<>();
+      List<CompletableFuture<Lease>> pending = new ArrayList<>();
       for (int i = 0; i < 10_000; i++) {
-        asked.add(client.lock("held-" + i).acquireAsync(Duration.ofSeconds(30)));
+        pending.add(client.lock("held-" + i).acquireAsync(Duration.ofSeconds(30)));
       }
       List<Lease> leases = new ArrayList<>();
-      for (CompletableFuture<Lease> future : asked) {
+      for (CompletableFuture<Lease> future : pending) {
         leases.add(future.get());
       }
       raw.resetStats();
@@ -199,13 +199,13 @@ class CommandCountTest {
           .atMost(ttl.multipliedBy(2))
           .until(() -> leases.get(0).isHeld() && leases.get(9_999).isHeld());
       // First, because another renewal can come in between.
-      long looks = raw.commandStats().get("get");
+      long recordReads = raw.commandStats().get("get");
       long renewals = scriptCalls();
       assertThat(renewals).as("renewals in one TTL").isBetween(2L, 4L);
-      assertThat(looks).as("records that they looked at").isBetween(1L, 100 * renewals);
+      assertThat(recordReads).as("records that they looked at").isBetween(1L, 100 * renewals);
       assertThat(leases).allMatch(Lease::isHeld);
     }
-    await().untilAsserted(() -> assertThat(Leftovers.of(raw)).isEmpty());
+    await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
   }
 
   private static void warmUp(DistributedLock lock) {

@@ -74,17 +74,17 @@ class DocumentedLimitsTest {
     "zookeeper, maxBuffer, 1024, 1023",
     "zookeeper, maxBuffer, 268435456, 268435457"
   })
-  void addressOption(String scheme, String option, String last, String beyond) throws IOException {
-    assertBound(scheme, option, last, beyond);
+  void addressOption(String scheme, String option, String limit, String beyond) throws IOException {
+    assertBound(scheme, option, limit, beyond);
   }
 
-  private static void assertBound(String scheme, String option, String last, String beyond)
+  private static void assertBound(String scheme, String option, String limit, String beyond)
       throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String uri =
           scheme + "://127.0.0.1:" + silent.getLocalPort() + "?timeout=100ms&" + option + "=";
 
-      LockClient.builder(uri + last).lazyConnect(true).connect().close();
+      LockClient.builder(uri + limit).lazyConnect(true).connect().close();
       assertThatIllegalArgumentException()
           .isThrownBy(() -> LockClient.builder(uri + beyond).lazyConnect(true).connect().close())
           .withMessageContaining(option);

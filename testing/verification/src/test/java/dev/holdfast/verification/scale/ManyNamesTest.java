@@ -28,13 +28,13 @@ import org.junit.jupiter.api.Timeout;
 class ManyNamesTest {
 
   private static final int NAMES = Integer.getInteger("names", 250_000);
-  private static final int AT_ONCE = 256;
+  private static final int MAX_IN_FLIGHT = 256;
 
   /** Every so many names one is refused, one left to its lease time, and one only asked about. */
-  private static final int SELDOM = 10;
+  private static final int PATTERN_LENGTH = 10;
 
   /** Less than an entry of a map would take for each name. */
-  private static final long SPARE_BYTES = 4L * 1024 * 1024;
+  private static final long MAX_HEAP_GROWTH_BYTES = 4L * 1024 * 1024;
 
   private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -49,40 +49,42 @@ class ManyNamesTest {
       cycle(client, holder, "name-", NAMES);
       await("the end of the last lease times")
           .atMost(LONG)
-          .untilAsserted(() -> assertThat(Leftovers.of(raw)).isEmpty());
-      assertThat(usedHeap() - before).as("bytes more in the heap").isLessThan(SPARE_BYTES);
+          .untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
+      assertThat(usedHeap() - before)
+          .as("bytes more in the heap")
+          .isLessThan(MAX_HEAP_GROWTH_BYTES);
     }
   }
 
   private static void cycle(LockClient client, LockClient holder, String prefix, int count)
       throws Exception {
-    Semaphore places = new Semaphore(AT_ONCE);
+    Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
     Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
     for (int i = 0; i < count; i++) {
-      assertThat(places.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+      assertThat(inFlight.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
       DistributedLock lock = client.lock(prefix + i);
-      CompletionStage<?> end =
-          switch (i % SELDOM) {
-            case 0 -> refuse(lock, holder);
+      CompletionStage<?> result =
+          switch (i % PATTERN_LENGTH) {
+            case 0 -> requestWhileHeld(lock, holder);
             case 1 -> lock.leaseTime(Duration.ofMillis(100)).acquireAsync(LONG);
             case 2 -> CompletableFuture.completedFuture(lock.isHeldByCurrentThread());
             default -> lock.acquireAsync(LONG).thenAccept(Lease::close);
           };
       var unused =
-          end.whenComplete(
+          result.whenComplete(
               (done, failure) -> {
                 if (failure != null) {
                   failures.add(failure);
                 }
-                places.release();
+                inFlight.release();
               });
     }
-    assertThat(places.tryAcquire(AT_ONCE, 1, TimeUnit.MINUTES)).isTrue();
+    assertThat(inFlight.tryAcquire(MAX_IN_FLIGHT, 1, TimeUnit.MINUTES)).isTrue();
     assertThat(failures).isEmpty();
   }
 
   /** Somebody else holds it meanwhile. */
-  private static CompletionStage<Void> refuse(DistributedLock lock, LockClient holder) {
+  private static CompletionStage<Void> requestWhileHeld(DistributedLock lock, LockClient holder) {
     return holder
         .lock(lock.name())
         .acquireAsync(LONG)
@@ -99,11 +101,11 @@ class ManyNamesTest {
 
   private static long usedHeap() {
     Runtime runtime = Runtime.getRuntime();
-    long least = Long.MAX_VALUE;
+    long minimum = Long.MAX_VALUE;
     for (int i = 0; i < 5; i++) {
       System.gc();
-      least = Math.min(least, runtime.totalMemory() - runtime.freeMemory());
+      minimum = Math.min(minimum, runtime.totalMemory() - runtime.freeMemory());
     }
-    return least;
+    return minimum;
   }
 }

@@ -57,7 +57,7 @@ class ManyWaitersTest {
       CompletableFuture.allOf(held.toArray(CompletableFuture[]::new)).get();
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        threads.add(serve(waiters.lock("name-" + i)));
+        threads.add(startWaiter(waiters.lock("name-" + i)));
       }
       await()
           .atMost(Duration.ofMinutes(2))
@@ -69,7 +69,7 @@ class ManyWaitersTest {
     }
     assertThat(failures).isEmpty();
     assertThat(served).hasValue(count);
-    await().untilAsserted(() -> assertThat(Leftovers.of(raw)).isEmpty());
+    await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
   }
 
   @Test
@@ -80,7 +80,7 @@ class ManyWaitersTest {
       Lease held = other.lock("one").acquire(Duration.ofSeconds(10));
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        threads.add(serve(client.lock("one")));
+        threads.add(startWaiter(client.lock("one")));
       }
       await().until(() -> waitersInStore(other, "one") == 1);
       held.close();
@@ -88,10 +88,10 @@ class ManyWaitersTest {
     }
     assertThat(failures).isEmpty();
     assertThat(served).hasValue(count);
-    await().untilAsserted(() -> assertThat(Leftovers.of(raw)).isEmpty());
+    await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
   }
 
-  private Thread serve(DistributedLock lock) {
+  private Thread startWaiter(DistributedLock lock) {
     Runnable task =
         () -> {
           try {

@@ -8,10 +8,10 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.testing.proxy.After;
-import dev.holdfast.testing.proxy.Match;
+import dev.holdfast.testing.proxy.AfterDrop;
+import dev.holdfast.testing.proxy.FaultTrap;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.proxy.Trap;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
@@ -44,10 +44,10 @@ class OrphansTest {
   private static final int ATTEMPTS = 10_000;
   private static final int THREADS = 16;
   private static final int NAMES = 8;
-  private static final int ANSWERS_BETWEEN_FAULTS = 500;
+  private static final int REPLIES_BETWEEN_FAULTS = 500;
 
-  private final Queue<Throwable> surprises = new ConcurrentLinkedQueue<>();
-  private final Map<String, Integer> ends = new ConcurrentHashMap<>();
+  private final Queue<Throwable> unexpected = new ConcurrentLinkedQueue<>();
+  private final Map<String, Integer> outcomes = new ConcurrentHashMap<>();
   private final AtomicInteger attempts = new AtomicInteger();
   private final AtomicInteger held = new AtomicInteger();
 
@@ -67,21 +67,21 @@ class OrphansTest {
         thread.start();
         threads.add(thread);
       }
-      AtomicReference<Boolean> over = new AtomicReference<>(false);
-      Thread faults = new Thread(() -> breakThings(proxy, threads, over), "faults");
+      AtomicReference<Boolean> stop = new AtomicReference<>(false);
+      Thread faults = new Thread(() -> injectFaults(proxy, threads, stop), "faults");
       faults.start();
       for (Thread thread : threads) {
         thread.join();
       }
-      over.set(true);
+      stop.set(true);
       faults.join();
-      assertThat(surprises).isEmpty();
+      assertThat(unexpected).isEmpty();
       assertThat(held.get())
-          .as("attempts that got the lock; others ended by %s", ends)
+          .as("attempts that got the lock; others ended by %s", outcomes)
           .isGreaterThan(ATTEMPTS / 20);
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() -> assertThat(Leftovers.of(raw)).isEmpty());
+          .untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
     }
   }
 
@@ -98,15 +98,15 @@ class OrphansTest {
         attempt(lock, random);
       } catch (InterruptedException | HoldfastException expected) {
         // Every way to end is allowed here; what matters is what remains.
-        ends.merge(expected.getClass().getSimpleName(), 1, Integer::sum);
+        outcomes.merge(expected.getClass().getSimpleName(), 1, Integer::sum);
         if (expected instanceof StoreUnavailableException) {
           // Else most attempts would be spent on the pauses in which there is no connection.
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
         }
       } catch (IllegalMonitorStateException lost) {
         // A short lease time had passed before the release.
-      } catch (RuntimeException | Error surprise) {
-        surprises.add(surprise);
+      } catch (RuntimeException | Error failure) {
+        unexpected.add(failure);
       }
     }
   }
@@ -117,13 +117,13 @@ class OrphansTest {
       case 0 -> {
         try (Lease lease = lock.acquire(wait)) {
           held.incrementAndGet();
-          linger(random);
+          sleepBriefly(random);
         }
       }
       case 1 -> {
         if (lock.tryLock(wait)) {
           held.incrementAndGet();
-          linger(random);
+          sleepBriefly(random);
           lock.unlock();
         }
       }
@@ -134,37 +134,37 @@ class OrphansTest {
         }
       }
       default -> {
-        CompletableFuture<Lease> asked = lock.acquireAsync(wait);
-        linger(random);
-        if (!asked.cancel(true) && !asked.isCompletedExceptionally()) {
+        CompletableFuture<Lease> pending = lock.acquireAsync(wait);
+        sleepBriefly(random);
+        if (!pending.cancel(true) && !pending.isCompletedExceptionally()) {
           held.incrementAndGet();
-          asked.join().close();
+          pending.join().close();
         }
       }
     }
   }
 
-  private static void linger(Random random) {
+  private static void sleepBriefly(Random random) {
     LockSupport.parkNanos(random.nextInt(2_000_000));
   }
 
-  private void breakThings(TcpProxy proxy, List<Thread> threads, AtomicReference<Boolean> over) {
+  private void injectFaults(TcpProxy proxy, List<Thread> threads, AtomicReference<Boolean> stop) {
     ThreadLocalRandom random = ThreadLocalRandom.current();
-    List<Supplier<Trap>> faults =
+    List<Supplier<FaultTrap>> faults =
         List.of(
-            () -> proxy.dropReply(Match.command("EVALSHA"), After.CUT),
-            () -> proxy.dropReply(Match.command("EVALSHA"), After.SILENCE),
+            () -> proxy.dropReply(MessageMatcher.command("EVALSHA"), AfterDrop.CUT),
+            () -> proxy.dropReply(MessageMatcher.command("EVALSHA"), AfterDrop.SILENCE),
             () -> proxy.dropPush(1));
-    Trap last = null;
-    long answersAtLast = 0;
-    while (!over.get()) {
+    FaultTrap last = null;
+    long repliesAtLastFault = 0;
+    while (!stop.get()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
       threads.get(random.nextInt(THREADS)).interrupt();
       // One at a time, and each only when the client is at work again: faults that were set up
       // during an outage would all hit the next connection, on a slow machine for ever.
-      boolean atWork = proxy.replies() - answersAtLast > ANSWERS_BETWEEN_FAULTS;
-      if (atWork && (last == null || last.isSprung())) {
-        answersAtLast = proxy.replies();
+      boolean recovered = proxy.replies() - repliesAtLastFault > REPLIES_BETWEEN_FAULTS;
+      if (recovered && (last == null || last.isTriggered())) {
+        repliesAtLastFault = proxy.replies();
         if (random.nextInt(4) == 0) {
           proxy.reset();
         } else {

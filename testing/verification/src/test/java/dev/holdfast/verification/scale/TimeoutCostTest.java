@@ -71,7 +71,9 @@ class TimeoutCostTest {
       for (int i = 0; i < names; i++) {
         String name = "name-" + i;
         detailed +=
-            busy(() -> caller.lock(name).acquireAsync(Duration.ZERO)).view().isEmpty() ? 0 : 1;
+            expectNotAcquired(() -> caller.lock(name).acquireAsync(Duration.ZERO)).view().isEmpty()
+                ? 0
+                : 1;
       }
       long windows = 1 + Duration.ofNanos(System.nanoTime() - startNanos).toMillis() / 250;
 
@@ -89,7 +91,8 @@ class TimeoutCostTest {
         var unused = semaphore.acquire();
       }
 
-      LockNotAcquiredException failure = busy(() -> semaphore.acquireAsync(1, Duration.ZERO));
+      LockNotAcquiredException failure =
+          expectNotAcquired(() -> semaphore.acquireAsync(1, Duration.ZERO));
 
       assertThat(failure).hasMessageContainingAll("at least 256 are held", "at most 4 waiting");
       assertThat(failure.view().orElseThrow().holders()).hasSize(260);
@@ -98,7 +101,7 @@ class TimeoutCostTest {
   }
 
   @Test
-  void aReaderBehindManyDeadOnes_stillLocks() throws InterruptedException {
+  void liveReaderBehindManyDeadOnes_isStillReported() throws InterruptedException {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw();
         LockClient reader = connect(server.uri());
@@ -122,15 +125,16 @@ class TimeoutCostTest {
     return LockClient.builder(uri).sessionTtl(Duration.ofSeconds(40)).connect();
   }
 
-  private static LockNotAcquiredException busy(Supplier<CompletableFuture<?>> acquire) {
+  private static LockNotAcquiredException expectNotAcquired(
+      Supplier<CompletableFuture<?>> acquire) {
     Throwable failure = catchThrowableOfType(RuntimeException.class, () -> acquire.get().join());
     assertThat(failure).hasCauseInstanceOf(LockNotAcquiredException.class);
     return (LockNotAcquiredException) Objects.requireNonNull(failure.getCause());
   }
 
-  private static void assertConstant(String uri, LongSupplier work) throws InterruptedException {
-    Map<String, Long> behindFew = costs(uri, SHORT, work);
-    Map<String, Long> behindMany = costs(uri, LONG, work);
+  private static void assertConstant(String uri, LongSupplier counter) throws InterruptedException {
+    Map<String, Long> behindFew = costs(uri, SHORT, counter);
+    Map<String, Long> behindMany = costs(uri, LONG, counter);
 
     assertThat(behindMany)
         .allSatisfy(
@@ -138,18 +142,18 @@ class TimeoutCostTest {
                 assertThat(cost).as(call).isPositive().isLessThan(behindFew.get(call) * 5 / 4));
   }
 
-  private static Map<String, Long> costs(String uri, int waiters, LongSupplier work)
+  private static Map<String, Long> costs(String uri, int waiters, LongSupplier counter)
       throws InterruptedException {
     String name = "queue-" + waiters;
-    try (LockClient crowd = connect(uri);
+    try (LockClient waitersClient = connect(uri);
         LockClient caller = connect(uri)) {
       DistributedSemaphore semaphore = caller.semaphore(name);
       semaphore.trySetPermits(1);
-      var unusedPermit = crowd.semaphore(name).acquire();
-      var unusedLease = crowd.fairLock(name).acquire();
+      var unusedPermit = waitersClient.semaphore(name).acquire();
+      var unusedLease = waitersClient.fairLock(name).acquire();
       for (int i = 0; i < waiters; i++) {
-        var unusedForPermit = crowd.semaphore(name).acquireAsync(1, WAIT);
-        var unusedForLock = crowd.fairLock(name).acquireAsync(WAIT);
+        var unusedForPermit = waitersClient.semaphore(name).acquireAsync(1, WAIT);
+        var unusedForLock = waitersClient.fairLock(name).acquireAsync(WAIT);
       }
       await()
           .atMost(Duration.ofMinutes(1))
@@ -161,18 +165,23 @@ class TimeoutCostTest {
 
       List<LockNotAcquiredException> failures = new ArrayList<>();
       Map<String, Long> costs = new LinkedHashMap<>();
-      costs.put("isLocked", cost(work, () -> assertThat(caller.lock(name).isLocked()).isTrue()));
+      costs.put("isLocked", cost(counter, () -> assertThat(caller.lock(name).isLocked()).isTrue()));
       costs.put(
-          "remaining", cost(work, () -> assertThat(caller.lock(name).remaining()).isPositive()));
-      costs.put("leader", cost(work, () -> assertThat(caller.election(name).leader()).isPresent()));
+          "remaining", cost(counter, () -> assertThat(caller.lock(name).remaining()).isPositive()));
       costs.put(
-          "availablePermits", cost(work, () -> assertThat(semaphore.availablePermits()).isZero()));
+          "leader", cost(counter, () -> assertThat(caller.election(name).leader()).isPresent()));
+      costs.put(
+          "availablePermits",
+          cost(counter, () -> assertThat(semaphore.availablePermits()).isZero()));
       long timeout =
-          cost(work, () -> failures.add(busy(() -> semaphore.acquireAsync(1, Duration.ZERO))));
+          cost(
+              counter,
+              () ->
+                  failures.add(expectNotAcquired(() -> semaphore.acquireAsync(1, Duration.ZERO))));
       // The request itself is not part of this test: on etcd, it reads the queue.
       costs.put(
           "detail of a timeout",
-          timeout - cost(work, () -> assertThat(semaphore.tryAcquire()).isEmpty()));
+          timeout - cost(counter, () -> assertThat(semaphore.tryAcquire()).isEmpty()));
 
       LockNotAcquiredException first = failures.get(0);
       assertThat(first).hasMessageContaining("1 is held by ");
@@ -186,13 +195,13 @@ class TimeoutCostTest {
    * The least of four measurements, because renewals and polls add to some. From the fifth on, a
    * timeout could reuse an earlier read.
    */
-  private static long cost(LongSupplier work, Runnable call) {
-    long least = Long.MAX_VALUE;
+  private static long cost(LongSupplier counter, Runnable call) {
+    long minimum = Long.MAX_VALUE;
     for (int i = 0; i < 4; i++) {
-      long before = work.getAsLong();
+      long before = counter.getAsLong();
       call.run();
-      least = Math.min(least, work.getAsLong() - before);
+      minimum = Math.min(minimum, counter.getAsLong() - before);
     }
-    return least;
+    return minimum;
   }
 }

@@ -10,7 +10,7 @@ import java.util.Map;
 /** A client in a process of its own: see {@link RemoteMain} for what it can be told. */
 public final class RemoteClient implements AutoCloseable {
 
-  private static final Duration START_WAIT_MAX = Duration.ofSeconds(100);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(100);
 
   private final LineProcess process;
 
@@ -33,7 +33,7 @@ public final class RemoteClient implements AutoCloseable {
    * @return this
    */
   RemoteClient awaitReady() {
-    process.await("ready", START_WAIT_MAX);
+    process.await("ready", START_TIMEOUT);
     return this;
   }
 
@@ -42,7 +42,7 @@ public final class RemoteClient implements AutoCloseable {
    *
    * @param line {@code THREAD VERB LOCK ARGUMENTS}
    */
-  public void tell(String line) {
+  public void send(String line) {
     process.send(line);
   }
 
@@ -50,43 +50,43 @@ public final class RemoteClient implements AutoCloseable {
    * Waits for the result of what a thread was told.
    *
    * @param thread the thread
-   * @param verb what it was told
-   * @param max how long at most
+   * @param command what it was told
+   * @param timeout how long at most
    * @return the words of the result
    */
-  public List<String> await(String thread, String verb, Duration max) {
-    String beginning = thread + " " + verb + " ";
-    String line = process.await(beginning, max);
-    return List.of(line.substring(beginning.length()).split(" ", -1));
+  public List<String> await(String thread, String command, Duration timeout) {
+    String prefix = thread + " " + command + " ";
+    String line = process.await(prefix, timeout);
+    return List.of(line.substring(prefix.length()).split(" ", -1));
   }
 
   /**
    * Waits until so many threads have a result, in whatever order.
    *
-   * @param verb what they were told
+   * @param command what they were told
    * @param count how many
-   * @param max how long at most for each
+   * @param timeout how long at most for each
    */
-  public void awaitAll(String verb, int count, Duration max) {
+  public void awaitAll(String command, int count, Duration timeout) {
     for (int i = 0; i < count; i++) {
-      process.await(line -> line.contains(" " + verb + " "), max);
+      process.await(line -> line.contains(" " + command + " "), timeout);
     }
   }
 
   /**
    * Waits until so many threads have a result, in whatever order.
    *
-   * @param verb what they were told
+   * @param command what they were told
    * @param count how many
-   * @param max how long at most for each
+   * @param timeout how long at most for each
    * @return the words of the results by thread
    */
-  public Map<String, List<String>> results(String verb, int count, Duration max) {
+  public Map<String, List<String>> results(String command, int count, Duration timeout) {
     Map<String, List<String>> results = new HashMap<>();
     for (int i = 0; i < count; i++) {
-      String line = process.await(next -> next.contains(" " + verb + " "), max);
-      List<String> words = List.of(line.split(" ", -1));
-      results.put(words.get(0), words.subList(2, words.size()));
+      String line = process.await(next -> next.contains(" " + command + " "), timeout);
+      List<String> fields = List.of(line.split(" ", -1));
+      results.put(fields.get(0), fields.subList(2, fields.size()));
     }
     return results;
   }
@@ -95,13 +95,13 @@ public final class RemoteClient implements AutoCloseable {
    * Tells a thread what to do, and waits for the result.
    *
    * @param thread the thread
-   * @param verb what to do
+   * @param command what to do
    * @param arguments the lock, and what else the verb needs
    * @return the words of the result
    */
-  public List<String> call(String thread, String verb, String arguments) {
-    tell(thread + " " + verb + " " + arguments);
-    return await(thread, verb, Slack.LONG);
+  public List<String> call(String thread, String command, String arguments) {
+    send(thread + " " + command + " " + arguments);
+    return await(thread, command, TestTimeouts.LONG);
   }
 
   /**

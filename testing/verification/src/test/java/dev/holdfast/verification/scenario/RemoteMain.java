@@ -34,9 +34,9 @@ public final class RemoteMain {
   private final LockClient client;
   private final Map<String, ExecutorService> threads = new ConcurrentHashMap<>();
   private final Map<String, Lease> leases = new ConcurrentHashMap<>();
-  private final RemoteSharing sharing;
-  private final AtomicInteger lossesTold = new AtomicInteger();
-  private final AtomicInteger lossesListened = new AtomicInteger();
+  private final RemoteSharedCommands sharedCommands;
+  private final AtomicInteger clientLossEvents = new AtomicInteger();
+  private final AtomicInteger leaseLossEvents = new AtomicInteger();
 
   private RemoteMain(String uri, Duration ttl, String name) {
     this.client =
@@ -53,11 +53,11 @@ public final class RemoteMain {
                       long fencingToken,
                       Duration held,
                       LossReason reason) {
-                    lossesTold.incrementAndGet();
+                    clientLossEvents.incrementAndGet();
                   }
                 })
             .connect();
-    this.sharing = new RemoteSharing(client);
+    this.sharedCommands = new RemoteSharedCommands(client);
   }
 
   public static void main(String[] arguments) throws IOException {
@@ -75,67 +75,68 @@ public final class RemoteMain {
     System.exit(0);
   }
 
-  private void dispatch(List<String> words) {
-    String thread = words.get(0);
+  private void dispatch(List<String> fields) {
+    String thread = fields.get(0);
     threads
         .computeIfAbsent(
             thread,
             name ->
                 Executors.newSingleThreadExecutor(
                     task -> {
-                      Thread made = new Thread(task, name);
-                      made.setDaemon(true);
-                      return made;
+                      Thread created = new Thread(task, name);
+                      created.setDaemon(true);
+                      return created;
                     }))
-        .execute(() -> answer(thread, words.subList(1, words.size())));
+        .execute(() -> runAndReply(thread, fields.subList(1, fields.size())));
   }
 
-  private void answer(String thread, List<String> words) {
+  private void runAndReply(String thread, List<String> fields) {
     String result;
     try {
-      result = run(words.get(0), words.subList(1, words.size()));
+      result = run(fields.get(0), fields.subList(1, fields.size()));
     } catch (InterruptedException | RuntimeException | Error e) {
       result = "failed " + e.getClass().getSimpleName() + " " + e.getMessage();
     }
-    System.out.println(thread + " " + words.get(0) + " " + result);
+    System.out.println(thread + " " + fields.get(0) + " " + result);
   }
 
-  private String run(String verb, List<String> words) throws InterruptedException {
-    return switch (verb) {
+  private String run(String command, List<String> fields) throws InterruptedException {
+    return switch (command) {
       case "lock" -> {
-        lock(words).lock();
+        lock(fields).lock();
         yield now();
       }
       case "unlock" -> {
-        lock(words).unlock();
+        lock(fields).unlock();
         yield now();
       }
-      case "tryLock" -> lock(words).tryLock(millis(words, 1)) + " " + now();
-      case "tryLockLease" -> lock(words).tryLock(millis(words, 1), millis(words, 2)) + " " + now();
+      case "tryLock" -> lock(fields).tryLock(millis(fields, 1)) + " " + now();
+      case "tryLockLease" ->
+          lock(fields).tryLock(millis(fields, 1), millis(fields, 2)) + " " + now();
       case "acquire" -> {
-        Lease lease = lock(words).acquire(millis(words, 1));
-        lease.onLost(lossesListened::incrementAndGet);
-        leases.put(words.get(0), lease);
+        Lease lease = lock(fields).acquire(millis(fields, 1));
+        lease.onLost(leaseLossEvents::incrementAndGet);
+        leases.put(fields.get(0), lease);
         yield lease.fencingToken() + " " + now();
       }
       case "close" -> {
-        lease(words).close();
+        lease(fields).close();
         yield now();
       }
       case "isHeld" ->
-          Optional.ofNullable(leases.get(words.get(0)))
+          Optional.ofNullable(leases.get(fields.get(0)))
                   .map(Lease::isHeld)
-                  .orElseGet(() -> lock(words).isHeldByCurrentThread())
+                  .orElseGet(() -> lock(fields).isHeldByCurrentThread())
               + " "
               + now();
-      case "losses" -> lossesTold.get() + " " + lossesListened.get();
+      case "losses" -> clientLossEvents.get() + " " + leaseLossEvents.get();
       case "serve" -> {
         // Takes the lock, holds it for a while and gives it back.
-        DistributedLock lock = lock(words);
+        DistributedLock lock = lock(fields);
         lock.lock();
         try {
           String since = now();
-          LockSupport.parkNanos(millis(words, 1).toNanos());
+          LockSupport.parkNanos(millis(fields, 1).toNanos());
           yield since;
         } finally {
           lock.unlock();
@@ -143,42 +144,42 @@ public final class RemoteMain {
       }
       case "abandon" -> {
         // A thread takes the lock and ends.
-        Thread careless = new Thread(() -> lock(words).lock(), "careless");
+        Thread careless = new Thread(() -> lock(fields).lock(), "careless");
         careless.start();
         careless.join();
         yield now();
       }
       case "countDown" -> {
-        client.countDownLatch(words.get(0)).countDown();
+        client.countDownLatch(fields.get(0)).countDown();
         yield now();
       }
       case "latchAwait" ->
-          client.countDownLatch(words.get(0)).await(millis(words, 1)) + " " + now();
+          client.countDownLatch(fields.get(0)).await(millis(fields, 1)) + " " + now();
       case "closeClient" -> {
         client.close();
         yield now();
       }
-      default -> sharing.run(verb, words);
+      default -> sharedCommands.run(command, fields);
     };
   }
 
-  private DistributedLock lock(List<String> words) {
-    String name = words.get(0);
+  private DistributedLock lock(List<String> fields) {
+    String name = fields.get(0);
     return name.endsWith(FAIR)
         ? client.fairLock(name.substring(0, name.length() - FAIR.length()))
         : client.lock(name);
   }
 
-  private Lease lease(List<String> words) {
-    Lease lease = leases.get(words.get(0));
+  private Lease lease(List<String> fields) {
+    Lease lease = leases.get(fields.get(0));
     if (lease == null) {
-      throw new IllegalArgumentException("No lease of " + words.get(0));
+      throw new IllegalArgumentException("No lease of " + fields.get(0));
     }
     return lease;
   }
 
-  private static Duration millis(List<String> words, int index) {
-    return Duration.ofMillis(Long.parseLong(words.get(index)));
+  private static Duration millis(List<String> fields, int index) {
+    return Duration.ofMillis(Long.parseLong(fields.get(index)));
   }
 
   private static String now() {

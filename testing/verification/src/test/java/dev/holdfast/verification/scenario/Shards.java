@@ -23,14 +23,14 @@ public final class Shards {
   /**
    * The name of a lock that lies in a shard.
    *
-   * @param begin how the name begins
+   * @param prefix how the name begins
    * @param shard the shard's number
    * @return the name
    */
-  public static String name(String begin, int shard) {
+  public static String name(String prefix, int shard) {
     for (int i = 0; ; i++) {
-      if (ShardKeys.of(begin + "-" + i, COUNT) == shard) {
-        return begin + "-" + i;
+      if (ShardKeys.of(prefix + "-" + i, COUNT) == shard) {
+        return prefix + "-" + i;
       }
     }
   }

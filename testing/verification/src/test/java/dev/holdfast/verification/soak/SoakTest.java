@@ -42,7 +42,7 @@ class SoakTest {
   }
 
   @Test
-  void steadyRise_isGrowth_inEveryFigure() {
+  void steadyRise_isGrowth_inEveryMetric() {
     assertThat(problems(RISING, RISING))
         .containsExactly(
             "GROWTH: heap bytes 500000, 1000000, 1500000",
@@ -52,7 +52,7 @@ class SoakTest {
   }
 
   @Test
-  void warmUp_spikes_andOneStep_areNoGrowth() {
+  void warmUpSpikesAndASingleStep_areNotGrowth() {
     assertThat(problems(sample -> Math.min(sample, 5), RISING)).isEmpty();
     assertThat(problems(sample -> sample % 2 * sample, RISING)).isEmpty();
     assertThat(problems(sample -> sample < 10 ? 0 : 100, RISING)).isEmpty();
@@ -66,7 +66,7 @@ class SoakTest {
   }
 
   @Test
-  void wrongArguments_areRefused() {
+  void invalidArguments_exitWithUsageError() {
     assertThat(Soak.run("--store", "mongo")).isEqualTo(64);
     assertThat(Soak.run("--duration", "20")).isEqualTo(64);
     assertThat(Soak.run("--duration", "1s")).isEqualTo(64);
@@ -83,7 +83,7 @@ class SoakTest {
 
   private static Sample sample(int index, int level, long work) {
     Map<String, Long> counts = new HashMap<>(Map.of(Workload.COMPLETED, work, Workload.FAILED, 1L));
-    Operation.on(LoadStore.REDIS).forEach(operation -> counts.put(operation.name(), work));
+    Operation.supportedBy(LoadStore.REDIS).forEach(operation -> counts.put(operation.name(), work));
     Heap heap = new Heap(100_000L * level, new Counts(Map.of("Leak", 100L * level)));
     Set<String> keys =
         IntStream.range(0, 10 * level).mapToObj(key -> "key-" + key).collect(Collectors.toSet());

@@ -85,20 +85,20 @@ final class Bank implements AutoCloseable {
       return this;
     }
 
-    Setup beans(Object... more) {
-      beans.addAll(List.of(more));
+    Setup beans(Object... extraBeans) {
+      beans.addAll(List.of(extraBeans));
       return this;
     }
 
     /** Neither the data source nor the JPA factory is a bean, so Holdfast cannot proxy them. */
-    Setup handWired(boolean byHand) {
-      handWired = byHand;
+    Setup handWired(boolean enabled) {
+      handWired = enabled;
       return this;
     }
 
     /** The application's data source is built around the pool. */
-    Setup wrapped(UnaryOperator<DataSource> around) {
-      wrapper = around;
+    Setup wrapped(UnaryOperator<DataSource> decorator) {
+      wrapper = decorator;
       return this;
     }
 
@@ -214,8 +214,8 @@ final class Bank implements AutoCloseable {
               new BeanPostProcessor() {
                 @Override
                 public Object postProcessBeforeInitialization(Object bean, String name) {
-                  if (bean instanceof HikariDataSource boots) {
-                    pool = boots;
+                  if (bean instanceof HikariDataSource autoConfigured) {
+                    pool = autoConfigured;
                     pool.setDataSource(spy);
                   }
                   return bean;
@@ -243,17 +243,17 @@ final class Bank implements AutoCloseable {
         });
   }
 
-  String open() {
-    return open(UUID.randomUUID().toString());
+  String openAccount() {
+    return openAccount(UUID.randomUUID().toString());
   }
 
-  String open(String id) {
+  String openAccount(String id) {
     outside.update("INSERT INTO account VALUES (?, 0)", id);
     return id;
   }
 
   /** The balance that another connection sees. */
-  int committed(String id) {
+  int committedBalance(String id) {
     return outside.queryForObject("SELECT balance FROM account WHERE id = ?", Integer.class, id);
   }
 
@@ -343,7 +343,7 @@ final class Bank implements AutoCloseable {
   }
 
   /** Takes the current lease away, and waits until its holder knows. */
-  void lose() {
+  void loseLock() {
     Lease lease = lease();
     try {
       context
@@ -356,7 +356,7 @@ final class Bank implements AutoCloseable {
   }
 
   /** A later holder has written, and the current one cannot know, as after a failover. */
-  void overtake(String id) {
+  void recordHigherToken(String id) {
     outside.execute(
         (Connection connection) -> {
           connection.setAutoCommit(false);
@@ -366,7 +366,7 @@ final class Bank implements AutoCloseable {
         });
   }
 
-  static long accepted(JdbcTemplate database, String id) {
+  static long acceptedToken(JdbcTemplate database, String id) {
     return database.execute(
         (Connection connection) -> JdbcGuard.create().acceptedToken(connection, id).orElse(0));
   }

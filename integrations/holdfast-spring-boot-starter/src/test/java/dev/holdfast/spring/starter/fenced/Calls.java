@@ -56,7 +56,7 @@ class Calls {
 
   @Locked(name = "#{#id}", fenced = true, waitFor = "1s")
   @Transactional
-  public void impatient(String id, Runnable work) {
+  public void shortWait(String id, Runnable work) {
     work.run();
   }
 

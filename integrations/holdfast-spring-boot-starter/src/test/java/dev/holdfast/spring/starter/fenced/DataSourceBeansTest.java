@@ -51,11 +51,11 @@ class DataSourceBeansTest {
   }
 
   static Stream<DataSource> sources() {
-    JdbcDataSource ofAFinalClass = new JdbcDataSource();
-    ofAFinalClass.setUrl(url());
+    JdbcDataSource finalClassSource = new JdbcDataSource();
+    finalClassSource.setUrl(url());
     return Stream.of(
         pool(),
-        ofAFinalClass,
+        finalClassSource,
         new SingleConnectionDataSource(url(), false),
         new LazyConnectionDataSourceProxy(new DriverManagerDataSource(url())),
         new TransactionAwareDataSourceProxy(new DriverManagerDataSource(url())),
@@ -109,8 +109,9 @@ class DataSourceBeansTest {
                   .isInstanceOf(FencedRollbackException.class);
               jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
               for (DataSource source : new DataSource[] {bean, original}) {
-                Runnable alone = () -> new JdbcTemplate(source).update("DELETE FROM note");
-                assertThatThrownBy(() -> calls.programmatic("k", alone))
+                Runnable autoCommitWrite =
+                    () -> new JdbcTemplate(source).update("DELETE FROM note");
+                assertThatThrownBy(() -> calls.programmatic("k", autoCommitWrite))
                     .isInstanceOf(FencedRollbackException.class);
               }
               assertThat(jdbc.queryForList("SELECT id FROM note")).hasSize(6);
@@ -138,7 +139,7 @@ class DataSourceBeansTest {
                   .getBean(Calls.class)
                   .transactional(
                       "k", () -> suspending.executeWithoutResult(it -> jdbc.execute("SELECT 1")));
-              assertThat(Bank.accepted(jdbc, "k")).isPositive();
+              assertThat(Bank.acceptedToken(jdbc, "k")).isPositive();
             });
   }
 

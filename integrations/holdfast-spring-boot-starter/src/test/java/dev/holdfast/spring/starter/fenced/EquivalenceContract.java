@@ -94,8 +94,8 @@ abstract class EquivalenceContract {
 
   /** One call, with two accounts of its own. */
   private final class Run {
-    final String id = bank.open();
-    final String audit = bank.open();
+    final String id = bank.openAccount();
+    final String audit = bank.openAccount();
     final List<Integer> reads = new ArrayList<>();
     final Service service;
     final boolean inView;
@@ -156,8 +156,8 @@ abstract class EquivalenceContract {
       return new Outcome(
           thrown == null ? null : thrown.getClass(),
           reads,
-          bank.committed(id),
-          bank.committed(audit),
+          bank.committedBalance(id),
+          bank.committedBalance(audit),
           connections);
     }
   }
@@ -254,13 +254,13 @@ abstract class EquivalenceContract {
                                     bodies()
                                         .forEach(
                                             (name, body) ->
-                                                explain(
+                                                withContext(
                                                     name,
                                                     () -> assertSame(inView, method, body)))))));
     return tests.stream();
   }
 
-  private static void explain(String context, Runnable check) {
+  private static void withContext(String context, Runnable check) {
     try {
       check.run();
     } catch (AssertionError | RuntimeException failure) {
@@ -269,7 +269,7 @@ abstract class EquivalenceContract {
   }
 
   @TestFactory
-  Stream<DynamicTest> ownTransaction_commitsInsideTheCallers() {
+  Stream<DynamicTest> requiresNew_commitsInsideTheCallersTransaction() {
     Method method = (service, id, work) -> bank.transaction(() -> service.requiresNew(id, work));
     return openInView()
         .map(
@@ -302,7 +302,8 @@ abstract class EquivalenceContract {
             "lock lost",
             () -> {
               Outcome outcome =
-                  new Run(true, false).call(Service::timed, outlast.andThen(run -> bank.lose()));
+                  new Run(true, false)
+                      .call(Service::timed, outlast.andThen(run -> bank.loseLock()));
               assertThat(outcome.thrown()).isEqualTo(FencedRollbackException.class);
               assertThat(outcome.balance()).isZero();
             }));
@@ -323,21 +324,21 @@ abstract class EquivalenceContract {
   }
 
   private void callTwice(boolean inView, Method method) {
-    CyclicBarrier both = new CyclicBarrier(2);
-    Runnable meet =
-        () -> assertThat(catchThrowable(() -> both.await(20, TimeUnit.SECONDS))).isNull();
+    CyclicBarrier barrier = new CyclicBarrier(2);
+    Runnable awaitOther =
+        () -> assertThat(catchThrowable(() -> barrier.await(20, TimeUnit.SECONDS))).isNull();
     Service service = bank.context.getBean(Service.Fenced.class);
     List<CompletableFuture<Void>> calls = new ArrayList<>();
-    for (String id : List.of(bank.open(), bank.open())) {
+    for (String id : List.of(bank.openAccount(), bank.openAccount())) {
       Runnable body =
           () -> {
             bank.balance(id);
-            meet.run();
+            awaitOther.run();
             bank.transaction(() -> bank.balance(id));
           };
       Runnable call =
           () -> {
-            meet.run();
+            awaitOther.run();
             method.call(service, id, body);
           };
       calls.add(
@@ -349,7 +350,7 @@ abstract class EquivalenceContract {
 
   /** The steps include fencing's own statements, and the commits of its token and of the work. */
   @TestFactory
-  Stream<DynamicTest> faultAtAnyStep_hasATrueOutcome() {
+  Stream<DynamicTest> faultAtAnyStep_isReportedAccurately() {
     Consumer<Run> deposit =
         run -> {
           run.step("begun");
@@ -383,19 +384,19 @@ abstract class EquivalenceContract {
   }
 
   private void injectAtEachStep(boolean inView, Fault fault, Consumer<Run> body) {
-    Outcome whole = new Run(true, inView).call(Service::required, body);
-    assertThat(whole.thrown()).isNull();
-    assertThat(whole.balance()).isOne();
+    Outcome faultFree = new Run(true, inView).call(Service::required, body);
+    assertThat(faultFree.thrown()).isNull();
+    assertThat(faultFree.balance()).isOne();
     int rejected = 0;
     for (int index = 0; ; index++) {
       Run run = new Run(true, inView);
       List<String> steps = new ArrayList<>();
-      int at = index;
+      int faultIndex = index;
       run.dropsConnection = fault == Fault.CONNECTION_DROPPED;
       run.listener =
           (step, connection) -> {
             steps.add(step);
-            if (steps.size() == at + 1) {
+            if (steps.size() == faultIndex + 1) {
               inject(fault, connection);
             }
           };
@@ -404,12 +405,14 @@ abstract class EquivalenceContract {
         // The pool does not validate a connection that was used a moment ago.
         bank.pool.getHikariPoolMXBean().softEvictConnections();
       }
-      if (steps.size() <= at) {
+      if (steps.size() <= faultIndex) {
         break;
       }
-      explain(
-          "step " + at + " of " + steps + ": " + outcome,
-          () -> assertTrueOutcome(fault, outcome, whole, steps.subList(at, steps.size())));
+      withContext(
+          "step " + faultIndex + " of " + steps + ": " + outcome,
+          () ->
+              assertAccurateOutcome(
+                  fault, outcome, faultFree, steps.subList(faultIndex, steps.size())));
       rejected += outcome.thrown() == null ? 0 : 1;
     }
     assertThat(rejected).isGreaterThanOrEqualTo(5);
@@ -417,7 +420,7 @@ abstract class EquivalenceContract {
 
   private void inject(Fault fault, Connection connection) throws SQLException {
     switch (fault) {
-      case LOCK_LOST -> bank.lose();
+      case LOCK_LOST -> bank.loseLock();
       case EXCEPTION -> throw new SQLException("injected", "XX000");
       case CONNECTION_DROPPED -> {
         if (connection != null && !connection.isClosed()) {
@@ -427,11 +430,11 @@ abstract class EquivalenceContract {
     }
   }
 
-  private static void assertTrueOutcome(
-      Fault fault, Outcome outcome, Outcome whole, List<String> fromFault) {
+  private static void assertAccurateOutcome(
+      Fault fault, Outcome outcome, Outcome faultFree, List<String> fromFault) {
     int written = outcome.balance() + outcome.audit();
     if (outcome.thrown() == null) {
-      assertThat(written).isEqualTo(whole.balance() + whole.audit());
+      assertThat(written).isEqualTo(faultFree.balance() + faultFree.audit());
     } else if (outcome.thrown() == FencedRollbackException.class) {
       assertThat(written).isZero();
     } else if (outcome.thrown() == PartialCommitException.class) {

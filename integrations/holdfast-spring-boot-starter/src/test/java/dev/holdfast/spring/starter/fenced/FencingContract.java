@@ -55,7 +55,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FencingContract {
 
-  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Database database;
   private final Access access;
@@ -63,7 +63,7 @@ abstract class FencingContract {
   private String url;
   private Bank bank;
   private Calls calls;
-  private JdbcTemplate second;
+  private JdbcTemplate secondDatabase;
   private JdbcTemplate unmanaged;
   private PlatformTransactionManager secondManager;
   private PlatformTransactionManager sameDatabase;
@@ -78,11 +78,11 @@ abstract class FencingContract {
   @BeforeAll
   void start() {
     url = database.create();
-    second = Database.jdbc(Database.H2.create());
-    second.execute(Bank.TABLE);
+    secondDatabase = Database.jdbc(Database.H2.create());
+    secondDatabase.execute(Bank.TABLE);
     unmanaged =
         new JdbcTemplate(new LazyConnectionDataSourceProxy(new DriverManagerDataSource(url)));
-    secondManager = new DataSourceTransactionManager(second.getDataSource());
+    secondManager = new DataSourceTransactionManager(secondDatabase.getDataSource());
     sameDatabase = new DataSourceTransactionManager(new DriverManagerDataSource(url));
     bank =
         new Bank.Setup(url, access)
@@ -102,7 +102,7 @@ abstract class FencingContract {
 
   @BeforeEach
   void openAccount() {
-    id = bank.open();
+    id = bank.openAccount();
   }
 
   @AfterEach
@@ -118,16 +118,16 @@ abstract class FencingContract {
     bank.transaction(this::deposit);
   }
 
-  private void lose() {
-    bank.lose();
+  private void loseLock() {
+    bank.loseLock();
   }
 
-  private void overtake() {
-    bank.overtake(id);
+  private void recordHigherToken() {
+    bank.recordHigherToken(id);
   }
 
-  private long accepted() {
-    return Bank.accepted(bank.outside, id);
+  private long acceptedToken() {
+    return Bank.acceptedToken(bank.outside, id);
   }
 
   private void read() {
@@ -139,20 +139,20 @@ abstract class FencingContract {
     throw new AssertionError("the query ran");
   }
 
-  private static void in(PlatformTransactionManager manager, Runnable work) {
+  private static void inTransaction(PlatformTransactionManager manager, Runnable work) {
     new TransactionTemplate(manager).executeWithoutResult(status -> work.run());
   }
 
   private void assertRolledBack(Runnable call) {
     assertThatThrownBy(call::run).isInstanceOf(FencedRollbackException.class);
-    assertThat(bank.committed(id)).isZero();
+    assertThat(bank.committedBalance(id)).isZero();
   }
 
   private void assertRefused(String reason, Runnable call) {
     assertThatThrownBy(call::run)
         .isInstanceOf(LockedDeclarationException.class)
         .hasMessageContaining(reason);
-    assertThat(bank.committed(id)).isZero();
+    assertThat(bank.committedBalance(id)).isZero();
   }
 
   @Test
@@ -162,15 +162,15 @@ abstract class FencingContract {
         () -> {
           deposit();
           bank.flush();
-          assertThat(accepted()).isEqualTo(Bank.lease().fencingToken());
+          assertThat(acceptedToken()).isEqualTo(Bank.lease().fencingToken());
           bank.outside.queryForList("SELECT token FROM holdfast_guard FOR UPDATE NOWAIT");
         });
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
   void staleToken_readsNothing() {
-    overtake();
+    recordHigherToken();
     Runnable body = this::readAndFail;
     assertRolledBack(() -> calls.transactional(id, body));
     assertRolledBack(() -> calls.logging(id, body));
@@ -182,11 +182,11 @@ abstract class FencingContract {
 
   @Test
   void leaseLostBeforeTheCommit_rollsBack_andARetryWritesOnce() {
-    assertRolledBack(() -> calls.transactional(id, () -> bank.deposit(id, 1, this::lose)));
-    assertRolledBack(() -> calls.logging(id, () -> bank.deposit(id, 1, this::lose)));
-    assertRolledBack(() -> calls.readOnly(id, this::lose));
+    assertRolledBack(() -> calls.transactional(id, () -> bank.deposit(id, 1, this::loseLock)));
+    assertRolledBack(() -> calls.logging(id, () -> bank.deposit(id, 1, this::loseLock)));
+    assertRolledBack(() -> calls.readOnly(id, this::loseLock));
     calls.transactional(id, this::deposit);
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -195,9 +195,9 @@ abstract class FencingContract {
         id,
         () -> {
           deposit();
-          Bank.afterCommit(this::lose);
+          Bank.afterCommit(this::loseLock);
         });
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -208,22 +208,22 @@ abstract class FencingContract {
                     id,
                     () -> {
                       commitDeposit();
-                      overtake();
+                      recordHigherToken();
                       commitDeposit();
                     }))
         .isInstanceOf(PartialCommitException.class)
         .hasCauseInstanceOf(StaleTokenException.class);
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
   void holderOvertakenDuringItsWork_isRolledBack_atEveryIsolationLevel() {
     for (Isolation level : List.of(READ_COMMITTED, REPEATABLE_READ, SERIALIZABLE)) {
-      id = bank.open();
+      id = bank.openAccount();
       Runnable work =
           () -> {
             deposit();
-            overtake();
+            recordHigherToken();
           };
       Runnable transaction =
           () -> bank.transaction(it -> it.setIsolationLevel(level.value()), work);
@@ -234,7 +234,7 @@ abstract class FencingContract {
 
   /** Release 7b93e17b also checks first, and keeps the row locked. */
   @Test
-  void openTransactionOfAGuardUser_endsTheWaitInARetryableException() throws SQLException {
+  void guardRowLockedByAnotherTransaction_timesOutWithARetryableException() throws SQLException {
     try (Connection paused = bank.outside.getDataSource().getConnection()) {
       paused.setAutoCommit(false);
       JdbcGuard.create().check(paused, id, 1);
@@ -249,7 +249,7 @@ abstract class FencingContract {
       paused.commit();
     }
     calls.transactional(id, this::deposit);
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -279,7 +279,7 @@ abstract class FencingContract {
           new JdbcTemplateGuard(bank.jdbc).check(Bank.lease());
           deposit();
         });
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -289,7 +289,7 @@ abstract class FencingContract {
             calls.programmatic(
                 id,
                 () -> {
-                  lose();
+                  loseLock();
                   assertThatThrownBy(this::commitDeposit)
                       .isInstanceOf(FencedRollbackException.class);
                 }));
@@ -308,22 +308,22 @@ abstract class FencingContract {
                         bank.spy.listener = SpyDataSource.NONE;
                         database.kill(connection, url);
                         bank.pool.getHikariPoolMXBean().softEvictConnections();
-                        lose();
+                        loseLock();
                       };
                   bank.add(id, 1);
                 }));
   }
 
   @Test
-  void readOnlyTransaction_shutsOutEarlierHolders_andIsNoPartialCommit() {
+  void readOnlyTransaction_fencesOffEarlierHolders_andIsNotAPartialCommit() {
     assertRolledBack(
         () ->
             calls.programmatic(
                 id,
                 () -> {
                   bank.transaction(Propagation.REQUIRED, true, this::read);
-                  assertThat(accepted()).isEqualTo(Bank.lease().fencingToken());
-                  overtake();
+                  assertThat(acceptedToken()).isEqualTo(Bank.lease().fencingToken());
+                  recordHigherToken();
                   bank.transaction(Propagation.REQUIRED, true, this::readAndFail);
                 }));
   }
@@ -337,17 +337,17 @@ abstract class FencingContract {
                     id,
                     () -> {
                       bank.add(id, 5);
-                      overtake();
+                      recordHigherToken();
                     }))
         .hasMessageFindingMatch("(?i)read.only|rolled back");
-    assertThat(bank.committed(id)).isZero();
+    assertThat(bank.committedBalance(id)).isZero();
   }
 
   @Test
   void reader_doesNotRaiseTheToken() {
     calls.shared(id, this::deposit);
-    assertThat(bank.committed(id)).isOne();
-    assertThat(accepted()).isZero();
+    assertThat(bank.committedBalance(id)).isOne();
+    assertThat(acceptedToken()).isZero();
   }
 
   @Test
@@ -357,7 +357,7 @@ abstract class FencingContract {
           Bank.afterCommit(() -> bank.add(id, 1));
           Bank.afterCompletion(() -> calls.programmatic(id, () -> bank.add(id, 10)));
         });
-    assertThat(bank.committed(id)).isEqualTo(11);
+    assertThat(bank.committedBalance(id)).isEqualTo(11);
   }
 
   @Test
@@ -365,33 +365,33 @@ abstract class FencingContract {
     assertRefused(
         "already open", () -> bank.transaction(() -> calls.transactional(id, this::deposit)));
     bank.transaction(() -> calls.requiresNew(id, this::deposit));
-    overtake();
+    recordHigherToken();
     bank.transaction(
         () -> {
           assertThatThrownBy(() -> calls.requiresNew(id, this::deposit))
               .isInstanceOf(FencedRollbackException.class);
           bank.deposit(id, 10);
         });
-    assertThat(bank.committed(id)).isEqualTo(11);
+    assertThat(bank.committedBalance(id)).isEqualTo(11);
   }
 
   @Test
   void secondTransactionOnTheSameDatabase_commits_andIsFenced() {
-    String other = bank.open();
+    String other = bank.openAccount();
     calls.transactional(
         id,
         () -> {
           deposit();
           calls.requiresNew(id, () -> bank.add(other, 1));
           calls.requiresNew(other, () -> bank.add(other, 1));
-          in(
+          inTransaction(
               sameDatabase,
               () ->
-                  sql(sameDatabase)
+                  jdbcFor(sameDatabase)
                       .update("UPDATE account SET balance = balance + 1 WHERE id = ?", other));
         });
-    assertThat(bank.committed(id)).isOne();
-    assertThat(bank.committed(other)).isEqualTo(3);
+    assertThat(bank.committedBalance(id)).isOne();
+    assertThat(bank.committedBalance(other)).isEqualTo(3);
     assertRolledBack(
         () ->
             calls.transactional(
@@ -401,13 +401,13 @@ abstract class FencingContract {
                         Propagation.REQUIRES_NEW,
                         false,
                         () -> {
-                          id = bank.open();
+                          id = bank.openAccount();
                           deposit();
-                          bank.overtake(other);
+                          bank.recordHigherToken(other);
                         })));
   }
 
-  private static JdbcTemplate sql(PlatformTransactionManager manager) {
+  private static JdbcTemplate jdbcFor(PlatformTransactionManager manager) {
     return new JdbcTemplate(((DataSourceTransactionManager) manager).getDataSource());
   }
 
@@ -428,7 +428,7 @@ abstract class FencingContract {
                 }
               });
         });
-    assertThat(bank.committed(id)).isEqualTo(3);
+    assertThat(bank.committedBalance(id)).isEqualTo(3);
   }
 
   @Test
@@ -444,7 +444,7 @@ abstract class FencingContract {
                   nested.executeWithoutResult(TransactionStatus::setRollbackOnly);
                   nested.executeWithoutResult(inner -> assertThat(inner.hasSavepoint()).isTrue());
                 }));
-    assertThat(accepted()).isPositive();
+    assertThat(acceptedToken()).isPositive();
   }
 
   @Test
@@ -457,7 +457,7 @@ abstract class FencingContract {
             calls.programmatic(
                 id,
                 () -> {
-                  lose();
+                  loseLock();
                   calls.transactional("other", this::deposit);
                 }));
     calls.transactional(id, () -> calls.transactional(id, this::deposit));
@@ -467,11 +467,11 @@ abstract class FencingContract {
                     "other",
                     () -> {
                       calls.transactional(id, this::deposit);
-                      overtake();
+                      recordHigherToken();
                       calls.transactional(id, this::deposit);
                     }))
         .isInstanceOf(PartialCommitException.class);
-    assertThat(bank.committed(id)).isEqualTo(2);
+    assertThat(bank.committedBalance(id)).isEqualTo(2);
   }
 
   @Test
@@ -484,26 +484,26 @@ abstract class FencingContract {
             () -> unmanaged.update(write, id),
             () -> bank.transaction(Propagation.SUPPORTS, false, () -> bank.jdbc.update(write, id)));
     for (Runnable statement : writes) {
-      id = bank.open();
+      id = bank.openAccount();
       assertRolledBack(
           () ->
               calls.programmatic(
                   id,
                   () -> {
                     bank.transaction(Propagation.REQUIRED, true, this::read);
-                    overtake();
+                    recordHigherToken();
                     statement.run();
                   }));
-      id = bank.open();
+      id = bank.openAccount();
       calls.programmatic(id, statement);
-      assertThat(bank.committed(id)).isEqualTo(5);
+      assertThat(bank.committedBalance(id)).isEqualTo(5);
     }
   }
 
   @Test
-  void queryOutsideATransaction_shutsOutEarlierHolders() {
+  void queryOutsideATransaction_fencesOffEarlierHolders() {
     calls.programmatic(id, this::read);
-    assertThat(accepted()).isPositive();
+    assertThat(acceptedToken()).isPositive();
   }
 
   @Test
@@ -514,16 +514,16 @@ abstract class FencingContract {
                     id,
                     () -> {
                       bank.add(id, 1);
-                      lose();
+                      loseLock();
                       commitDeposit();
                     }))
         .isInstanceOf(PartialCommitException.class);
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
   void methodWithoutStatements_reportsALostLock() {
-    assertRolledBack(() -> calls.programmatic(id, this::lose));
+    assertRolledBack(() -> calls.programmatic(id, this::loseLock));
   }
 
   private List<String> commitsInSql() {
@@ -539,7 +539,7 @@ abstract class FencingContract {
   @Test
   void updatableResultSet_isFenced() {
     Consumer<Runnable> update =
-        meanwhile ->
+        beforeUpdate ->
             bank.jdbc.execute(
                 (Connection connection) -> {
                   try (var query =
@@ -551,26 +551,26 @@ abstract class FencingContract {
                     ResultSet row = query.executeQuery();
                     row.next();
                     row.updateInt(2, 5);
-                    meanwhile.run();
+                    beforeUpdate.run();
                     row.updateRow();
                     return true;
                   }
                 });
-    assertRolledBack(() -> calls.programmatic(id, () -> update.accept(this::overtake)));
-    id = bank.open();
+    assertRolledBack(() -> calls.programmatic(id, () -> update.accept(this::recordHigherToken)));
+    id = bank.openAccount();
     calls.programmatic(id, () -> update.accept(() -> {}));
-    assertThat(bank.committed(id)).isEqualTo(5);
+    assertThat(bank.committedBalance(id)).isEqualTo(5);
   }
 
   @Test
   void readOnlyTransaction_runsAQueryThatLooksLikeAWrite() {
     calls.readOnly(
         id, () -> bank.jdbc.queryForList("SELECT id FROM account -- as of the last update"));
-    assertThat(accepted()).isPositive();
+    assertThat(acceptedToken()).isPositive();
   }
 
   @Test
-  void cacheOfTheCallersScope_isNotOlderThanTheLock() {
+  void callersSessionCache_isRefreshedAfterAcquiring() {
     bank.transaction(
         Propagation.SUPPORTS,
         false,
@@ -587,38 +587,39 @@ abstract class FencingContract {
     assumeFalse(handWired);
     Runnable caller =
         () -> {
-          Connection callers = DataSourceUtils.getConnection(bank.jdbc.getDataSource());
-          JdbcTemplate suspended = new JdbcTemplate(new SingleConnectionDataSource(callers, true));
-          String other = bank.open();
+          Connection callersConnection = DataSourceUtils.getConnection(bank.jdbc.getDataSource());
+          JdbcTemplate suspended =
+              new JdbcTemplate(new SingleConnectionDataSource(callersConnection, true));
+          String other = bank.openAccount();
           bank.add(id, 1);
           calls.requiresNew(
               other,
               () -> {
                 suspended.queryForList("SELECT id FROM account");
-                assertThat(Bank.accepted(bank.outside, other)).isPositive();
+                assertThat(Bank.acceptedToken(bank.outside, other)).isPositive();
               });
           assertRefused(
               "began before the lock",
               () -> calls.requiresNew(other, () -> suspended.update("DELETE FROM account")));
         };
     calls.transactional(id, caller);
-    assertThat(bank.committed(id)).isOne();
-    id = bank.open();
+    assertThat(bank.committedBalance(id)).isOne();
+    id = bank.openAccount();
     bank.transaction(caller);
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
   void commitInSql_isChecked() {
     for (String commit : commitsInSql()) {
-      id = bank.open();
+      id = bank.openAccount();
       assertRolledBack(
           () ->
               calls.transactional(
                   id,
                   () -> {
                     bank.add(id, 1);
-                    overtake();
+                    recordHigherToken();
                     bank.jdbc.execute(commit);
                   }));
     }
@@ -633,11 +634,11 @@ abstract class FencingContract {
                     id,
                     () -> {
                       deposit();
-                      Bank.afterCompletion(this::overtake);
+                      Bank.afterCompletion(this::recordHigherToken);
                       Bank.afterCompletion(() -> bank.add(id, 10));
                     }))
         .isInstanceOf(PartialCommitException.class);
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -647,11 +648,11 @@ abstract class FencingContract {
         () ->
             Bank.afterCompletion(
                 () -> {
-                  bank.add(bank.open(), 1);
+                  bank.add(bank.openAccount(), 1);
                   calls.requiresNew(id, this::deposit);
-                  seen.add(bank.committed(id));
+                  seen.add(bank.committedBalance(id));
                   calls.programmatic(id, () -> bank.add(id, 10));
-                  seen.add(bank.committed(id));
+                  seen.add(bank.committedBalance(id));
                 }));
     assertThat(seen).containsExactly(1, 11);
   }
@@ -661,7 +662,7 @@ abstract class FencingContract {
     Runnable suspended =
         () -> {
           if (!handWired) {
-            overtake();
+            recordHigherToken();
             bank.add(id, 1);
           }
         };
@@ -678,7 +679,7 @@ abstract class FencingContract {
 
   @Test
   void secondLockBusy_afterACommit_isAPartialCommit() throws InterruptedException {
-    try (Lease busy = bank.context.getBean(LockClient.class).lock("busy").acquire(LONG)) {
+    try (Lease busy = bank.context.getBean(LockClient.class).lock("busy").acquire(TIMEOUT)) {
       Runnable inner = () -> calls.withoutWaiting(busy.name());
       assertThatThrownBy(() -> calls.transactional(id, inner))
           .isInstanceOf(LockNotAcquiredException.class);
@@ -693,7 +694,7 @@ abstract class FencingContract {
           .isInstanceOf(PartialCommitException.class)
           .hasCauseInstanceOf(LockNotAcquiredException.class);
     }
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -714,23 +715,24 @@ abstract class FencingContract {
     calls.transactional(
         id,
         () -> {
-          in(secondManager, () -> second.update("INSERT INTO account VALUES (?, 1)", id));
+          inTransaction(
+              secondManager, () -> secondDatabase.update("INSERT INTO account VALUES (?, 1)", id));
           deposit();
         });
-    assertThat(Bank.accepted(second, id)).isPositive().isEqualTo(accepted());
-    assertThat(bank.committed(id)).isOne();
+    assertThat(Bank.acceptedToken(secondDatabase, id)).isPositive().isEqualTo(acceptedToken());
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
   void asyncMethod_isFencedOnItsExecutor() {
     calls.async(id, this::deposit);
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .until(
             () ->
-                bank.committed(id) == 1
+                bank.committedBalance(id) == 1
                     && !bank.context.getBean(LockClient.class).lock(id).isLocked());
-    assertThat(accepted()).isPositive();
+    assertThat(acceptedToken()).isPositive();
   }
 
   @Test
@@ -754,6 +756,6 @@ abstract class FencingContract {
     calls.transactional(id, this::read);
     steps.subList(1, 3).forEach(bank.jdbc::execute);
     assertThat(bank.jdbc.queryForList("SELECT token FROM holdfast_guard", Long.class))
-        .containsExactly(accepted());
+        .containsExactly(acceptedToken());
   }
 }

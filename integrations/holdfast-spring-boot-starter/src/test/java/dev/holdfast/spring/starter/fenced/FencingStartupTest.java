@@ -206,7 +206,7 @@ class FencingStartupTest {
   }
 
   @Test
-  void whatCannotBeFenced_failsStartup() {
+  void unfenceableMethod_failsStartup() {
     assertFails(runner(jdbc, Stage.class), "other threads");
     assertFails(runner(jdbc, Reactive.class), "other threads");
     assertFails(runner(jdbc, Final.class), "final");

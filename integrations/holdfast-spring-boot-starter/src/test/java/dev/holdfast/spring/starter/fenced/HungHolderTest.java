@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class HungHolderTest {
 
-  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final CompletableFuture<Boolean> hanging = new CompletableFuture<>();
   private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
@@ -27,25 +27,25 @@ class HungHolderTest {
     CompletableFuture<Void> holder =
         CompletableFuture.runAsync(
             () -> bank.calls.transactional(id, work), task -> new Thread(task).start());
-    assertThat(CompletableFuture.anyOf(hanging, holder)).succeedsWithin(LONG).isEqualTo(true);
+    assertThat(CompletableFuture.anyOf(hanging, holder)).succeedsWithin(TIMEOUT).isEqualTo(true);
     return holder;
   }
 
   private void hang(Bank bank) {
-    bank.lose();
+    bank.loseLock();
     hanging.complete(true);
     resumed.join();
   }
 
   @ParameterizedTest
   @CsvSource({"POSTGRESQL, JDBC", "POSTGRESQL, JPA", "MARIADB, JDBC", "MARIADB, JPA", "MYSQL, JPA"})
-  void idleTimeout_freesTheApplicationsRows_andLeavesOtherTransactionsAlone(
+  void idleTimeout_releasesTheRowLocks_andDoesNotAffectOtherTransactions(
       Database database, Access access) {
     Bank.Setup setup =
         new Bank.Setup(database.create(), access)
             .with("holdfast.fencing.idle-timeout=3s", "logging.level.root=off");
     try (Bank bank = setup.start()) {
-      String id = bank.open();
+      String id = bank.openAccount();
       String setting =
           database == Database.POSTGRESQL
               ? "SHOW idle_in_transaction_session_timeout"
@@ -67,10 +67,10 @@ class HungHolderTest {
         resumed.complete(true);
       }
       assertThat(holder)
-          .failsWithin(LONG)
+          .failsWithin(TIMEOUT)
           .withThrowableOfType(ExecutionException.class)
           .withCauseInstanceOf(FencedRollbackException.class);
-      assertThat(bank.committed(id)).isEqualTo(10);
+      assertThat(bank.committedBalance(id)).isEqualTo(10);
       bank.assertNothingLeaks();
     }
   }
@@ -80,34 +80,34 @@ class HungHolderTest {
   void callWhoseSessionWasEnded_canBeRetriedInTheSameRequest(Database database) {
     String url = database.create();
     try (Bank bank = new Bank.Setup(url, Access.JPA).with("logging.level.root=off").start()) {
-      String id = bank.open();
-      Runnable ended =
+      String id = bank.openAccount();
+      Runnable killSession =
           () -> {
             bank.deposit(id, 1);
             bank.spy.listener =
                 (step, connection) -> {
                   bank.spy.listener = SpyDataSource.NONE;
                   database.kill(connection, url);
-                  bank.lose();
+                  bank.loseLock();
                 };
           };
       bank.inView(
           id,
           () -> {
-            assertThatThrownBy(() -> bank.calls.transactional(id, ended))
+            assertThatThrownBy(() -> bank.calls.transactional(id, killSession))
                 .isInstanceOf(FencedRollbackException.class);
             bank.calls.transactional(id, () -> bank.deposit(id, 10));
           });
-      assertThat(bank.committed(id)).isEqualTo(10);
+      assertThat(bank.committedBalance(id)).isEqualTo(10);
       bank.assertNothingLeaks();
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void holderThatHangsInItsCommit_boundsTheSuccessorsWait_andIsReadAfterwards(Database database) {
+  void holderHungInItsCommit_timesOutTheSuccessor_whichLaterSeesItsWrite(Database database) {
     try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).start()) {
-      String id = bank.open();
+      String id = bank.openAccount();
       CompletableFuture<Void> holder =
           startHolder(
               bank,
@@ -123,7 +123,7 @@ class HungHolderTest {
                     };
               });
       try {
-        assertThatThrownBy(() -> bank.calls.impatient(id, () -> bank.deposit(id, 10)))
+        assertThatThrownBy(() -> bank.calls.shortWait(id, () -> bank.deposit(id, 10)))
             .isInstanceOf(LockNotAcquiredException.class)
             .hasMessageContaining("within 1s");
         assertThat(bank.activeConnections()).isOne();
@@ -131,8 +131,8 @@ class HungHolderTest {
         resumed.complete(true);
       }
       bank.calls.transactional(id, () -> bank.deposit(id, 10));
-      assertThat(holder).succeedsWithin(LONG);
-      assertThat(bank.committed(id)).isEqualTo(11);
+      assertThat(holder).succeedsWithin(TIMEOUT);
+      assertThat(bank.committedBalance(id)).isEqualTo(11);
     }
   }
 }

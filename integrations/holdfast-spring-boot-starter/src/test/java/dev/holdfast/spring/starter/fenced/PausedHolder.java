@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 /** A process whose fenced calls each wait at one point until its standard input ends. */
 public final class PausedHolder {
 
-  enum Point {
+  enum PausePoint {
     BEFORE_TRANSACTION,
     BEFORE_WRITE,
     BEFORE_COMMIT,
@@ -34,16 +34,16 @@ public final class PausedHolder {
       bank.spy.listener =
           (step, connection) -> {
             if (step.equals("commit") && WORK_DONE.get()) {
-              reach(Point.AFTER_LEASE_CHECK);
+              pauseAt(PausePoint.AFTER_LEASE_CHECK);
             }
           };
       // Loads classes now, so that it does not starve the renewals later.
-      bank.open("warm-up");
+      bank.openAccount("warm-up");
       bank.transaction(() -> bank.deposit("warm-up", 1));
       banks.add(bank);
     }
     for (Bank bank : banks) {
-      for (Point point : Point.values()) {
+      for (PausePoint point : PausePoint.values()) {
         String id = banks.indexOf(bank) + ":" + point;
         new Thread(() -> System.out.println("ended " + id + " " + call(bank, id)), id).start();
       }
@@ -57,14 +57,14 @@ public final class PausedHolder {
       bank.calls.programmatic(
           id,
           () -> {
-            reach(Point.BEFORE_TRANSACTION);
+            pauseAt(PausePoint.BEFORE_TRANSACTION);
             bank.calls.transactional(
                 id,
                 () -> {
-                  bank.deposit(id, 1, () -> reach(Point.BEFORE_WRITE));
+                  bank.deposit(id, 1, () -> pauseAt(PausePoint.BEFORE_WRITE));
                   WORK_DONE.set(true);
                   Bank.beforeCommit(bank::flush);
-                  Bank.beforeCommit(() -> reach(Point.BEFORE_COMMIT));
+                  Bank.beforeCommit(() -> pauseAt(PausePoint.BEFORE_COMMIT));
                 });
           });
       return "committed";
@@ -73,7 +73,7 @@ public final class PausedHolder {
     }
   }
 
-  private static void reach(Point point) {
+  private static void pauseAt(PausePoint point) {
     if (Thread.currentThread().getName().endsWith(point.name())) {
       System.out.println("reached " + point);
       RESUMED.join();

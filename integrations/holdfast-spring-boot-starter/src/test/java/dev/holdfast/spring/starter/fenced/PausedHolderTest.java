@@ -3,7 +3,7 @@ package dev.holdfast.spring.starter.fenced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.spring.starter.fenced.PausedHolder.Point;
+import dev.holdfast.spring.starter.fenced.PausedHolder.PausePoint;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.EtcdServer;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class PausedHolderTest {
 
-  private static final Duration LONG = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final List<Bank> banks = new ArrayList<>();
 
@@ -75,8 +75,8 @@ class PausedHolderTest {
               .with("holdfast.fencing.max-wait=2m")
               .start();
       banks.add(bank);
-      for (Point point : Point.values()) {
-        bank.open(i + ":" + point);
+      for (PausePoint point : PausePoint.values()) {
+        bank.openAccount(i + ":" + point);
       }
       arguments.addAll(
           List.of(
@@ -105,12 +105,12 @@ class PausedHolderTest {
                               bank.transaction(() -> bank.deposit(id, 10));
                             }),
                     task -> new Thread(task).start())));
-    await().atMost(LONG).until(() -> acquired.size() == successors.size());
+    await().atMost(TIMEOUT).until(() -> acquired.size() == successors.size());
     successors.forEach(
         (id, successor) -> {
-          if (id.endsWith(Point.BEFORE_TRANSACTION.name())
-              || id.endsWith(Point.BEFORE_WRITE.name())) {
-            assertThat(successor).as(id).succeedsWithin(LONG);
+          if (id.endsWith(PausePoint.BEFORE_TRANSACTION.name())
+              || id.endsWith(PausePoint.BEFORE_WRITE.name())) {
+            assertThat(successor).as(id).succeedsWithin(TIMEOUT);
           } else {
             assertThat(successor).as(id).isNotDone();
           }
@@ -121,21 +121,21 @@ class PausedHolderTest {
     awaitAll(holder, "ended ");
     forEachCall(
         (bank, id) -> {
-          boolean committed = id.endsWith(Point.AFTER_LEASE_CHECK.name());
+          boolean committed = id.endsWith(PausePoint.AFTER_LEASE_CHECK.name());
           assertThat(holder.lines())
               .contains("ended " + id + (committed ? " committed" : " rolled back"));
-          assertThat(successors.get(id)).as(id).succeedsWithin(LONG);
-          assertThat(bank.committed(id)).as(id).isEqualTo(committed ? 11 : 10);
+          assertThat(successors.get(id)).as(id).succeedsWithin(TIMEOUT);
+          assertThat(bank.committedBalance(id)).as(id).isEqualTo(committed ? 11 : 10);
         });
   }
 
-  private void awaitAll(LineProcess holder, String beginning) {
-    forEachCall((bank, id) -> holder.await(beginning, LONG));
+  private void awaitAll(LineProcess holder, String prefix) {
+    forEachCall((bank, id) -> holder.await(prefix, TIMEOUT));
   }
 
   private void forEachCall(BiConsumer<Bank, String> action) {
     for (Bank bank : banks) {
-      for (Point point : Point.values()) {
+      for (PausePoint point : PausePoint.values()) {
         action.accept(bank, banks.indexOf(bank) + ":" + point);
       }
     }

@@ -25,7 +25,7 @@ class PostgresqlStatementsTest {
 
   private static Bank bank;
 
-  private final String id = bank.open();
+  private final String id = bank.openAccount();
 
   @BeforeAll
   static void start() {
@@ -49,7 +49,7 @@ class PostgresqlStatementsTest {
   }
 
   @Test
-  void queryThatWrites_isFenced_andOneThatDoesNotIsNoCommit() {
+  void writingQuery_isFenced_andAReadingOneDoesNotCountAsACommit() {
     bank.calls.programmatic(id, () -> bank.jdbc.queryForList("SELECT deposit(?)", id));
     assertThatThrownBy(
             () ->
@@ -60,11 +60,11 @@ class PostgresqlStatementsTest {
                       bank.transaction(
                           () -> {
                             bank.jdbc.queryForList("SELECT deposit(?)", id);
-                            bank.overtake(id);
+                            bank.recordHigherToken(id);
                           });
                     }))
         .isInstanceOf(FencedRollbackException.class);
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -74,7 +74,7 @@ class PostgresqlStatementsTest {
             + " AS 'BEGIN UPDATE account SET balance = 5; COMMIT; END'");
     assertThatThrownBy(() -> bank.calls.programmatic(id, () -> bank.jdbc.execute("CALL commits()")))
         .isInstanceOf(LockedDeclarationException.class);
-    assertThat(bank.committed(id)).isZero();
+    assertThat(bank.committedBalance(id)).isZero();
   }
 
   @Test
@@ -82,7 +82,7 @@ class PostgresqlStatementsTest {
     Runnable work =
         () -> {
           bank.jdbc.execute((Connection connection) -> connection.unwrap(PGConnection.class));
-          bank.lose();
+          bank.loseLock();
           bank.add(id, 1);
         };
     assertThatThrownBy(() -> bank.calls.programmatic(id, work))
@@ -134,12 +134,12 @@ class PostgresqlStatementsTest {
                       "SHOW idle_in_transaction_session_timeout", String.class))
               .isEqualTo("30s");
         });
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
   void serializableCallsUnderDifferentNames_doNotConflict() {
-    String other = bank.open();
+    String other = bank.openAccount();
     bank.outside.execute("ANALYZE holdfast_guard");
     Runnable overlapping =
         () ->
@@ -147,11 +147,11 @@ class PostgresqlStatementsTest {
                     () -> serializable(other, () -> {}), task -> new Thread(task).start())
                 .join();
     serializable(id, overlapping);
-    assertThat(bank.committed(id + "'")).isZero();
-    assertThat(bank.committed(other + "'")).isZero();
+    assertThat(bank.committedBalance(id + "'")).isZero();
+    assertThat(bank.committedBalance(other + "'")).isZero();
   }
 
-  private static void serializable(String name, Runnable meanwhile) {
+  private static void serializable(String name, Runnable afterInsert) {
     bank.calls.programmatic(
         name,
         () ->
@@ -159,7 +159,7 @@ class PostgresqlStatementsTest {
                 it -> it.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE),
                 () -> {
                   bank.jdbc.update("INSERT INTO account VALUES (?, 0)", name + "'");
-                  meanwhile.run();
+                  afterInsert.run();
                 }));
   }
 
@@ -173,7 +173,7 @@ class PostgresqlStatementsTest {
           .hasMessageContaining("began before the lock");
       connection.commit();
     }
-    assertThat(bank.committed(id)).isOne();
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
@@ -184,7 +184,7 @@ class PostgresqlStatementsTest {
           .hasMessageContaining("still open");
       connection.commit();
     }
-    assertThat(bank.committed(id)).isZero();
+    assertThat(bank.committedBalance(id)).isZero();
   }
 
   private void write(Connection connection) {

@@ -97,7 +97,7 @@ class ReplicaTest {
       setup.wrapped(pool -> route(routing, pool, replica));
     }
     try (Bank bank = setup.start()) {
-      String id = bank.open();
+      String id = bank.openAccount();
       List<Integer> reads = new ArrayList<>();
       Runnable read =
           routing == Routing.SEPARATE_BEAN
@@ -142,7 +142,7 @@ class ReplicaTest {
         replay("resume");
       }
       assertThat(reads).containsExactly(0, 0, 5, 10);
-      assertThat(bank.committed(id)).isEqualTo(10);
+      assertThat(bank.committedBalance(id)).isEqualTo(10);
       bank.assertNothingLeaks();
     }
   }
@@ -169,7 +169,7 @@ class ReplicaTest {
             .with("spring.datasource.hikari.maximum-pool-size=1")
             .wrapped(LazyConnectionDataSourceProxy::new);
     try (Bank bank = setup.start()) {
-      String id = bank.open();
+      String id = bank.openAccount();
       Runnable request =
           () -> {
             bank.calls.readOnly(id, () -> bank.balance(id));
@@ -177,7 +177,7 @@ class ReplicaTest {
           };
       request.run();
       bank.inView(id, request);
-      assertThat(bank.committed(id)).isEqualTo(2);
+      assertThat(bank.committedBalance(id)).isEqualTo(2);
     }
   }
 }

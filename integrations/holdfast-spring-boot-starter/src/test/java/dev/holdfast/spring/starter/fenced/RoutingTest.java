@@ -70,7 +70,7 @@ class RoutingTest {
   void keySetInsideTheTransaction_choosesTheDatabase_whichGetsTheTableAndTheToken(
       Access access, boolean handWired) {
     try (Bank bank = lazyRouter(access).handWired(handWired).start()) {
-      bank.open("a");
+      bank.openAccount("a");
       Runnable deposit =
           () -> {
             TENANT.set("second");
@@ -79,9 +79,9 @@ class RoutingTest {
           };
       bank.calls.transactional("a", deposit);
       assertThat(secondBalance()).isOne();
-      assertThat(Bank.accepted(second, "a")).isPositive();
-      assertThat(bank.committed("a")).isZero();
-      assertThat(Bank.accepted(bank.outside, "a")).isZero();
+      assertThat(Bank.acceptedToken(second, "a")).isPositive();
+      assertThat(bank.committedBalance("a")).isZero();
+      assertThat(Bank.acceptedToken(bank.outside, "a")).isZero();
 
       second.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
       assertThatThrownBy(() -> bank.calls.transactional("a", deposit))
@@ -102,7 +102,7 @@ class RoutingTest {
   }
 
   @Test
-  void databaseWithoutTheTable_canBeRead_andAWriteNamesIt() {
+  void databaseWithoutTheGuardTable_canBeRead_andAWriteReportsIt() {
     try (Bank bank =
         lazyRouter(Access.JDBC).with("holdfast.jdbc.initialize-schema=never").start()) {
       TENANT.set("second");
@@ -137,7 +137,7 @@ class RoutingTest {
   @Test
   void secondTenant_canBeReadInsideTheFirstTenantsTransaction() {
     try (Bank bank = lazyRouter(Access.JDBC).start()) {
-      bank.open("a");
+      bank.openAccount("a");
       bank.calls.transactional(
           "a",
           () -> {
@@ -146,17 +146,17 @@ class RoutingTest {
             bank.transaction(
                 Propagation.REQUIRES_NEW, true, () -> assertThat(bank.balance("a")).isZero());
           });
-      assertThat(Bank.accepted(second, "a")).isPositive();
-      assertThat(bank.committed("a")).isOne();
+      assertThat(Bank.acceptedToken(second, "a")).isPositive();
+      assertThat(bank.committedBalance("a")).isOne();
     }
   }
 
   @Test
-  void databaseThatIsSelectedForAWhile_isCheckedBeforeItIsLeft() {
+  void temporarilySelectedDatabase_isCheckedBeforeSwitchingBack() {
     String url = Database.MARIADB.create();
     try (Bank tenant = new Bank.Setup(url, Access.JDBC).start();
         Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).start()) {
-      String id = tenant.open();
+      String id = tenant.openAccount();
       String home = bank.outside.queryForObject("SELECT DATABASE()", String.class);
       String other = tenant.outside.queryForObject("SELECT DATABASE()", String.class);
       Runnable overtaken =
@@ -164,12 +164,12 @@ class RoutingTest {
             bank.jdbc.execute("USE " + other);
             bank.deposit(id, 1);
             // This would wait if the switch had left the guard row locked.
-            tenant.overtake(id);
+            tenant.recordHigherToken(id);
             bank.jdbc.execute("USE " + home);
           };
       assertThatThrownBy(() -> bank.calls.transactional(id, overtaken))
           .isInstanceOf(FencedRollbackException.class);
-      assertThat(tenant.committed(id)).isZero();
+      assertThat(tenant.committedBalance(id)).isZero();
     }
   }
 
@@ -178,13 +178,13 @@ class RoutingTest {
     Bank.Setup setup =
         new Bank.Setup(firstUrl, Access.JDBC).wrapped(LazyConnectionDataSourceProxy::new);
     try (Bank bank = setup.start()) {
-      String id = bank.open();
+      String id = bank.openAccount();
       bank.outside.execute(
           "CREATE FUNCTION pay() RETURNS void LANGUAGE sql AS 'UPDATE account SET balance = 5'");
       Runnable overtaken =
           () -> {
             bank.balance(id);
-            bank.overtake(id);
+            bank.recordHigherToken(id);
             bank.jdbc.execute("SELECT pay()");
           };
       assertThatThrownBy(
@@ -192,7 +192,7 @@ class RoutingTest {
                   bank.calls.programmatic(
                       id, () -> bank.transaction(Propagation.SUPPORTS, true, overtaken)))
           .isInstanceOf(FencedRollbackException.class);
-      assertThat(bank.committed(id)).isZero();
+      assertThat(bank.committedBalance(id)).isZero();
     }
   }
 
@@ -204,21 +204,21 @@ class RoutingTest {
                 "holdfast.jdbc.initialize-schema=never", "spring.datasource.hikari.read-only=true");
     try (Bank bank = setup.start()) {
       bank.outside.execute(GUARD_TABLE);
-      String id = bank.open();
+      String id = bank.openAccount();
       assertThatThrownBy(() -> bank.calls.readOnly(id, () -> bank.balance(id)))
           .isInstanceOf(LockedDeclarationException.class);
-      assertThat(Bank.accepted(bank.outside, id)).isZero();
+      assertThat(Bank.acceptedToken(bank.outside, id)).isZero();
     }
   }
 
-  enum Switch {
+  enum SchemaSwitch {
     ON_CHECKOUT,
     IN_THE_TRANSACTION
   }
 
   @ParameterizedTest
   @EnumSource
-  void schemaPerTenant_isFencedInTheTenantsSchema(Switch when) {
+  void schemaPerTenant_isFencedInTheTenantsSchema(SchemaSwitch when) {
     String schema = second.queryForObject("SELECT current_schema()", String.class);
     Bank.Setup setup =
         lazyRouter(Access.JDBC)
@@ -236,7 +236,7 @@ class RoutingTest {
                     });
     try (Bank bank = setup.start()) {
       Runnable deposit = () -> bank.deposit("a", 1);
-      if (when == Switch.ON_CHECKOUT) {
+      if (when == SchemaSwitch.ON_CHECKOUT) {
         TENANT.set("second");
       } else {
         second.execute(GUARD_TABLE);
@@ -248,8 +248,8 @@ class RoutingTest {
       }
       bank.calls.transactional("a", deposit);
       assertThat(secondBalance()).isOne();
-      assertThat(Bank.accepted(second, "a")).isPositive();
-      assertThat(Bank.accepted(bank.outside, "a")).isZero();
+      assertThat(Bank.acceptedToken(second, "a")).isPositive();
+      assertThat(Bank.acceptedToken(bank.outside, "a")).isZero();
     }
   }
 
@@ -264,21 +264,21 @@ class RoutingTest {
             new TransactionAwareDataSourceProxy(bean),
             direct
           }) {
-        String id = bank.open();
+        String id = bank.openAccount();
         Runnable write =
             () ->
                 new JdbcTemplate(wrapper).update("UPDATE account SET balance = 5 WHERE id = ?", id);
         Runnable overtaken =
             () -> {
               bank.balance(id);
-              bank.overtake(id);
+              bank.recordHigherToken(id);
               write.run();
             };
         assertThatThrownBy(() -> bank.calls.transactional(id, overtaken))
             .isInstanceOf(FencedRollbackException.class);
-        assertThat(bank.committed(id)).isZero();
+        assertThat(bank.committedBalance(id)).isZero();
         bank.calls.transactional(id + "-next", write);
-        assertThat(bank.committed(id)).isEqualTo(5);
+        assertThat(bank.committedBalance(id)).isEqualTo(5);
         bank.assertNothingLeaks();
       }
     }

@@ -43,7 +43,7 @@ class CollectionRefreshTest extends ShopFixture {
   }
 
   private List<String> amounts() {
-    return shop.column("SELECT amount FROM line ORDER BY amount");
+    return shop.queryColumn("SELECT amount FROM line ORDER BY amount");
   }
 
   @Test
@@ -78,11 +78,12 @@ class CollectionRefreshTest extends ShopFixture {
           wallet.tags.remove("theirs");
         });
     assertThat(amounts()).containsExactly("1", "2", "4");
-    assertThat(shop.column("SELECT tags FROM wallet_tags")).containsExactlyInAnyOrder("a", "b");
+    assertThat(shop.queryColumn("SELECT tags FROM wallet_tags"))
+        .containsExactlyInAnyOrder("a", "b");
   }
 
   @Test
-  void unchangedCollections_stayTheSameObjects_andLazyOnesStayLazy() {
+  void unchangedCollections_keepTheirInstances_andLazyOnesStayLazy() {
     Wallet wallet = wallet();
     List<Line> lines = wallet.lines;
     Hibernate.initialize(lines);
@@ -144,7 +145,7 @@ class CollectionRefreshTest extends ShopFixture {
   }
 
   @Test
-  void childThatBothRemoved_isNoConflict() {
+  void childRemovedByBothSides_isNotAConflict() {
     loadedWallet().lines.remove(0);
     shop.execute("DELETE FROM line WHERE amount = 1");
     lockedWithoutWrites(() -> {});
@@ -182,7 +183,7 @@ class CollectionRefreshTest extends ShopFixture {
         "DELETE FROM wallet WHERE id = 1",
         "SET REFERENTIAL_INTEGRITY TRUE");
     service.locked(() -> assertThat(line.wallet.id).isEqualTo(2));
-    assertThat(shop.column("SELECT amount FROM line WHERE wallet_id = 2"))
+    assertThat(shop.queryColumn("SELECT amount FROM line WHERE wallet_id = 2"))
         .containsExactlyInAnyOrder("2", "9");
   }
 
@@ -194,9 +195,9 @@ class CollectionRefreshTest extends ShopFixture {
     wallet.quotas.put("a", 5);
     shop.execute(ADD_TAG, "UPDATE wallet_quotas SET quotas = 2 WHERE quotas_key = 'b'");
     service.locked(() -> {});
-    assertThat(shop.column("SELECT tags FROM wallet_tags"))
+    assertThat(shop.queryColumn("SELECT tags FROM wallet_tags"))
         .containsExactlyInAnyOrder("b", "mine", "theirs");
-    assertThat(shop.column("SELECT quotas_key || quotas FROM wallet_quotas"))
+    assertThat(shop.queryColumn("SELECT quotas_key || quotas FROM wallet_quotas"))
         .containsExactlyInAnyOrder("a5", "b2");
   }
 
@@ -221,7 +222,7 @@ class CollectionRefreshTest extends ShopFixture {
     assertRefused("'tags'");
     shop.execute("DELETE FROM wallet_tags WHERE tags = 'theirs'");
     service.locked(() -> {});
-    assertThat(shop.column("SELECT tags FROM wallet_tags")).containsExactly("mine");
+    assertThat(shop.queryColumn("SELECT tags FROM wallet_tags")).containsExactly("mine");
   }
 
   @Test
@@ -239,11 +240,11 @@ class CollectionRefreshTest extends ShopFixture {
     assertThat(ledger.notes).extracting(it -> it.text).containsOnly("edited", "second");
     assertThat(ledger.contact.phones).containsExactly("555");
     service.locked(() -> ledger.contact.phones.add("556"));
-    assertThat(shop.column("SELECT phones FROM ledger_phones")).containsOnly("555", "556");
+    assertThat(shop.queryColumn("SELECT phones FROM ledger_phones")).containsOnly("555", "556");
   }
 
   @Test
-  void changedCollectionOfAVersionedEntity_isRefusedIfTheVersionHasMoved() {
+  void changedCollectionOfAVersionedEntity_isRefusedIfTheVersionHasChanged() {
     Note note = new Note();
     note.id = 2;
     ledger().notes.add(note);

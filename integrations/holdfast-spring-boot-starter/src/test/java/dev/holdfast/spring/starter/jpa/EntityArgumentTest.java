@@ -40,7 +40,7 @@ class EntityArgumentTest extends ShopFixture {
             entities.merge(it);
           }
         });
-    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(117);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(117);
   }
 
   @ParameterizedTest
@@ -55,11 +55,11 @@ class EntityArgumentTest extends ShopFixture {
     assertThatThrownBy(() -> service.lockedWith(wallet, entities::merge))
         .isInstanceOf(OptimisticLockingFailureException.class)
         .hasMessageContaining("detached by a rollback");
-    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(10);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(10);
   }
 
   @Test
-  void detachedArgument_isWarnedOfOnce_andAManagedOneIsNot() {
+  void detachedArgument_logsOneWarning_andAManagedOneNone() {
     Wallet wallet = wallet();
     List<String> warnings = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");

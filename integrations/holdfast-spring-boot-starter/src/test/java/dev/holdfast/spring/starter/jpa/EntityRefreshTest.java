@@ -31,7 +31,7 @@ class EntityRefreshTest extends ShopFixture {
     Wallet wallet = wallet();
     shop.execute("UPDATE wallet SET balance = 20");
     service.locked(() -> wallet().balance++);
-    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(21);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(21);
     assertThat(wallet()).isSameAs(wallet);
     assertThat(wallet.doubled).as("derived by @PostLoad").isEqualTo(40);
     assertThat(wallet.owner.name()).as("loaded lazily in the view").isEqualTo("Ann");
@@ -42,7 +42,7 @@ class EntityRefreshTest extends ShopFixture {
     Wallet wallet = wallet();
     shop.execute("UPDATE wallet SET balance = 20");
     service.lockedWith(wallet, it -> it.balance++);
-    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(21);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(21);
   }
 
   @Test
@@ -78,7 +78,7 @@ class EntityRefreshTest extends ShopFixture {
         .allMatch(sql -> sql.startsWith("select"));
     service.locked(() -> wallet.balance++);
     assertThat(
-            shop.column(
+            shop.queryColumn(
                 "SELECT CONCAT_WS(' ', name, balance, street, city, daily, monthly) FROM wallet"))
         .containsExactly("renamed 21 Low Leeds 6 60");
   }
@@ -100,17 +100,17 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void embeddable_becomesNullAndComesBack() {
+  void embeddable_isRefreshedToAndFromNull() {
     Wallet wallet = wallet();
     shop.execute("UPDATE wallet SET street = NULL, city = NULL");
     lockedWithoutWrites(() -> assertThat(wallet.address).isNull());
     shop.execute("UPDATE wallet SET city = 'Hull'");
     service.locked(() -> wallet.address.street = "Low");
-    assertThat(shop.column("SELECT street || city FROM wallet")).containsExactly("LowHull");
+    assertThat(shop.queryColumn("SELECT street || city FROM wallet")).containsExactly("LowHull");
   }
 
   @Test
-  void versionedEntity_takesTheNewVersion() {
+  void versionedEntity_getsTheNewVersion() {
     Ledger ledger = ledger();
     shop.execute("UPDATE ledger SET total = 20, version = 1");
     service.locked(
@@ -118,18 +118,19 @@ class EntityRefreshTest extends ShopFixture {
           assertThat(entities.getLockMode(ledger)).isNotEqualTo(LockModeType.PESSIMISTIC_WRITE);
           ledger.total++;
         });
-    assertThat(shop.column("SELECT total || '/' || version FROM ledger")).containsExactly("21/2");
+    assertThat(shop.queryColumn("SELECT total || '/' || version FROM ledger"))
+        .containsExactly("21/2");
   }
 
   @Test
-  void changedVersionedEntity_isWrittenIfItsVersionHasNotMoved() {
+  void changedVersionedEntity_isWrittenIfItsVersionIsUnchanged() {
     ledger().title = "mine";
     service.locked(() -> {});
-    assertThat(shop.column("SELECT title || version FROM ledger")).containsExactly("mine1");
+    assertThat(shop.queryColumn("SELECT title || version FROM ledger")).containsExactly("mine1");
   }
 
   @Test
-  void changedVersionedEntity_isRefusedIfItsVersionHasMoved() {
+  void changedVersionedEntity_isRefusedIfItsVersionHasChanged() {
     ledger().title = "mine";
     shop.execute("UPDATE ledger SET total = 20, version = 1");
     assertRefused("Ledger with id 1", "at version 0", "has version 1");
@@ -176,7 +177,7 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void proxies_areCurrentAndNotInitializedForNothing() {
+  void proxies_areCurrentAndNotInitializedNeedlessly() {
     Wallet initialized = entities.getReference(Wallet.class, 1);
     Hibernate.initialize(initialized);
     Owner untouched = entities.getReference(Owner.class, 2);
@@ -198,14 +199,14 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void inverseOneToOne_thatAnEarlierCallSet_isNoConflict() {
+  void inverseOneToOneSetByAnEarlierCall_isNotAConflict() {
     Wallet wallet = wallet();
     Card card = new Card();
     card.wallet = wallet;
     wallet.card = card;
     service.locked(() -> {});
     lockedWithoutWrites(() -> assertThat(wallet.card).isSameAs(card));
-    assertThat(shop.number("SELECT wallet_id FROM card")).isEqualTo(1);
+    assertThat(shop.queryInt("SELECT wallet_id FROM card")).isEqualTo(1);
   }
 
   @Test
@@ -246,17 +247,17 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void convertedValueWithoutEquals_isNoConflict() {
+  void convertedValueWithoutEquals_isNotAConflict() {
     shop.execute("UPDATE wallet SET options = 'a'");
     Wallet wallet = wallet();
     service.locked(() -> {});
     shop.execute("UPDATE wallet SET options = 'b'");
     service.locked(() -> wallet.options.text += "c");
-    assertThat(shop.column("SELECT options FROM wallet")).containsExactly("bc");
+    assertThat(shop.queryColumn("SELECT options FROM wallet")).containsExactly("bc");
   }
 
   @Test
-  void valueThatItsColumnRounded_isNoConflict() {
+  void valueRoundedByItsColumn_isNotAConflict() {
     Wallet wallet = wallet();
     service.locked(
         () -> {
@@ -266,7 +267,7 @@ class EntityRefreshTest extends ShopFixture {
     wallet.touched = Instant.ofEpochSecond(2);
     wallet.fee = new BigDecimal("2.00");
     service.locked(() -> {});
-    assertThat(shop.column("SELECT fee FROM wallet")).containsExactly("2.00");
+    assertThat(shop.queryColumn("SELECT fee FROM wallet")).containsExactly("2.00");
   }
 
   @Test
@@ -283,21 +284,21 @@ class EntityRefreshTest extends ShopFixture {
           shop.execute("UPDATE wallet SET balance = 20");
           lockedWithoutWrites(() -> wallet.balance++);
         });
-    assertThat(shop.column("SELECT id FROM owner")).containsExactlyInAnyOrder("1", "2", "4");
-    assertThat(shop.column("SELECT balance || '/' || owner_id FROM wallet"))
+    assertThat(shop.queryColumn("SELECT id FROM owner")).containsExactlyInAnyOrder("1", "2", "4");
+    assertThat(shop.queryColumn("SELECT balance || '/' || owner_id FROM wallet"))
         .containsExactly("21/4");
   }
 
   @Test
-  void joinedTransaction_keepsWhatItHasFlushedUncommitted() {
+  void joinedTransaction_keepsItsFlushedChangesUncommitted() {
     shop.transaction(
         () -> {
           wallet().balance = 15;
           entities.flush();
           service.locked(() -> wallet().balance++);
-          assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(10);
+          assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(10);
         });
-    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(16);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(16);
   }
 
   @Test
@@ -316,7 +317,7 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void pendingDelete_isRefusedIfTheVersionHasMoved() {
+  void pendingDelete_isRefusedIfTheVersionHasChanged() {
     shop.transaction(
         () -> {
           entities.remove(ledger());

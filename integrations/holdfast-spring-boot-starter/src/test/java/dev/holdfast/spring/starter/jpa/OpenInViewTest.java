@@ -105,13 +105,13 @@ class OpenInViewTest {
             threads.submit(() -> client.send(request, HttpResponse.BodyHandlers.ofString())));
         expected.add("Ann " + i);
       }
-      List<String> answers = new ArrayList<>();
+      List<String> bodies = new ArrayList<>();
       for (Future<HttpResponse<String>> response : responses) {
-        answers.add(response.get().body());
+        bodies.add(response.get().body());
       }
       assertThat(database.queryForObject("SELECT balance FROM wallet", Integer.class))
           .isEqualTo(DEPOSITS);
-      assertThat(answers).containsExactlyInAnyOrderElementsOf(expected);
+      assertThat(bodies).containsExactlyInAnyOrderElementsOf(expected);
     } finally {
       threads.shutdownNow();
     }

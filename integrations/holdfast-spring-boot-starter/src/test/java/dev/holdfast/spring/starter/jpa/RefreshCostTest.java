@@ -35,7 +35,7 @@ class RefreshCostTest extends ShopFixture {
             () -> owners.forEach(owner -> service.lockedWith(owner, it -> it.name += "+mine")));
     assertThat(sent).filteredOn(sql -> sql.startsWith("select")).hasSize(50);
     assertThat(sent).filteredOn(sql -> sql.startsWith("update")).hasSize(50);
-    assertThat(shop.column("SELECT DISTINCT name FROM owner")).containsExactly("theirs+mine");
+    assertThat(shop.queryColumn("SELECT DISTINCT name FROM owner")).containsExactly("theirs+mine");
   }
 
   @Test
@@ -100,6 +100,6 @@ class RefreshCostTest extends ShopFixture {
     wallet();
     shop.execute("UPDATE wallet SET balance = 20");
     service.requiresNew(() -> wallet().balance++);
-    assertThat(shop.number("SELECT balance FROM wallet")).isEqualTo(21);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(21);
   }
 }

@@ -57,7 +57,7 @@ class RefreshSetupsTest {
       shop.execute("UPDATE stock SET items = 5", "DELETE FROM stock WHERE id = 2");
       shop.service.locked(() -> stock.items++);
       assertThat(shop.entities.contains(deleted)).isFalse();
-      assertThat(shop.number("SELECT items FROM stock")).isEqualTo(6);
+      assertThat(shop.queryInt("SELECT items FROM stock")).isEqualTo(6);
     }
   }
 
@@ -110,12 +110,12 @@ class RefreshSetupsTest {
           .isInstanceOf(DataAccessException.class);
       shop.execute("ALTER TABLE moved RENAME TO owner");
       shop.service.locked(() -> owner.name = "Ann");
-      assertThat(shop.column("SELECT name FROM owner")).containsExactly("Ann");
+      assertThat(shop.queryColumn("SELECT name FROM owner")).containsExactly("Ann");
     }
   }
 
   @Test
-  void otherProvider_isWarnedOfOnce() {
+  void otherJpaProvider_logsOneWarning() {
     Object foreign =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
@@ -147,7 +147,7 @@ class RefreshSetupsTest {
       shop.transaction(() -> shop.entities.persist(document));
       shop.execute("UPDATE document SET readers = 1");
       shop.service.locked(() -> document.readers++);
-      assertThat(shop.number("SELECT readers FROM document")).isEqualTo(2);
+      assertThat(shop.queryInt("SELECT readers FROM document")).isEqualTo(2);
     }
   }
 
@@ -161,7 +161,7 @@ class RefreshSetupsTest {
       Owner owner = shop.entities.find(Owner.class, 1);
       shop.execute("UPDATE owner SET name = 'b'");
       shop.service.locked(() -> owner.name += "c");
-      assertThat(shop.column("SELECT name FROM owner")).containsExactly("bc");
+      assertThat(shop.queryColumn("SELECT name FROM owner")).containsExactly("bc");
     }
   }
 }

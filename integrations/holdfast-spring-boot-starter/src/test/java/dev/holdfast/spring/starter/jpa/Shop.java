@@ -160,16 +160,16 @@ final class Shop implements AutoCloseable {
   }
 
   void execute(String... sql) {
-    for (String one : sql) {
-      other.execute(one);
+    for (String statement : sql) {
+      other.execute(statement);
     }
   }
 
-  int number(String query) {
+  int queryInt(String query) {
     return other.queryForObject(query, Integer.class);
   }
 
-  List<String> column(String query) {
+  List<String> queryColumn(String query) {
     return other.queryForList(query, String.class);
   }
 
@@ -183,7 +183,7 @@ final class Shop implements AutoCloseable {
   void reset() {
     closeView();
     execute("SET REFERENTIAL_INTEGRITY FALSE");
-    column("SELECT table_name FROM information_schema.tables WHERE table_schema = 'PUBLIC'")
+    queryColumn("SELECT table_name FROM information_schema.tables WHERE table_schema = 'PUBLIC'")
         .forEach(table -> execute("DELETE FROM " + table));
     execute("SET REFERENTIAL_INTEGRITY TRUE");
   }

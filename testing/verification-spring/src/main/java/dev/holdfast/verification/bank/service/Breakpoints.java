@@ -8,13 +8,13 @@ import org.springframework.stereotype.Component;
 @Component
 class Breakpoints {
 
-  private static final Duration WAIT_MAX = Duration.ofMinutes(5);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   private long resumedUpTo = -1;
 
   synchronized void await(long transfer) {
     System.out.println(Breakpoint.reachedBy(transfer));
-    long deadline = System.nanoTime() + WAIT_MAX.toNanos();
+    long deadline = System.nanoTime() + MAX_WAIT.toNanos();
     try {
       while (transfer > resumedUpTo) {
         long left = deadline - System.nanoTime();

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class Breakpoint {
 
   /** Where the thread stays. */
-  public enum Place {
+  public enum Location {
     /** After the validity check and the guarded read, before the guarded write. */
     BEFORE_WRITE,
     /** At work, checking its lease between steps. */
@@ -18,24 +18,27 @@ public final class Breakpoint {
   }
 
   private final String id;
-  private final Place place;
+  private final Location location;
   private final String lock;
   private final String fault;
-  private final AtomicBoolean taken = new AtomicBoolean();
+  private final AtomicBoolean claimed = new AtomicBoolean();
   private volatile boolean cleared;
 
   /** Parses {@code break ID PLACE LOCK FAULT}. */
   Breakpoint(String command) {
     String[] words = command.split(" ", -1);
     this.id = words[1];
-    this.place = Place.valueOf(words[2]);
+    this.location = Location.valueOf(words[2]);
     this.lock = words[3];
     this.fault = words[4];
   }
 
   /** Returns true for the first thread that reaches the place while it holds the lock. */
-  boolean take(Place reached, List<String> held) {
-    return reached == place && held.contains(lock) && !cleared && taken.compareAndSet(false, true);
+  boolean tryClaim(Location reached, List<String> heldLocks) {
+    return reached == location
+        && heldLocks.contains(lock)
+        && !cleared
+        && claimed.compareAndSet(false, true);
   }
 
   String id() {

@@ -2,8 +2,8 @@ package dev.holdfast.verification.chaos.worker;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.ReleaseUnknownException;
-import dev.holdfast.testing.history.HistoryEvent.Ending;
-import dev.holdfast.verification.chaos.worker.Breakpoint.Place;
+import dev.holdfast.testing.history.HistoryEvent.ReleaseStatus;
+import dev.holdfast.verification.chaos.worker.Breakpoint.Location;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 final class CriticalSection {
 
   private static final long HANDOFF_MASK = 1_023;
-  private static final long DEAF_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
+  private static final long UNCHECKED_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
   private static final long LONG_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long SHORT_WORK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -27,18 +27,18 @@ final class CriticalSection {
   private final Worker worker;
   private final GuardedCounter counter;
   private final Random random;
-  private final Request request;
-  private final Held held;
-  private final Plant plant;
+  private final LoggedRequest request;
+  private final HeldLease held;
+  private final PlantedBug plantedBug;
 
   CriticalSection(
-      Worker worker, GuardedCounter counter, Random random, Request request, Held held) {
+      Worker worker, GuardedCounter counter, Random random, LoggedRequest request, HeldLease held) {
     this.worker = worker;
     this.counter = counter;
     this.random = random;
     this.request = request;
     this.held = held;
-    this.plant = worker.options().plant();
+    this.plantedBug = worker.options().plantedBug();
   }
 
   void run() {
@@ -47,33 +47,34 @@ final class CriticalSection {
       worker.stats().count(WorkerStats.HANDED_OFF);
     }
     // A short lease time would end before the fault that is aimed at it.
-    long shortMillis = Math.min(Way.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
+    long shortMillis =
+        Math.min(AcquireStyle.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
     boolean renewed = held.remaining().get().toMillis() > shortMillis;
-    Optional<Breakpoint> aimed =
-        renewed ? worker.reach(Place.WORKING, request.names()) : Optional.empty();
+    Optional<Breakpoint> claimed =
+        renewed ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
     boolean valid = true;
-    while (valid && aimed.isPresent() && !aimed.get().isCleared()) {
+    while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
       // Long steps, so that a lease which is taken away early overlaps its successor's work.
-      valid = step(() -> stay(aimed.get(), worker.options().ttl().toNanos() / 2));
+      valid = runStep(() -> waitAt(claimed.get(), worker.options().ttl().toNanos() / 2));
     }
     for (int i = random.nextInt(3); valid && i >= 0; i--) {
-      valid = step(this::work);
+      valid = runStep(this::work);
     }
     if (valid) {
-      worker.stats().count(request.claim().primitive().name());
+      worker.stats().count(request.spec().primitive().name());
     }
-    if (release() == Ending.RELEASED) {
-      aimed.ifPresent(breakpoint -> worker.stats().count(breakpoint.fault()));
+    if (release() == ReleaseStatus.RELEASED) {
+      claimed.ifPresent(breakpoint -> worker.stats().count(breakpoint.fault()));
     }
-    if (held.lossesTold().get() > 1) {
-      worker.problem("The loss of one lease was reported more than once", null);
+    if (held.lossNotifications().get() > 1) {
+      worker.reportProblem("The loss of one lease was reported more than once", null);
     }
   }
 
   /** Returns false, without working, if the lease is lost. */
-  private boolean step(Runnable work) {
+  private boolean runStep(Runnable work) {
     long deadlineNanos = worker.log().now() + held.remaining().get().toNanos();
-    if (!request.check(held, plant.ignoresLoss() ? () -> true : held.isHeld())) {
+    if (!request.check(held, plantedBug.ignoresLoss() ? () -> true : held.isHeld())) {
       return false;
     }
     work.run();
@@ -82,7 +83,7 @@ final class CriticalSection {
   }
 
   private void work() {
-    if (request.claim().primitive().exclusive()) {
+    if (request.spec().primitive().exclusive()) {
       held.tokens().forEach(this::increment);
     } else {
       compute();
@@ -91,52 +92,54 @@ final class CriticalSection {
 
   /** A read-modify-write, which loses an update if a stale write is accepted. */
   private void increment(String name, long token) {
-    long value = counter.read(name, shown(token));
+    long value = counter.read(name, tokenForGuard(token));
     if (value >= 0) {
       compute();
-      worker.reach(Place.BEFORE_WRITE, List.of(name)).ifPresent(at -> stay(at, Long.MAX_VALUE));
-      counter.write(name, shown(token), value + 1);
+      worker
+          .tryClaimBreakpoint(Location.BEFORE_WRITE, List.of(name))
+          .ifPresent(breakpoint -> waitAt(breakpoint, Long.MAX_VALUE));
+      counter.write(name, tokenForGuard(token), value + 1);
     }
   }
 
   /** An interrupt ends it early, and stays pending for the release. */
   private void compute() {
-    long usual = SHORT_WORK_NANOS + worker.options().pace().toNanos() / STEPS_PER_PACE;
-    long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usual;
-    LockSupport.parkNanos(plant.ignoresLoss() ? DEAF_WORK_NANOS : random.nextLong(bound));
+    long usualNanos = SHORT_WORK_NANOS + worker.options().pace().toNanos() / STEPS_PER_PACE;
+    long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usualNanos;
+    LockSupport.parkNanos(plantedBug.ignoresLoss() ? UNCHECKED_WORK_NANOS : random.nextLong(bound));
   }
 
-  private static void stay(Breakpoint breakpoint, long nanosMax) {
+  private static void waitAt(Breakpoint breakpoint, long timeoutNanos) {
     long startNanos = System.nanoTime();
-    while (!breakpoint.isCleared() && System.nanoTime() - startNanos < nanosMax) {
+    while (!breakpoint.isCleared() && System.nanoTime() - startNanos < timeoutNanos) {
       // A pending interrupt would make this loop spin.
       boolean unused = Thread.interrupted();
       LockSupport.parkNanos(POLL_NANOS);
     }
   }
 
-  private long shown(long token) {
-    return switch (plant) {
+  private long tokenForGuard(long token) {
+    return switch (plantedBug) {
       case FORGED_TOKEN -> System.nanoTime();
       case UNFENCED -> 1;
       default -> token;
     };
   }
 
-  private Ending release() {
+  private ReleaseStatus release() {
     long releaseNanos = worker.log().now();
-    Ending ending = Ending.RELEASED;
+    ReleaseStatus outcome = ReleaseStatus.RELEASED;
     try {
       held.release().run();
     } catch (LockLostException e) {
-      ending = plant == Plant.DEAF ? Ending.RELEASED : Ending.LOST;
+      outcome = plantedBug == PlantedBug.DEAF ? ReleaseStatus.RELEASED : ReleaseStatus.LOST;
     } catch (ReleaseUnknownException e) {
-      ending = Ending.UNKNOWN;
+      outcome = ReleaseStatus.UNKNOWN;
     } catch (RuntimeException | Error e) {
-      ending = Ending.UNKNOWN;
-      worker.problem("A release failed", e);
+      outcome = ReleaseStatus.UNKNOWN;
+      worker.reportProblem("A release failed", e);
     }
-    request.left(held, releaseNanos, ending);
-    return ending;
+    request.released(held, releaseNanos, outcome);
+    return outcome;
   }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GuardedCounter implements AutoCloseable {
 
-  private static final String SCRIPT = script();
+  private static final String SCRIPT = loadScript();
 
   private final RawRedis redis;
   private final RedisGuard guard = RedisGuard.over(this::evalAndCount);
@@ -77,8 +77,8 @@ public final class GuardedCounter implements AutoCloseable {
   }
 
   private @Nullable Object evalAndCount(String script, List<String> keys, List<String> arguments) {
-    String counting = "local function guard()\n" + script + "\nend\n" + SCRIPT;
-    List<String> words = new ArrayList<>(List.of("EVAL", counting, Integer.toString(keys.size())));
+    String wrapped = "local function guard()\n" + script + "\nend\n" + SCRIPT;
+    List<String> words = new ArrayList<>(List.of("EVAL", wrapped, Integer.toString(keys.size())));
     words.addAll(keys);
     words.addAll(arguments);
     return redis.command(words.toArray(String[]::new));
@@ -91,7 +91,7 @@ public final class GuardedCounter implements AutoCloseable {
    * @return the counter's value
    */
   public long value(String lock) {
-    return number("GET", key(lock));
+    return readNumber("GET", key(lock));
   }
 
   /**
@@ -101,24 +101,24 @@ public final class GuardedCounter implements AutoCloseable {
    * @return the count
    */
   public long accepted(String lock) {
-    return number("HGET", key(lock) + ":verdicts", "set done");
+    return readNumber("HGET", key(lock) + ":verdicts", "set done");
   }
 
   /** Returns how many writes the guard has rejected as stale. Rejected reads are not counted. */
   public long rejected(String lock) {
-    return number("HGET", key(lock) + ":verdicts", "set stale");
+    return readNumber("HGET", key(lock) + ":verdicts", "set stale");
   }
 
-  private long number(String... command) {
-    Object answer = redis.command(command);
-    return answer == null ? 0 : Long.parseLong(answer.toString());
+  private long readNumber(String... command) {
+    Object reply = redis.command(command);
+    return reply == null ? 0 : Long.parseLong(reply.toString());
   }
 
   private static String key(String lock) {
     return "counter:" + lock;
   }
 
-  private static String script() {
+  private static String loadScript() {
     try (InputStream in = GuardedCounter.class.getResourceAsStream("guarded-counter.lua")) {
       if (in == null) {
         throw new IllegalStateException("guarded-counter.lua is missing");

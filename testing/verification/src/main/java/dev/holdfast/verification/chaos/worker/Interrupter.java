@@ -22,7 +22,7 @@ final class Interrupter {
   }
 
   /** Ends: no interrupt is on its way any more, and none is pending. */
-  static void end(ScheduledFuture<?> interrupt) {
+  static void cancel(ScheduledFuture<?> interrupt) {
     if (!interrupt.cancel(false)) {
       awaitRun(interrupt);
     }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Worker {
 
-  private static final Duration END_WAIT_MAX = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
   private static final long STATS_MILLIS = 250;
   private static final int EXIT_USAGE = 64;
 
@@ -50,7 +50,7 @@ public final class Worker {
   private final Interrupter interrupter = new Interrupter(timer);
   private final CountDownLatch terminating = new CountDownLatch(1);
   // Set by the main thread, read by all.
-  private volatile boolean ending;
+  private volatile boolean stopping;
   private volatile @Nullable Breakpoint breakpoint;
 
   private Worker(WorkerOptions options, PrintStream out) {
@@ -61,7 +61,7 @@ public final class Worker {
         LockClient.builder(options.uri())
             .sessionTtl(options.ttl())
             .clientName(options.client())
-            .shutdownHook(options.plant() != Plant.CLOSE_ON_TERM)
+            .shutdownHook(options.plantedBug() != PlantedBug.CLOSE_ON_TERM)
             .listener(
                 new LockListener() {
                   @Override
@@ -69,7 +69,7 @@ public final class Worker {
                       LockKind kind,
                       String name,
                       long fencingToken,
-                      Duration held,
+                      Duration heldLocks,
                       LossReason reason) {
                     stats.count(WorkerStats.LOST);
                   }
@@ -94,15 +94,16 @@ public final class Worker {
       System.exit(EXIT_USAGE);
       return;
     }
-    new Worker(options, System.out).work();
+    new Worker(options, System.out).run();
     System.exit(0);
   }
 
-  private void work() throws IOException {
-    List<Thread> threads = start();
+  private void run() throws IOException {
+    List<Thread> threads = startThreads();
     Thread hook = new Thread(() -> drain(threads), "drain");
     Runtime.getRuntime().addShutdownHook(hook);
-    var unused = timer.scheduleAtFixedRate(this::tellStats, 0, STATS_MILLIS, TimeUnit.MILLISECONDS);
+    var unused =
+        timer.scheduleAtFixedRate(this::printStats, 0, STATS_MILLIS, TimeUnit.MILLISECONDS);
     out.println("ready");
     try (BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
@@ -113,12 +114,12 @@ public final class Worker {
       }
     }
     setBreakpoint(null);
-    ending = true;
+    stopping = true;
     Runtime.getRuntime().removeShutdownHook(hook);
-    if (awaitEnd(threads)) {
+    if (joinAll(threads)) {
       client.close();
       log.close();
-      tellStats();
+      printStats();
     }
   }
 
@@ -128,13 +129,13 @@ public final class Worker {
    */
   private void drain(List<Thread> threads) {
     terminating.countDown();
-    if (options.plant() == Plant.CLOSE_ON_TERM) {
+    if (options.plantedBug() == PlantedBug.CLOSE_ON_TERM) {
       client.close();
     }
     out.println("terminating");
-    if (awaitEnd(threads)) {
+    if (joinAll(threads)) {
       log.close();
-      tellStats();
+      printStats();
     }
   }
 
@@ -142,7 +143,7 @@ public final class Worker {
   boolean awaitTerminating() {
     while (true) {
       try {
-        return terminating.await(END_WAIT_MAX.toSeconds(), TimeUnit.SECONDS);
+        return terminating.await(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         // The interrupt was aimed at the request, which has ended.
       }
@@ -155,20 +156,23 @@ public final class Worker {
   }
 
   /** Returns the breakpoint at which the calling thread has to stay, if there is one. */
-  Optional<Breakpoint> reach(Breakpoint.Place place, List<String> held) {
-    Optional<Breakpoint> taken = Optional.ofNullable(breakpoint).filter(at -> at.take(place, held));
-    taken.ifPresent(at -> out.println("reached " + at.id()));
-    return taken;
+  Optional<Breakpoint> tryClaimBreakpoint(Breakpoint.Location location, List<String> heldLocks) {
+    Optional<Breakpoint> claimed =
+        Optional.ofNullable(breakpoint)
+            .filter(candidate -> candidate.tryClaim(location, heldLocks));
+    claimed.ifPresent(candidate -> out.println("reached " + candidate.id()));
+    return claimed;
   }
 
-  private List<Thread> start() {
+  private List<Thread> startThreads() {
     Random seeds = new Random(options.seed());
     List<Thread> threads = new ArrayList<>();
     for (int i = 1; i <= options.threads(); i++) {
       GuardedCounter counter = new GuardedCounter("127.0.0.1", options.guardPort());
-      WorkerThread work = new WorkerThread(this, counter, seeds.nextLong());
-      Thread thread = new Thread(work, options.client() + "-" + i);
-      thread.setUncaughtExceptionHandler((dead, failure) -> problem("A worker died", failure));
+      WorkerThread task = new WorkerThread(this, counter, seeds.nextLong());
+      Thread thread = new Thread(task, options.client() + "-" + i);
+      thread.setUncaughtExceptionHandler(
+          (dead, failure) -> reportProblem("A worker died", failure));
       thread.start();
       threads.add(thread);
     }
@@ -176,35 +180,35 @@ public final class Worker {
   }
 
   /** Whether all have ended; if not, says where they are. */
-  private boolean awaitEnd(List<Thread> threads) {
-    long limitNanos = System.nanoTime() + END_WAIT_MAX.toNanos();
+  private boolean joinAll(List<Thread> threads) {
+    long deadlineNanos = System.nanoTime() + STOP_TIMEOUT.toNanos();
     boolean ended = true;
     for (Thread thread : threads) {
       try {
-        thread.join(Math.max(1, (limitNanos - System.nanoTime()) / 1_000_000));
+        thread.join(Math.max(1, (deadlineNanos - System.nanoTime()) / 1_000_000));
       } catch (InterruptedException e) {
         throw new IllegalStateException("Nobody interrupts the main thread", e);
       }
       if (thread.isAlive()) {
         ended = false;
-        IllegalStateException where = new IllegalStateException(thread.getName() + " is here");
-        where.setStackTrace(thread.getStackTrace());
-        problem("A request has not ended within " + END_WAIT_MAX, where);
+        IllegalStateException stackTrace = new IllegalStateException(thread.getName() + " is here");
+        stackTrace.setStackTrace(thread.getStackTrace());
+        reportProblem("A request has not ended within " + STOP_TIMEOUT, stackTrace);
       }
     }
     return ended;
   }
 
-  private void tellStats() {
+  private void printStats() {
     out.println("stats " + stats.snapshot());
   }
 
   /** Tells the run of something that must not happen. */
-  void problem(String what, @Nullable Throwable failure) {
-    out.println("problem " + what + (failure == null ? "" : ": " + failure));
+  void reportProblem(String description, @Nullable Throwable failure) {
+    out.println("problem " + description + (failure == null ? "" : ": " + failure));
     if (failure != null) {
       synchronized (System.err) {
-        System.err.println(Thread.currentThread().getName() + ": " + what);
+        System.err.println(Thread.currentThread().getName() + ": " + description);
         for (StackTraceElement element : failure.getStackTrace()) {
           System.err.println("    at " + element);
         }
@@ -232,7 +236,7 @@ public final class Worker {
     return interrupter;
   }
 
-  boolean ending() {
-    return ending;
+  boolean isStopping() {
+    return stopping;
   }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param threads how many threads
  * @param names how many locks
  * @param seed of what its threads do
- * @param plant the planted fault
+ * @param plantedBug the planted fault
  * @param pace mean idle time of a thread between two requests
  * @param primitives what the threads acquire
  * @param fair whether the store supports fair requests
@@ -33,7 +33,7 @@ public record WorkerOptions(
     int threads,
     int names,
     long seed,
-    Plant plant,
+    PlantedBug plantedBug,
     Duration pace,
     List<Primitive> primitives,
     boolean fair) {
@@ -44,10 +44,10 @@ public record WorkerOptions(
   /** The capacity of the semaphore. */
   public static final int PERMITS = 3;
 
-  private static final int COUNT = 12;
+  private static final int ARGUMENT_COUNT = 12;
 
   static WorkerOptions parse(String[] arguments) {
-    if (arguments.length != COUNT) {
+    if (arguments.length != ARGUMENT_COUNT) {
       throw new IllegalArgumentException("Started by dev/chaos, not by hand: dev/chaos --help");
     }
     return new WorkerOptions(
@@ -59,7 +59,7 @@ public record WorkerOptions(
         Integer.parseInt(arguments[5]),
         Integer.parseInt(arguments[6]),
         Long.parseLong(arguments[7]),
-        Plant.valueOf(arguments[8]),
+        PlantedBug.valueOf(arguments[8]),
         Duration.parse(arguments[9]),
         Stream.of(arguments[10].split(",")).map(Primitive::valueOf).toList(),
         Boolean.parseBoolean(arguments[11]));
@@ -80,7 +80,7 @@ public record WorkerOptions(
       Integer.toString(threads),
       Integer.toString(names),
       Long.toString(seed),
-      plant.name(),
+      plantedBug.name(),
       pace.toString(),
       primitives.stream().map(Primitive::name).collect(Collectors.joining(",")),
       Boolean.toString(fair)

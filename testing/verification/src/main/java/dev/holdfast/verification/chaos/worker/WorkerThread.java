@@ -6,9 +6,9 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.testing.history.Claim;
 import dev.holdfast.testing.history.HistoryEvent.Outcome;
 import dev.holdfast.testing.history.Primitive;
+import dev.holdfast.testing.history.RequestSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** Acquires random primitives in random ways until the run ends or the client shuts down. */
 final class WorkerThread implements Runnable {
 
-  private static final Duration DEAF_LEASE = Duration.ofMillis(30);
+  private static final Duration UNCHECKED_LEASE_TIME = Duration.ofMillis(30);
   private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int MEMBERS_MAX = 3;
 
@@ -45,42 +45,42 @@ final class WorkerThread implements Runnable {
 
   @Override
   public void run() {
-    while (!worker.ending() && !shutDown) {
+    while (!worker.isStopping() && !shutDown) {
       boolean interrupted = random.nextInt(6) == 0;
       @Nullable ScheduledFuture<?> interrupt =
           interrupted ? worker.interrupter().interruptAfter(random.nextInt(50_000)) : null;
       try {
-        Request request = draw();
+        LoggedRequest request = randomRequest();
         acquire(request)
             .ifPresent(held -> new CriticalSection(worker, counter, random, request, held).run());
       } finally {
         if (interrupt != null) {
-          Interrupter.end(interrupt);
+          Interrupter.cancel(interrupt);
         }
       }
       LockSupport.parkNanos(random.nextLong(2 * options.pace().toNanos()));
     }
   }
 
-  private Request draw() {
+  private LoggedRequest randomRequest() {
     Primitive primitive = options.primitives().get(random.nextInt(options.primitives().size()));
     if (primitive == Primitive.SEMAPHORE) {
-      Claim claim = new Claim(primitive, 1 + random.nextInt(2), WorkerOptions.PERMITS);
-      return new Request(worker.log(), claim, List.of(WorkerOptions.SEMAPHORE));
+      RequestSpec spec = new RequestSpec(primitive, 1 + random.nextInt(2), WorkerOptions.PERMITS);
+      return new LoggedRequest(worker.log(), spec, List.of(WorkerOptions.SEMAPHORE));
     }
     int members =
         primitive == Primitive.MULTI_LOCK
             ? random.nextInt(2, Math.min(MEMBERS_MAX, names.size()) + 1)
             : 1;
-    List<String> drawn =
+    List<String> chosen =
         random.ints(0, names.size()).distinct().limit(members).mapToObj(names::get).toList();
-    return new Request(worker.log(), Claim.of(primitive), drawn);
+    return new LoggedRequest(worker.log(), RequestSpec.of(primitive), chosen);
   }
 
-  private Optional<Held> acquire(Request request) {
+  private Optional<HeldLease> acquire(LoggedRequest request) {
     Outcome outcome = Outcome.NOT_IN_TIME;
     try {
-      Optional<Held> held = ask(request);
+      Optional<HeldLease> held = tryAcquire(request);
       if (held.isPresent()) {
         return held;
       }
@@ -114,33 +114,39 @@ final class WorkerThread implements Runnable {
     if (failure instanceof ClientClosedException && worker.awaitTerminating()) {
       return Outcome.SHUT_DOWN;
     }
-    worker.problem("A request failed", failure);
+    worker.reportProblem("A request failed", failure);
     return Outcome.FAILED;
   }
 
-  private Optional<Held> ask(Request request) throws InterruptedException {
+  private Optional<HeldLease> tryAcquire(LoggedRequest request) throws InterruptedException {
     String name = request.names().get(0);
-    Plant plant = options.plant();
-    return switch (request.claim().primitive()) {
-      case LOCK -> ask(client.lock(name));
-      case WRITE_LOCK -> ask(client.readWriteLock(name).writeLock());
+    PlantedBug plantedBug = options.plantedBug();
+    return switch (request.spec().primitive()) {
+      case LOCK -> tryAcquire(client.lock(name));
+      case WRITE_LOCK -> tryAcquire(client.readWriteLock(name).writeLock());
       case READ_LOCK ->
-          ask(client.readWriteLock(plant == Plant.UNLOCKED_READ ? "other" : name).readLock());
+          tryAcquire(
+              client
+                  .readWriteLock(plantedBug == PlantedBug.UNLOCKED_READ ? "other" : name)
+                  .readLock());
       case MULTI_LOCK ->
-          ask(
-              plant == Plant.PARTIAL_MULTI
+          tryAcquire(
+              plantedBug == PlantedBug.PARTIAL_MULTI
                   ? client.lock(name)
                   : client.multiLock(request.names().stream().map(client::lock).toList()));
       case SEMAPHORE ->
-          Way.pick(random).ask(client.semaphore(name), request.claim().permits(), random);
+          AcquireStyle.pick(random)
+              .acquire(client.semaphore(name), request.spec().permits(), random);
     };
   }
 
-  private Optional<Held> ask(DistributedLock lock) throws InterruptedException {
-    if (options.plant().ignoresLoss()) {
-      return lock.leaseTime(DEAF_LEASE).tryAcquire(Duration.ofSeconds(1)).map(Held::byHandle);
+  private Optional<HeldLease> tryAcquire(DistributedLock lock) throws InterruptedException {
+    if (options.plantedBug().ignoresLoss()) {
+      return lock.leaseTime(UNCHECKED_LEASE_TIME)
+          .tryAcquire(Duration.ofSeconds(1))
+          .map(HeldLease::ofHandle);
     }
     boolean fair = options.fair() && random.nextInt(4) == 0;
-    return Way.pick(random).ask(fair ? lock.fair() : lock, random);
+    return AcquireStyle.pick(random).acquire(fair ? lock.fair() : lock, random);
   }
 }

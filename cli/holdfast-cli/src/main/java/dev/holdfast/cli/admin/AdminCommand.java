@@ -1,0 +1,149 @@
+package dev.holdfast.cli.admin;
+
+import dev.holdfast.CredentialsSupplier;
+import dev.holdfast.HoldfastException;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockClientBuilder;
+import dev.holdfast.cli.report.ExitCode;
+import dev.holdfast.cli.report.JsonLine;
+import dev.holdfast.cli.report.NoticeLoggerFinder;
+import dev.holdfast.cli.report.Printable;
+import dev.holdfast.cli.report.TextNotices;
+import dev.holdfast.cli.report.Verbosity;
+import dev.holdfast.cli.run.Failure;
+import dev.holdfast.embedded.EmbeddedRedisException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * One command that looks at the locks of a store: connects, does it, says why not, and gives the
+ * exit code. What was asked for goes to standard output, all else to standard error.
+ */
+public final class AdminCommand {
+
+  /** What a command does with a store. */
+  @FunctionalInterface
+  public interface Task {
+
+    /**
+     * Does it.
+     *
+     * @return the exit code
+     */
+    ExitCode run(LockClient client, AdminCommand command) throws InterruptedException;
+
+    /** Adjusts the client before it connects. */
+    default void configure(LockClientBuilder builder) {}
+  }
+
+  private static final String NO_EMBEDDED_SERVER =
+      "no --url, and no embedded Redis is running for this user";
+
+  private static final int S_IFMT = 0xF000;
+  private static final int S_IFIFO = 0x1000;
+  private static final int S_IFSOCK = 0xC000;
+
+  private final boolean json;
+  private final PrintStream out;
+  private final PrintStream err;
+
+  /**
+   * Sets up.
+   *
+   * @param json whether for programs
+   */
+  public AdminCommand(boolean json, PrintStream out, PrintStream err) {
+    this.json = json;
+    this.out = out;
+    this.err = err;
+  }
+
+  /**
+   * Does it.
+   *
+   * @param url the store; empty for the embedded one
+   * @param credentials overrides the password in the URL
+   * @return the exit code
+   */
+  public int run(Optional<String> url, Optional<CredentialsSupplier> credentials, Task task)
+      throws InterruptedException {
+    Optional<AdminConnection> opened = Optional.empty();
+    try {
+      opened = AdminConnection.open(url, credentials, task);
+      if (opened.isEmpty()) {
+        return fail(ExitCode.NO_MATCH, NO_EMBEDDED_SERVER);
+      }
+      ExitCode code = task.run(opened.get().client(), this);
+      return isOutputClosed() && !isOutputAPipe()
+          ? fail(ExitCode.INTERNAL, "cannot write to standard output")
+          : code.code();
+    } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
+      Failure failure = Failure.of(e);
+      return fail(failure.code(), failure.message());
+    } finally {
+      out.flush();
+      opened.ifPresent(AdminConnection::close);
+    }
+  }
+
+  boolean isJson() {
+    return json;
+  }
+
+  /** Prints a line of what was asked for. */
+  void print(String line) {
+    out.print(line + "\n");
+  }
+
+  /** Prints an object on a line. */
+  void print(Map<String, ?> object) {
+    print(JsonLine.of(object));
+  }
+
+  /** Prints at once, without a line end. */
+  void write(String text) {
+    out.print(text);
+    out.flush();
+  }
+
+  /** Flushes, and returns whether a write has failed, as it does once a pipe's reader exits. */
+  boolean isOutputClosed() {
+    return out.checkError();
+  }
+
+  /** A reader such as {@code head} may exit early, which is no error. Some shells use sockets. */
+  private static boolean isOutputAPipe() {
+    try {
+      int type = (int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & S_IFMT;
+      return type == S_IFIFO || type == S_IFSOCK;
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return true;
+    }
+  }
+
+  /** Discards the library's log, for a command that displays connection problems itself. */
+  static void muteLog() {
+    PrintStream discard =
+        new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    NoticeLoggerFinder.sendTo(new TextNotices(discard, Verbosity.NORMAL), Verbosity.NORMAL);
+  }
+
+  /** Says something beside what was asked for. */
+  void printNotice(String message) {
+    out.flush();
+    err.print("holdfast: " + Printable.lines(message) + "\n");
+    err.flush();
+  }
+
+  private int fail(ExitCode code, String message) {
+    // The message may quote a lock name that contains a line break.
+    printNotice(Printable.text(message));
+    return code.code();
+  }
+}

@@ -1,0 +1,89 @@
+package dev.holdfast.cli.admin;
+
+import dev.holdfast.CredentialsSupplier;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockClientBuilder;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.embedded.SharedRedis;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store that was named, or the shared embedded server if it runs: to look at locks starts none.
+ */
+final class AdminConnection implements AutoCloseable {
+
+  private static final String CLIENT_NAME = "holdfast-cli";
+  private static final long RETRY_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long RETRY_DELAY_MILLIS = 100;
+
+  private final LockClient client;
+  private final @Nullable SharedRedis embedded;
+
+  private AdminConnection(LockClient client, @Nullable SharedRedis embedded) {
+    this.client = client;
+    this.embedded = embedded;
+  }
+
+  /** Connects; empty if no store was named and the embedded server does not run. */
+  static Optional<AdminConnection> open(
+      Optional<String> url, Optional<CredentialsSupplier> credentials, AdminCommand.Task task)
+      throws InterruptedException {
+    if (url.isPresent()) {
+      return Optional.of(new AdminConnection(connect(url.get(), credentials, task), null));
+    }
+    Optional<SharedRedis> embedded = SharedRedis.joinIfUsed();
+    return embedded.isPresent() ? Optional.of(of(embedded.get(), task)) : Optional.empty();
+  }
+
+  private static AdminConnection of(SharedRedis embedded, AdminCommand.Task task)
+      throws InterruptedException {
+    boolean connected = false;
+    try {
+      AdminConnection connection =
+          new AdminConnection(
+              connect(embedded.uriWithPassword(), Optional.empty(), task), embedded);
+      connected = true;
+      return connection;
+    } finally {
+      if (!connected) {
+        embedded.close();
+      }
+    }
+  }
+
+  /** Goes on for a moment: what can't be reached in a fail-over may have a successor by then. */
+  private static LockClient connect(
+      String uri, Optional<CredentialsSupplier> credentials, AdminCommand.Task task)
+      throws InterruptedException {
+    LockClientBuilder builder = LockClient.builder(uri).clientName(CLIENT_NAME);
+    credentials.ifPresent(builder::credentials);
+    task.configure(builder);
+    long firstFailureNanos = 0;
+    for (int failures = 0; ; failures++) {
+      try {
+        return builder.connect();
+      } catch (StoreUnavailableException unavailable) {
+        if (failures == 0) {
+          firstFailureNanos = System.nanoTime();
+        } else if (System.nanoTime() - firstFailureNanos > RETRY_WINDOW_NANOS) {
+          throw unavailable;
+        }
+        Thread.sleep(RETRY_DELAY_MILLIS);
+      }
+    }
+  }
+
+  LockClient client() {
+    return client;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    if (embedded != null) {
+      embedded.close();
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package dev.holdfast.cli.admin;
+
+import dev.holdfast.LockKind;
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.cli.report.Printable;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** The columns of {@code ls} and {@code ls --watch}. */
+enum LockColumn {
+  NAME,
+  KIND,
+  HOLDER,
+  PID,
+  SINCE,
+  HELD,
+  EXPIRES_IN,
+  TOKEN,
+  WAITING,
+  MIN_HOLD;
+
+  private static final String NONE = "-";
+
+  /** A header and a row per lock. {@link #MIN_HOLD} appears only if some lock has one. */
+  static List<List<String>> table(List<LockColumn> columns, List<LockSummary> locks, Instant now) {
+    boolean anyMinimum = locks.stream().anyMatch(lock -> !MIN_HOLD.cell(lock, now).equals(NONE));
+    List<LockColumn> shown =
+        columns.stream().filter(column -> anyMinimum || column != MIN_HOLD).toList();
+    List<List<String>> rows = new ArrayList<>();
+    rows.add(shown.stream().map(column -> column.name().replace('_', '-')).toList());
+    locks.forEach(lock -> rows.add(shown.stream().map(column -> column.cell(lock, now)).toList()));
+    return rows;
+  }
+
+  private String cell(LockSummary lock, Instant now) {
+    Optional<LockView.Holder> holder = lock.holder();
+    Optional<String> text =
+        switch (this) {
+          case NAME -> Optional.of(lock.name());
+          case KIND -> Optional.of(lock.kind().name().toLowerCase(Locale.ROOT));
+          case HOLDER ->
+              lock.kind() == LockKind.LATCH
+                  ? Optional.of("count " + lock.capacity())
+                  : holder.map(it -> holderName(it.party(), lock.holders()));
+          case PID ->
+              holder.map(it -> it.party().pid()).filter(pid -> pid != 0).map(Object::toString);
+          case SINCE -> holder.map(it -> Printable.time(it.since(), now));
+          case HELD ->
+              holder.map(
+                  it -> it.since().equals(Instant.EPOCH) ? "unknown" : between(it.since(), now));
+          case EXPIRES_IN -> holder.map(it -> Printable.duration(it.remaining()));
+          case TOKEN -> holder.map(it -> Long.toString(it.fencingToken()));
+          case WAITING -> Optional.of(lock.waiting() + (lock.more() ? "+" : ""));
+          case MIN_HOLD -> holder.flatMap(it -> minimumHold(it, now));
+        };
+    return Printable.text(text.orElse(NONE));
+  }
+
+  private static String holderName(LockView.Party party, int holders) {
+    return (party.client().isEmpty() ? "unknown" : party.client())
+        + (party.host().isEmpty() ? "" : "@" + party.host())
+        + (holders > 1 ? " +" + (holders - 1) : "");
+  }
+
+  private static Optional<String> minimumHold(LockView.Holder holder, Instant now) {
+    return holder
+        .minimumHoldUntil()
+        .map(
+            until ->
+                holder.minimumHoldOnly()
+                    ? Printable.duration(holder.remaining()) + " (holder gone)"
+                    : between(now, until));
+  }
+
+  private static String between(Instant start, Instant end) {
+    return Printable.duration(Duration.between(start, end));
+  }
+}

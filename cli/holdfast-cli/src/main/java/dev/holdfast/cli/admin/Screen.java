@@ -1,0 +1,134 @@
+package dev.holdfast.cli.admin;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The terminal's alternate screen. A daemon thread redraws it, so that it follows a resize while
+ * the store is slow, and a shutdown hook leaves it. No terminal mode is changed, so Ctrl-Z and KILL
+ * leave a usable shell.
+ */
+final class Screen implements AutoCloseable {
+
+  private static final String ENTER = "\033[?1049h";
+  private static final String LEAVE = "\033[?1049l";
+  private static final String HOME = "\033[H";
+  private static final long REDRAW_MILLIS = 500;
+  private static final long STTY_WAIT_SECONDS = 5;
+
+  record Size(int rows, int columns) {
+    static final Size UNLIMITED = new Size(Integer.MAX_VALUE, Integer.MAX_VALUE);
+  }
+
+  private final AdminCommand command;
+
+  // Guarded by this.
+  private Size size;
+  private Function<Size, List<String>> content = any -> List.of("Listing locks...");
+  private boolean closed;
+
+  private Screen(AdminCommand command, Size size) {
+    this.command = command;
+    this.size = size;
+  }
+
+  /** Empty unless standard output is a terminal that can position its cursor. */
+  static Optional<Screen> open(AdminCommand command) throws InterruptedException {
+    String term = System.getenv().getOrDefault("TERM", "");
+    if (term.isEmpty() || term.equals("dumb")) {
+      return Optional.empty();
+    }
+    Optional<Screen> screen = measure().map(size -> new Screen(command, size));
+    screen.ifPresent(Screen::enter);
+    return screen;
+  }
+
+  private synchronized void enter() {
+    AdminCommand.muteLog();
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "holdfast-screen-restore"));
+    command.write(ENTER);
+    draw();
+    Thread follower = new Thread(this::followSize, "holdfast-screen");
+    follower.setDaemon(true);
+    follower.start();
+  }
+
+  /** Java 17 cannot query a terminal; stty can, on its standard input. */
+  private static Optional<Size> measure() throws InterruptedException {
+    try {
+      Process stty =
+          new ProcessBuilder("/bin/sh", "-c", "exec stty size <&1 >&2")
+              .redirectOutput(ProcessBuilder.Redirect.INHERIT)
+              .start();
+      try {
+        if (!stty.waitFor(STTY_WAIT_SECONDS, TimeUnit.SECONDS)) {
+          return Optional.empty();
+        }
+        String output = new String(stty.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+        Matcher size = Pattern.compile("([1-9]\\d{0,4}) ([1-9]\\d{0,4})\n").matcher(output);
+        return size.matches()
+            ? Optional.of(
+                new Size(Integer.parseInt(size.group(1)), Integer.parseInt(size.group(2))))
+            : Optional.empty();
+      } finally {
+        stty.destroy();
+      }
+    } catch (IOException noShell) {
+      return Optional.empty();
+    }
+  }
+
+  private void followSize() {
+    try {
+      do {
+        Thread.sleep(REDRAW_MILLIS);
+      } while (resize(measure()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns whether the screen is still open. */
+  private synchronized boolean resize(Optional<Size> measured) {
+    if (measured.isPresent() && !measured.get().equals(size)) {
+      size = measured.get();
+      draw();
+    }
+    return !closed;
+  }
+
+  synchronized void show(Function<Size, List<String>> lines) {
+    content = lines;
+    draw();
+  }
+
+  private synchronized void draw() {
+    if (closed) {
+      return;
+    }
+    List<String> lines = content.apply(size);
+    StringBuilder frame = new StringBuilder();
+    for (int row = 0; row < size.rows(); row++) {
+      frame.append(clearRow(row + 1)).append(row < lines.size() ? lines.get(row) : "");
+    }
+    command.write(frame + HOME);
+  }
+
+  private static String clearRow(int row) {
+    return "\033[" + row + ";1H\033[K";
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      command.write(LEAVE);
+    }
+  }
+}

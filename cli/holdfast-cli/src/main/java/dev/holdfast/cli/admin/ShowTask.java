@@ -1,0 +1,98 @@
+package dev.holdfast.cli.admin;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.LockKind;
+import dev.holdfast.LockView;
+import dev.holdfast.cli.report.ExitCode;
+import dev.holdfast.cli.report.Printable;
+import dev.holdfast.cli.report.ViewJson;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+
+/** {@code show}: all that the store knows of a name. */
+public final class ShowTask implements AdminCommand.Task {
+
+  private final String name;
+
+  /** Sets up. */
+  public ShowTask(String name) {
+    this.name = name;
+  }
+
+  @Override
+  public ExitCode run(LockClient client, AdminCommand command) {
+    List<LockView> views = client.inspect(name);
+    if (command.isJson()) {
+      views.forEach(view -> command.print(ViewJson.view(view)));
+    } else {
+      views.forEach(view -> print(view, command));
+    }
+    if (views.isEmpty()) {
+      command.printNotice("nobody holds '" + Printable.text(name) + "' or waits for it");
+      return ExitCode.NO_MATCH;
+    }
+    return ExitCode.OK;
+  }
+
+  private void print(LockView view, AdminCommand command) {
+    Instant now = Instant.now();
+    command.print(
+        view.kind().name().toLowerCase(Locale.ROOT)
+            + " '"
+            + Printable.text(name)
+            + "'"
+            + (view.kind() == LockKind.SEMAPHORE
+                ? " of " + view.capacity() + (view.capacity() == 1 ? " permit: " : " permits: ")
+                : ": ")
+            + state(view));
+    view.holders().forEach(holder -> print(view.kind(), holder, now, command));
+    for (int i = 0; i < view.queue().size(); i++) {
+      LockView.Waiter waiter = view.queue().get(i);
+      command.print(
+          "  %-9s %s%s%s"
+              .formatted(
+                  "waiter " + (i + 1),
+                  party(waiter.party()),
+                  formatUnits(view.kind(), waiter.units()),
+                  waiter.since().map(since -> ", since " + formatSince(since, now)).orElse("")));
+    }
+  }
+
+  private static String state(LockView view) {
+    if (view.kind() == LockKind.LATCH) {
+      return "count " + view.capacity();
+    }
+    return view.holders().isEmpty() ? "waited for" : "held";
+  }
+
+  private void print(LockKind kind, LockView.Holder holder, Instant now, AdminCommand command) {
+    command.print("  holder    " + party(holder.party()) + formatUnits(kind, holder.units()));
+    command.print("  since     " + formatSince(holder.since(), now));
+    command.print(
+        "  remaining "
+            + Printable.duration(holder.remaining())
+            + (holder.minimumHoldOnly() ? " of its minimum hold time" : " without renewal"));
+    command.print("  token     " + holder.fencingToken());
+  }
+
+  /** What part of it somebody has or wants, where others may have another part. */
+  private static String formatUnits(LockKind kind, int units) {
+    if (kind == LockKind.SEMAPHORE) {
+      return ", permits: " + units;
+    }
+    return units == LockView.ALL_UNITS ? "" : ", shared";
+  }
+
+  private static String party(LockView.Party party) {
+    return Printable.text(party.toString());
+  }
+
+  private static String formatSince(Instant since, Instant now) {
+    String time = Printable.time(since, now);
+    return since.equals(Instant.EPOCH)
+        ? time
+        : time + " (" + Printable.duration(Duration.between(since, now)) + ")";
+  }
+}

@@ -1,0 +1,94 @@
+package dev.holdfast.cli.admin;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.LockClientBuilder;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.cli.report.ExitCode;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** {@code ls --watch}: lists the locks repeatedly, until a signal arrives or the reader exits. */
+public final class WatchTask implements AdminCommand.Task {
+
+  /** Keeps listing to about a tenth of the time, however large the store is. */
+  private static final int PAUSE_FACTOR = 9;
+
+  private final String pattern;
+  private final int limit;
+  private final Duration interval;
+
+  /** Shows at most {@code limit} locks, and pauses at least {@code interval} between listings. */
+  public WatchTask(String pattern, int limit, Duration interval) {
+    this.pattern = pattern;
+    this.limit = limit;
+    this.interval = interval;
+  }
+
+  @Override
+  public void configure(LockClientBuilder builder) {
+    // Nothing is held, and closing the client on Ctrl-C would be displayed as an outage.
+    builder.shutdownHook(false);
+  }
+
+  @Override
+  public ExitCode run(LockClient client, AdminCommand command) throws InterruptedException {
+    Optional<Screen> screen = command.isJson() ? Optional.empty() : Screen.open(command);
+    try {
+      Duration previous = Duration.ZERO;
+      for (boolean first = true; ; first = false) {
+        long start = System.nanoTime();
+        Snapshot snapshot = list(client, first);
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+        boolean failed = !snapshot.error().isEmpty();
+        Duration pause = failed ? atLeastInterval(elapsed) : pause(elapsed, previous);
+        previous = failed ? previous : elapsed;
+        show(snapshot, "every " + seconds(pause) + "  " + client.store(), screen, command);
+        if (command.isOutputClosed()) {
+          return ExitCode.OK;
+        }
+        Thread.sleep(pause.toMillis());
+      }
+    } finally {
+      screen.ifPresent(Screen::close);
+    }
+  }
+
+  /** A single slow listing is usually class loading or a reconnect, not load on the store. */
+  Duration pause(Duration elapsed, Duration previous) {
+    return atLeastInterval(Collections.min(List.of(elapsed, previous)).multipliedBy(PAUSE_FACTOR));
+  }
+
+  private Duration atLeastInterval(Duration pause) {
+    return Collections.max(List.of(interval, pause));
+  }
+
+  private Snapshot list(LockClient client, boolean first) {
+    try {
+      return Snapshot.of(client.list(pattern), limit);
+    } catch (StoreUnavailableException | StoreRefusedException e) {
+      if (first && e instanceof StoreRefusedException) {
+        throw e;
+      }
+      return Snapshot.failed(e);
+    }
+  }
+
+  private static void show(
+      Snapshot snapshot, String caption, Optional<Screen> screen, AdminCommand command) {
+    if (screen.isPresent()) {
+      screen.get().show(size -> snapshot.lines(caption, size));
+    } else if (command.isJson()) {
+      command.print(snapshot.json());
+    } else {
+      command.print(String.join("\n", snapshot.lines(caption, Screen.Size.UNLIMITED)) + "\n");
+    }
+  }
+
+  private static String seconds(Duration duration) {
+    return String.format(Locale.ROOT, "%.1fs", duration.toMillis() / 1e3);
+  }
+}

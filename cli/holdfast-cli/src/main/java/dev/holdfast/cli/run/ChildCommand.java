@@ -1,0 +1,92 @@
+package dev.holdfast.cli.run;
+
+import dev.holdfast.cli.posix.Child;
+import dev.holdfast.cli.posix.Signal;
+import dev.holdfast.cli.tree.ProcessTree;
+import dev.holdfast.cli.tree.SignalScope;
+import dev.holdfast.cli.tree.Watchdog;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The command as a running child process, with our standard streams and working folder. Its
+ * arguments reach it as they were given; no shell is involved.
+ *
+ * <p>Used by the main thread only.
+ */
+final class ChildCommand {
+
+  private final Child process;
+  private final ProcessTree tree;
+  private final Watchdog watchdog;
+  private final SignalRelay relay;
+
+  ChildCommand(Child process, ProcessTree tree, Watchdog watchdog, SignalRelay relay) {
+    this.process = process;
+    this.tree = tree;
+    this.watchdog = watchdog;
+    this.relay = relay;
+  }
+
+  SignalRelay relay() {
+    return relay;
+  }
+
+  /** Calls back from a thread of its own when the command has ended. */
+  void onEnd(Consumer<Integer> exitCode) {
+    Thread thread =
+        new Thread(
+            () -> {
+              try {
+                exitCode.accept(process.waitFor());
+              } catch (InterruptedException e) {
+                throw new IllegalStateException("Unexpected interrupt", e);
+              }
+            },
+            "holdfast-command-end");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Records its current descendants, while their parents still link them to it. */
+  void track() {
+    tree.scan();
+    watchdog.watch(tree);
+  }
+
+  /** Its processes as of the last {@link #track}. */
+  List<Long> pids() {
+    return tree.pids();
+  }
+
+  boolean treeHasEnded() {
+    return tree.hasEnded();
+  }
+
+  /** Sends TERM to it and its descendants, except those that the sender has reached. */
+  void terminate(SignalScope scope) {
+    track();
+    signal(Signal.TERM, scope);
+    tree.terminateExcept(process.pid(), scope);
+  }
+
+  /** Sends KILL to it and its descendants; repeat it for any that were forking. */
+  void kill() {
+    tree.scanOnce();
+    process.signal(Signal.KILL);
+    tree.kill();
+  }
+
+  /** Kills it and its descendants, and waits until they have ended. */
+  void abort() throws InterruptedException {
+    process.signal(Signal.KILL);
+    tree.killAndAwait();
+  }
+
+  /** Forwards a signal to the command alone, unless the sender has reached it. */
+  void signal(Signal signal, SignalScope scope) {
+    if (!scope.includes(process.pid())) {
+      process.signal(signal);
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package dev.holdfast.cli.run;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.cli.report.ExitCode;
+import dev.holdfast.cli.report.Notices;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first half of a run: until the lock is granted, refused, or a signal ends the wait.
+ *
+ * <pre>
+ *   WAITING --granted--> the command is started
+ *           --not granted, store away--> exit
+ *           --INT, TERM, HUP, QUIT, ...--> request withdrawn --> exit 128 + n
+ *           --USR1, USR2, WINCH, CONT--> WAITING: there is no command yet to pass them on to
+ * </pre>
+ */
+final class LockWait {
+
+  /** How a wait ended. */
+  sealed interface Result {}
+
+  /** The lock is ours. */
+  record Granted(Lease lease) implements Result {}
+
+  /** A signal ended the wait. */
+  record Stopped(int exitCode) implements Result {}
+
+  /** The request failed. */
+  record Failed(Throwable cause) implements Result {}
+
+  private static final Duration NO_TIMEOUT = Duration.ofSeconds(Long.MAX_VALUE);
+
+  private final BlockingQueue<RunEvent> events;
+  private final Notices notices;
+
+  LockWait(BlockingQueue<RunEvent> events, Notices notices) {
+    this.events = events;
+    this.notices = notices;
+  }
+
+  Result await(DistributedLock lock, RunOptions options, String store) throws InterruptedException {
+    WaitProgress progress =
+        new WaitProgress(lock.name(), lock::inspect, events, notices, System.nanoTime());
+    CompletableFuture<Lease> request = lock.acquireAsync(options.waitMax().orElse(NO_TIMEOUT));
+    CompletableFuture<Boolean> unused = request.handle(this::postResult);
+    while (true) {
+      RunEvent event =
+          events.poll(progress.nanosUntilNext(System.nanoTime()), TimeUnit.NANOSECONDS);
+      long nowNanos = System.nanoTime();
+      progress.tick(nowNanos);
+      if (event instanceof RunEvent.Granted granted) {
+        Lease lease = granted.lease();
+        notices.acquired(lease.name(), lease.fencingToken(), store, progress.waited(nowNanos));
+        return new Granted(lease);
+      } else if (event instanceof RunEvent.NotGranted notGranted) {
+        return new Failed(notGranted.cause());
+      } else if (event instanceof RunEvent.Inspected inspected) {
+        progress.report(inspected.view(), nowNanos);
+      } else if (event instanceof RunEvent.Signalled s && s.signal().endsWait()) {
+        request.cancel(false); // A grant that crosses this is given back by the library.
+        return new Stopped(ExitCode.ofSignal(s.signal().number()));
+      }
+    }
+  }
+
+  /** Runs on a thread of the library. */
+  private boolean postResult(@Nullable Lease lease, @Nullable Throwable failure) {
+    if (lease != null) {
+      return events.add(new RunEvent.Granted(lease));
+    }
+    Throwable cause = Objects.requireNonNull(failure, "neither lease nor failure");
+    @Nullable Throwable wrapped = cause instanceof CompletionException ? cause.getCause() : null;
+    return events.add(new RunEvent.NotGranted(wrapped == null ? cause : wrapped));
+  }
+}

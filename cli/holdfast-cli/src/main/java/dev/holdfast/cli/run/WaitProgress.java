@@ -1,0 +1,93 @@
+package dev.holdfast.cli.run;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.LockView;
+import dev.holdfast.cli.report.Notices;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.function.Supplier;
+
+/**
+ * Tells a person who waits why: first after two seconds, then at growing intervals. The store is
+ * asked by a thread of its own, so that a store that is slow to answer does not delay a Ctrl-C.
+ *
+ * <p>Used by the main thread only.
+ */
+final class WaitProgress {
+
+  private static final long FIRST_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long INTERVAL_MAX_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final String lock;
+  private final Supplier<LockView> inspector;
+  private final Queue<RunEvent> events;
+  private final Notices notices;
+  private final long startNanos;
+  private long nextNanos;
+  private long intervalNanos = FIRST_NANOS;
+
+  WaitProgress(
+      String lock,
+      Supplier<LockView> inspector,
+      Queue<RunEvent> events,
+      Notices notices,
+      long nowNanos) {
+    this.lock = lock;
+    this.inspector = inspector;
+    this.events = events;
+    this.notices = notices;
+    this.startNanos = nowNanos;
+    this.nextNanos = nowNanos + FIRST_NANOS;
+  }
+
+  long nanosUntilNext(long nowNanos) {
+    return Math.max(0, nextNanos - nowNanos);
+  }
+
+  /** To be called whenever the main thread wakes. */
+  void tick(long nowNanos) {
+    if (nextNanos - nowNanos > 0) {
+      return;
+    }
+    intervalNanos = Math.min(2 * intervalNanos, INTERVAL_MAX_NANOS);
+    nextNanos = nowNanos + intervalNanos;
+    Thread thread =
+        new Thread(() -> events.add(new RunEvent.Inspected(inspect())), "holdfast-look");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private Optional<LockView> inspect() {
+    try {
+      return Optional.of(inspector.get());
+    } catch (HoldfastException e) {
+      return Optional.empty(); // The wait itself ends when the store stays away.
+    }
+  }
+
+  void report(Optional<LockView> view, long nowNanos) {
+    notices.waiting(
+        lock,
+        Duration.ofNanos(nowNanos - startNanos),
+        view,
+        view.map(lockView -> queuePosition(lockView.queue())).orElse(OptionalInt.empty()));
+  }
+
+  Duration waited(long nowNanos) {
+    return Duration.ofNanos(nowNanos - startNanos);
+  }
+
+  /** Our own request is the one of this process; another process waits only once for a name. */
+  private static OptionalInt queuePosition(List<LockView.Waiter> queue) {
+    long pid = ProcessHandle.current().pid();
+    for (int i = 0; i < queue.size(); i++) {
+      if (queue.get(i).party().pid() == pid) {
+        return OptionalInt.of(i + 1);
+      }
+    }
+    return OptionalInt.empty();
+  }
+}

@@ -1,0 +1,68 @@
+package dev.holdfast.cli.tree;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A random number that a command's descendants inherit, which identifies them after their parent
+ * has ended.
+ *
+ * <p>It is inherited twice, because either copy can be lost. An environment variable survives
+ * nested runs. The soft {@code RLIMIT_LOCKS}, which Linux does not enforce, survives {@code env -i}
+ * and programs that overwrite their environment with a process title.
+ *
+ * @param id the number
+ * @param since the start time of the CLI; older processes need not be examined
+ */
+public record ProcessMarker(long id, long since) {
+
+  private static final String PREFIX = "HOLDFAST_RUN_";
+  private static final long PROBE_SECONDS = 10;
+
+  /** A marker for one run. */
+  public static ProcessMarker create() {
+    return new ProcessMarker(
+        new SecureRandom().nextLong(1L << 61, 1L << 62),
+        Proc.of(ProcessHandle.current().pid()).map(Proc::started).orElse(0L));
+  }
+
+  /** The name of the environment variable; {@code watchdog.sh} searches for it too. */
+  public String variable() {
+    return PREFIX + id;
+  }
+
+  /** The value of the variable. */
+  public String value() {
+    return Long.toString(ProcessHandle.current().pid());
+  }
+
+  /** Whether an inherited marker is that of the run with this pid. */
+  public static boolean isEnclosingRun(long pid, Map<String, String> environment) {
+    return environment.entrySet().stream()
+        .anyMatch(it -> it.getKey().startsWith(PREFIX) && it.getValue().equals(Long.toString(pid)));
+  }
+
+  /** Words to put before a command to set the limit; none if this system does not allow it. */
+  public List<String> commandPrefix() throws InterruptedException {
+    List<String> prefix = List.of(UtilLinux.path("prlimit"), "--locks=" + id + ":", "--");
+    ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", ":");
+    builder.command().addAll(0, prefix);
+    try {
+      Process probe = builder.redirectError(Redirect.DISCARD).start();
+      boolean works = probe.waitFor(PROBE_SECONDS, TimeUnit.SECONDS) && probe.exitValue() == 0;
+      probe.destroyForcibly();
+      return works ? prefix : List.of();
+    } catch (IOException notInstalled) {
+      return List.of();
+    }
+  }
+
+  boolean isOn(Proc process) {
+    return process.read("limits").contains(" " + id + " ")
+        || ("\0" + process.read("environ")).contains("\0" + variable() + "=");
+  }
+}

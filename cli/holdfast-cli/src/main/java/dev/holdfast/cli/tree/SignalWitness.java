@@ -1,0 +1,60 @@
+package dev.holdfast.cli.tree;
+
+import dev.holdfast.cli.posix.Posix;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * An idle process that shows whether a signal was sent to others besides us, which the kernel does
+ * not tell a receiver. It blocks all signals, so they appear as pending in {@code /proc} even if it
+ * is never scheduled.
+ *
+ * <p>Used by the main thread only.
+ */
+public final class SignalWitness implements AutoCloseable {
+
+  private static final Pattern PENDING = Pattern.compile("ShdPnd:\\s*(\\p{XDigit}{16})");
+
+  private final Posix posix;
+  private final boolean ownGroup;
+  private Optional<Proc> process;
+
+  /** Starts one, in our process group or in its own. */
+  public SignalWitness(Posix posix, boolean ownGroup) {
+    this.posix = posix;
+    this.ownGroup = ownGroup;
+    process = start();
+  }
+
+  private Optional<Proc> start() {
+    OptionalLong pid = posix.startIdle("signal-witness", ownGroup);
+    return pid.isPresent() ? Proc.of(pid.getAsLong()) : Optional.empty();
+  }
+
+  /** The set of signals received since the last call; empty if there can be no witness here. */
+  public OptionalLong drainSignals() {
+    OptionalLong signals = pending();
+    if (process.isPresent() && (signals.orElse(0) != 0 || !process.get().isAlive())) {
+      // Only a new process has no pending signals. The two overlap, so that none is missed.
+      Optional<Proc> next = start();
+      signals = pending();
+      close();
+      process = next;
+    }
+    return signals;
+  }
+
+  private OptionalLong pending() {
+    Matcher line = PENDING.matcher(process.map(witness -> witness.read("status")).orElse(""));
+    return line.find()
+        ? OptionalLong.of(Long.parseUnsignedLong(line.group(1), 16))
+        : OptionalLong.empty();
+  }
+
+  @Override
+  public void close() {
+    process.flatMap(Proc::handle).ifPresent(ProcessHandle::destroyForcibly);
+  }
+}

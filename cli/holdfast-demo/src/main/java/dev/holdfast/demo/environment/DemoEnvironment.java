@@ -1,0 +1,207 @@
+package dev.holdfast.demo.environment;
+
+import dev.holdfast.demo.event.Event;
+import dev.holdfast.demo.event.EventLog;
+import dev.holdfast.demo.event.EventType;
+import dev.holdfast.demo.worker.WaiterMain;
+import dev.holdfast.demo.worker.WorkerMain;
+import dev.holdfast.demo.worker.WorkerOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stage on which one half of a demo is played: a store, a database and workers, all in
+ * processes of their own but the database, and all gone when it is closed. Used by one thread, the
+ * main one.
+ */
+public final class DemoEnvironment implements AutoCloseable {
+
+  private static final int SECRET_BYTES = 16;
+
+  private final EnvironmentOptions options;
+  private final EventLog log;
+  private final ChildProcesses children;
+  private final Deque<AutoCloseable> closeables = new ArrayDeque<>();
+  private final String password = secret();
+  private final String lockName;
+  private final Database database;
+  private @Nullable RedisNode redis;
+  private int nodeCount;
+  private int workerCount;
+
+  private DemoEnvironment(EnvironmentOptions options, EventLog log, ChildProcesses children)
+      throws SQLException {
+    this.options = options;
+    this.log = log;
+    this.children = children;
+    this.lockName = "holdfast-demo:" + secret().substring(0, 8);
+    this.database = Database.start("demo" + secret(), password);
+    closeables.push(database);
+  }
+
+  /** Sets up the stage. */
+  public static DemoEnvironment open(EnvironmentOptions options, EventLog log)
+      throws IOException, SQLException, InterruptedException {
+    ChildProcesses children = new ChildProcesses();
+    boolean complete = false;
+    try {
+      DemoEnvironment env = new DemoEnvironment(options, log, children);
+      complete = true;
+      return env;
+    } finally {
+      if (!complete) {
+        children.close();
+      }
+    }
+  }
+
+  private static String secret() {
+    byte[] bytes = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
+  }
+
+  /** Which half is played. */
+  public Variant variant() {
+    return options.variant();
+  }
+
+  /** The lock's name. */
+  public String lockName() {
+    return lockName;
+  }
+
+  /** The address of the store: the user's own, or that of the demo's first server. */
+  public String store() throws IOException, InterruptedException {
+    Optional<String> external = options.store();
+    return external.isPresent() ? external.get() : primary().uri();
+  }
+
+  /** The demo's first server. */
+  public RedisNode primary() throws IOException, InterruptedException {
+    if (redis == null) {
+      redis = node(0);
+    }
+    return redis;
+  }
+
+  /** Another server, which follows the one that is reached by a port. */
+  public RedisNode replica(int primaryPort) throws IOException, InterruptedException {
+    return node(primaryPort);
+  }
+
+  private RedisNode node(int primaryPort) throws IOException, InterruptedException {
+    nodeCount++;
+    Path folder = children.folder().resolve("redis-" + nodeCount);
+    return RedisNode.start(children, folder, password, primaryPort);
+  }
+
+  /** An address that leads to a server, and that can lead to another later. */
+  public SwitchableProxy proxy(RedisNode node) throws IOException {
+    SwitchableProxy proxy = SwitchableProxy.to(node.port());
+    closeables.push(proxy);
+    return proxy;
+  }
+
+  /** Watches who holds the lock, as a lane of the picture. */
+  public void pollHolder(String lane, String uri) throws IOException {
+    closeables.push(
+        variant().isNaive()
+            ? HolderPoller.naive(lane, log, uri, lockName)
+            : HolderPoller.holdfast(lane, log, uri, lockName));
+  }
+
+  /** Starts a worker. */
+  public WorkerProcess worker(String name) throws IOException, InterruptedException {
+    return worker(name, store());
+  }
+
+  /** Starts a worker that finds the store at an address of its own. */
+  public WorkerProcess worker(String name, String store) throws IOException {
+    return start(WorkerMain.class, List.of(), name, store);
+  }
+
+  /** Starts a process in which some threads wait for the lock. */
+  public WorkerProcess waiters(String name, int threads) throws IOException, InterruptedException {
+    return start(WaiterMain.class, List.of(Integer.toString(threads)), name, store());
+  }
+
+  private WorkerProcess start(Class<?> main, List<String> arguments, String name, String store)
+      throws IOException {
+    workerCount++;
+    WorkerOptions workerOptions =
+        new WorkerOptions(
+            name,
+            variant().isNaive(),
+            options.guarded(),
+            store + (variant().isNaive() ? "" : variant().options()),
+            database.uri(),
+            lockName,
+            options.ttl().toMillis());
+    Path errors = children.folder().resolve("worker-" + workerCount + ".err");
+    WorkerProcess worker =
+        WorkerProcess.of(
+            name,
+            children.startJvm(main, arguments, workerOptions.toEnvironment(), errors),
+            log,
+            errors);
+    closeables.push(worker::shutDown);
+    return worker;
+  }
+
+  /** Tells something in words. */
+  public void note(String lane, String text) {
+    log.add(Event.now(lane, EventType.NOTE, text));
+  }
+
+  /** Tells that a worker is started. */
+  public void recordStart(String lane) {
+    log.add(Event.now(lane, EventType.STARTED, ""));
+  }
+
+  /** Tells that a server was killed. */
+  public void recordKill(String lane) {
+    log.add(Event.now(lane, EventType.KILLED, ""));
+  }
+
+  /** Tells that a replica takes the place of its primary. */
+  public void recordPromotion(String lane) {
+    log.add(Event.now(lane, EventType.PROMOTED, ""));
+  }
+
+  /** Lets time pass: how much is what the demo is about. */
+  public void sleep(Duration time) throws InterruptedException {
+    Thread.sleep(time.toMillis());
+  }
+
+  /** Lets the watches see what has happened last. */
+  public void settle() throws InterruptedException {
+    sleep(Duration.ofMillis(100));
+  }
+
+  /** What the database has seen. */
+  public WriteHistory history() throws SQLException {
+    return database.history();
+  }
+
+  /** Ends everything. */
+  @Override
+  public void close() throws Exception {
+    try {
+      while (!closeables.isEmpty()) {
+        closeables.pop().close();
+      }
+    } finally {
+      children.close();
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package dev.holdfast.demo.environment;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * An address that can be led to another server, as a fail-over does with a virtual address, and
+ * that can be cut off. Thread-safe.
+ */
+public final class SwitchableProxy implements Closeable {
+
+  private static final int NO_TARGET = 0;
+  private static final int BUFFER_BYTES = 8_192;
+
+  private final ServerSocket listener;
+  private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private volatile int target;
+
+  private SwitchableProxy(ServerSocket listener, int target) {
+    this.listener = listener;
+    this.target = target;
+  }
+
+  static SwitchableProxy to(int target) throws IOException {
+    SwitchableProxy proxy =
+        new SwitchableProxy(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), target);
+    proxy.startDaemon("demo-proxy", proxy::acceptLoop);
+    return proxy;
+  }
+
+  /** Where to knock. */
+  public int port() {
+    return listener.getLocalPort();
+  }
+
+  /** Breaks all connections, and refuses new ones. */
+  public void disconnect() {
+    target = NO_TARGET;
+    sockets.forEach(SwitchableProxy::closeQuietly);
+  }
+
+  /** Breaks all connections; new ones go to another server. */
+  public void switchTo(RedisNode node) {
+    disconnect();
+    target = node.port();
+  }
+
+  private void startDaemon(String name, Runnable task) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private void acceptLoop() {
+    while (!listener.isClosed()) {
+      try {
+        forward(listener.accept());
+      } catch (IOException e) {
+        // Closed, or the server behind is not there: whoever knocks tries again.
+      }
+    }
+  }
+
+  private void forward(Socket client) throws IOException {
+    sockets.add(client);
+    int port = target;
+    try {
+      if (port == NO_TARGET) {
+        throw new IOException("cut");
+      }
+      Socket server = new Socket(InetAddress.getLoopbackAddress(), port);
+      sockets.add(server);
+      startDaemon("demo-proxy-in", () -> copy(client, server));
+      startDaemon("demo-proxy-out", () -> copy(server, client));
+      if (port != target) {
+        throw new IOException("led elsewhere meanwhile");
+      }
+    } catch (IOException e) {
+      sockets.forEach(socket -> closeIfSame(socket, client));
+      throw e;
+    }
+  }
+
+  private static void closeIfSame(Socket socket, Socket wanted) {
+    if (socket == wanted) {
+      closeQuietly(socket);
+    }
+  }
+
+  private void copy(Socket from, Socket to) {
+    byte[] buffer = new byte[BUFFER_BYTES];
+    try {
+      from.setTcpNoDelay(true);
+      to.setTcpNoDelay(true);
+      InputStream in = from.getInputStream();
+      OutputStream out = to.getOutputStream();
+      for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
+        out.write(buffer, 0, n);
+      }
+    } catch (IOException e) {
+      // The other direction ends with this one.
+    }
+    closeQuietly(from);
+    closeQuietly(to);
+    sockets.remove(from);
+    sockets.remove(to);
+  }
+
+  private static void closeQuietly(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      // It is gone in any case.
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    listener.close();
+    disconnect();
+  }
+}

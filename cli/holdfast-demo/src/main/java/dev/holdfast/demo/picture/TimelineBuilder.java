@@ -1,0 +1,135 @@
+package dev.holdfast.demo.picture;
+
+import dev.holdfast.demo.event.Event;
+import dev.holdfast.demo.event.EventType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Makes lanes out of events. */
+public final class TimelineBuilder {
+
+  /** Blank time behind the last event, as a part of all. */
+  private static final double MARGIN = 0.03;
+
+  private final List<Event> events;
+  private final long startMicros;
+  private final LongPredicate isStaleWrite;
+  private final double seconds;
+  private final List<Long> tokens;
+
+  /**
+   * With what has happened.
+   *
+   * @param events in the order of their times
+   * @param startMicros when time begins
+   * @param isStaleWrite whether a write, by its number, went over one that its writer did not know
+   *     of
+   */
+  public TimelineBuilder(List<Event> events, long startMicros, LongPredicate isStaleWrite) {
+    this.events = List.copyOf(events);
+    this.startMicros = startMicros;
+    this.isStaleWrite = isStaleWrite;
+    this.seconds =
+        events.stream().mapToDouble(this::seconds).max().orElse(0) * (1 + MARGIN) + MARGIN;
+    this.tokens =
+        events.stream()
+            .filter(event -> event.type() == EventType.ACQUIRED && event.number(0) != 0)
+            .map(event -> event.number(0))
+            .distinct()
+            .sorted()
+            .toList();
+  }
+
+  private double seconds(Event event) {
+    return Math.max(0, (event.micros() - startMicros) / 1e6);
+  }
+
+  /** The whole, with these lanes. */
+  public Timeline build(String title, String verdict, boolean passed, List<String> names) {
+    List<Swimlane> lanes = names.stream().map(this::lane).toList();
+    return new Timeline(title, verdict, passed, seconds, lanes, tokens);
+  }
+
+  private Swimlane lane(String name) {
+    List<Bar> bars = new ArrayList<>();
+    List<Mark> marks = new ArrayList<>();
+    @Nullable Bar waiting = null;
+    @Nullable Bar holding = null;
+    @Nullable Bar paused = null;
+    @Nullable Bar holder = null;
+    for (Event event : events) {
+      if (!event.lane().equals(name)) {
+        continue;
+      }
+      double now = seconds(event);
+      switch (event.type()) {
+        case REQUESTED -> waiting = openBar(Bar.Kind.WAITING, now, "");
+        case ACQUIRED -> {
+          waiting = closeBar(bars, waiting, now);
+          holding = openBar(Bar.Kind.BELIEVES_HELD, now, token(event.number(0)));
+        }
+        case RELEASING -> holding = closeBar(bars, holding, now);
+        case PAUSED -> paused = openBar(Bar.Kind.PAUSED, now, "stopped");
+        case RESUMED -> paused = closeBar(bars, paused, now);
+        case HOLDER -> {
+          holder = closeBar(bars, holder, now);
+          if (!event.detail().isEmpty()) {
+            holder = openBar(Bar.Kind.HOLDER, now, event.detail());
+          }
+        }
+        case LOST, WRITE_REJECTED -> {
+          holding = closeBar(bars, holding, now);
+          marks.add(mark(event, now));
+        }
+        case KILLED -> {
+          waiting = closeBar(bars, waiting, now);
+          holding = closeBar(bars, holding, now);
+          holder = closeBar(bars, holder, now);
+          marks.add(mark(event, now));
+        }
+        case WROTE, NOT_GRANTED, CLEARED, PROMOTED -> marks.add(mark(event, now));
+        default -> {
+          // Told in words only.
+        }
+      }
+    }
+    closeBar(bars, waiting, seconds);
+    closeBar(bars, holding, seconds);
+    closeBar(bars, paused, seconds);
+    closeBar(bars, holder, seconds);
+    return new Swimlane(name, bars, marks);
+  }
+
+  private static Bar openBar(Bar.Kind kind, double now, String label) {
+    return new Bar(kind, now, now, label);
+  }
+
+  private static @Nullable Bar closeBar(List<Bar> bars, @Nullable Bar bar, double now) {
+    if (bar != null) {
+      bars.add(new Bar(bar.kind(), bar.from(), now, bar.label()));
+    }
+    return null;
+  }
+
+  private String token(long token) {
+    return token == 0 ? "" : "token " + (tokens.indexOf(token) + 1);
+  }
+
+  private Mark mark(Event event, double now) {
+    return switch (event.type()) {
+      case WROTE ->
+          new Mark(
+              isStaleWrite.test(event.number(0)) ? Mark.Kind.STALE_WRITE : Mark.Kind.WRITE,
+              now,
+              "writes " + event.number(2));
+      case WRITE_REJECTED -> new Mark(Mark.Kind.WRITE_REJECTED, now, "refused");
+      case LOST -> new Mark(Mark.Kind.LOST, now, "lease lost");
+      case NOT_GRANTED -> new Mark(Mark.Kind.NOT_GRANTED, now, "not granted");
+      case CLEARED -> new Mark(Mark.Kind.CLEARED, now, "DEL");
+      case PROMOTED -> new Mark(Mark.Kind.PROMOTED, now, "takes over");
+      default -> new Mark(Mark.Kind.KILLED, now, "killed");
+    };
+  }
+}

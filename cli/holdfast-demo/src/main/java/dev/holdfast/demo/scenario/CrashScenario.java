@@ -1,0 +1,73 @@
+package dev.holdfast.demo.scenario;
+
+import static dev.holdfast.demo.event.EventType.DONE;
+import static dev.holdfast.demo.event.EventType.READ;
+import static dev.holdfast.demo.event.EventType.READY;
+import static dev.holdfast.demo.event.EventType.REQUESTED;
+
+import dev.holdfast.demo.environment.DemoEnvironment;
+import dev.holdfast.demo.environment.WorkerProcess;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * A worker is killed while it holds the lock, and started again. The naive one removes the lock
+ * that its crash has left behind, which is another's by then.
+ *
+ * <p>The process that is "started again" has been waiting, so that the picture does not depend on
+ * how long this machine takes to start a JVM.
+ */
+final class CrashScenario implements FailureScenario {
+
+  private static final String RESTARTED_A = "A again";
+
+  @Override
+  public String name() {
+    return "crash";
+  }
+
+  @Override
+  public String title() {
+    return "a worker is killed while it holds the lock";
+  }
+
+  @Override
+  public Duration ttl() {
+    return Duration.ofMillis(1_500);
+  }
+
+  @Override
+  public List<String> lanes() {
+    return List.of("A", RESTARTED_A, "B", "store");
+  }
+
+  @Override
+  public void run(DemoEnvironment env, Runnable onStart) throws IOException, InterruptedException {
+    WorkerProcess a = env.worker("A");
+    WorkerProcess b = env.worker("B");
+    WorkerProcess restarted = env.worker(RESTARTED_A);
+    a.await(READY);
+    b.await(READY);
+    restarted.await(READY);
+    env.pollHolder("store", env.store());
+    onStart.run();
+
+    a.send("round 60000");
+    a.await(READ);
+    b.send("round 1000 wait");
+    env.sleep(Duration.ofMillis(400));
+    a.kill();
+
+    b.await(READ);
+    env.sleep(Duration.ofMillis(200));
+    env.recordStart(RESTARTED_A);
+    restarted.send("clear");
+    restarted.send("round 300");
+    // However slow this machine is, B writes when the other has read as well, or waits for B.
+    restarted.await(env.variant().isNaive() ? READ : REQUESTED);
+    b.send("go");
+    b.await(DONE);
+    restarted.await(DONE);
+  }
+}

@@ -1,0 +1,108 @@
+package dev.holdfast.demo.scenario;
+
+import static dev.holdfast.demo.event.EventType.DONE;
+import static dev.holdfast.demo.event.EventType.LOST;
+import static dev.holdfast.demo.event.EventType.NOT_GRANTED;
+import static dev.holdfast.demo.event.EventType.READ;
+import static dev.holdfast.demo.event.EventType.READY;
+import static dev.holdfast.demo.event.EventType.WRITE_REJECTED;
+import static dev.holdfast.demo.event.EventType.WROTE;
+
+import dev.holdfast.demo.environment.DemoEnvironment;
+import dev.holdfast.demo.environment.RedisNode;
+import dev.holdfast.demo.environment.SwitchableProxy;
+import dev.holdfast.demo.environment.Variant;
+import dev.holdfast.demo.environment.WorkerProcess;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The primary dies before its replica has heard of the lock, and the replica takes its place. A,
+ * who holds the lock, comes to the new primary only later: there are always some who do.
+ */
+final class FailoverScenario implements FailureScenario {
+
+  private static final String PRIMARY = "primary";
+  private static final String REPLICA = "replica";
+
+  @Override
+  public String name() {
+    return "failover";
+  }
+
+  @Override
+  public String title() {
+    return "the primary dies before the lock is replicated";
+  }
+
+  /** Long enough for the whole fail-over to happen within one lease. */
+  @Override
+  public Duration ttl() {
+    return Duration.ofSeconds(4);
+  }
+
+  @Override
+  public List<Variant> variants() {
+    return List.of(Variant.NAIVE, Variant.HOLDFAST, Variant.REPLICAS);
+  }
+
+  /** It kills servers. */
+  @Override
+  public boolean acceptsExternalStore() {
+    return false;
+  }
+
+  @Override
+  public List<String> lanes() {
+    return List.of("A", "B", PRIMARY, REPLICA);
+  }
+
+  @Override
+  public void run(DemoEnvironment env, Runnable onStart) throws IOException, InterruptedException {
+    RedisNode primary = env.primary();
+    SwitchableProxy replication = env.proxy(primary);
+    RedisNode replica = env.replica(replication.port());
+    replica.awaitSync();
+    primary.awaitReplicas(1);
+    SwitchableProxy proxyOfA = env.proxy(primary);
+    SwitchableProxy proxyOfB = env.proxy(primary);
+    WorkerProcess a = env.worker("A", primary.uriAt(proxyOfA.port()));
+    WorkerProcess b = env.worker("B", primary.uriAt(proxyOfB.port()));
+    a.await(READY);
+    b.await(READY);
+    env.pollHolder(PRIMARY, primary.uri());
+    onStart.run();
+
+    env.note(REPLICA, "is disconnected from the primary: locks are no longer replicated");
+    replication.disconnect();
+    primary.awaitReplicas(0);
+    a.send("round 2000 wait");
+    boolean granted = a.await(READ, NOT_GRANTED).type() == READ;
+    b.send("round 2000");
+    env.sleep(Duration.ofMillis(400));
+
+    primary.kill();
+    proxyOfA.disconnect();
+    env.recordKill(PRIMARY);
+    replica.promote();
+    env.recordPromotion(REPLICA);
+    env.pollHolder(REPLICA, replica.uri());
+    if (env.variant() == Variant.REPLICAS) {
+      primary.restartAsReplicaOf(replica);
+      env.note(PRIMARY, "is back, as a replica");
+    }
+    proxyOfB.switchTo(replica);
+    if (granted) {
+      // However slow this machine is, A writes when B has read as well.
+      b.await(READ);
+    }
+    a.send("go");
+    if (granted) {
+      a.await(WROTE, WRITE_REJECTED, LOST);
+    }
+    proxyOfA.switchTo(replica);
+    a.await(DONE);
+    b.await(DONE);
+  }
+}

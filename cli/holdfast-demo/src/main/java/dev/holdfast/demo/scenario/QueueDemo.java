@@ -1,0 +1,228 @@
+package dev.holdfast.demo.scenario;
+
+import static dev.holdfast.demo.event.EventType.ACQUIRED;
+import static dev.holdfast.demo.event.EventType.DONE;
+import static dev.holdfast.demo.event.EventType.READY;
+import static dev.holdfast.demo.event.EventType.RELEASING;
+import static dev.holdfast.demo.event.EventType.REQUESTED;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.demo.environment.DemoEnvironment;
+import dev.holdfast.demo.environment.EnvironmentOptions;
+import dev.holdfast.demo.environment.Variant;
+import dev.holdfast.demo.environment.WorkerProcess;
+import dev.holdfast.demo.event.Event;
+import dev.holdfast.demo.event.EventLog;
+import dev.holdfast.demo.picture.QueuePicture;
+import dev.holdfast.demo.redis.PlainRedis;
+import dev.holdfast.demo.redis.RedisAddress;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Many wait for one lock: what that costs the store, and how long a released lock lies about.
+ *
+ * <p>The lock is held first by the demo itself. When all are waiting, the commands that the server
+ * carries out are counted for a while, those inside of scripts and of renewals too. Then the lock
+ * is released, and the waiters get in one after the other, each for a moment.
+ */
+final class QueueDemo implements Demo {
+
+  private static final int PROCESSES = 4;
+  private static final int THREADS = 5;
+  private static final int WAITERS = PROCESSES * THREADS;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration COUNT_PERIOD = Duration.ofSeconds(3);
+
+  /** Each session is renewed once while commands are counted: every third of its TTL. */
+  private static final Duration TTL = COUNT_PERIOD.multipliedBy(3);
+
+  /** The first lock of the naive half is not to run out. */
+  private static final Duration INITIAL_LOCK_TTL = Duration.ofMinutes(1);
+
+  private static final Pattern CALLS = Pattern.compile("cmdstat_(\\S+):calls=(\\d+)");
+
+  @Override
+  public String name() {
+    return "queue";
+  }
+
+  @Override
+  public String title() {
+    return WAITERS + " waiters in " + PROCESSES + " processes";
+  }
+
+  @Override
+  public boolean acceptsExternalStore() {
+    return true;
+  }
+
+  @Override
+  public DemoResult run(Optional<String> store, boolean guarded, PrintStream out) throws Exception {
+    List<QueueMeasurement> measurements = new ArrayList<>();
+    for (Variant variant : List.of(Variant.NAIVE, Variant.HOLDFAST)) {
+      out.printf(
+          "%n%s%n",
+          variant.isNaive() ? "The naive way (SET NX, sleep 100 ms, again)" : "With Holdfast");
+      measurements.add(runVariant(variant, store, out));
+    }
+    QueueMeasurement naive = measurements.get(0);
+    QueueMeasurement ours = measurements.get(1);
+    boolean passed =
+        ours.acquisitions() == WAITERS && ours.exclusive() && ours.commands() < naive.commands();
+    QueuePicture picture =
+        new QueuePicture(
+            "queue: " + title(), measurements.stream().map(QueueDemo::toSeries).toList());
+    return new DemoResult(passed, picture.lines(), picture.svg());
+  }
+
+  private static QueuePicture.Series toSeries(QueueMeasurement variant) {
+    return new QueuePicture.Series(
+        variant.variant().title(),
+        variant.variant().isNaive(),
+        variant.commandsPerSecond(),
+        variant.handoffMillis(),
+        variant.medianHandoff(),
+        variant.longestHandoff());
+  }
+
+  private static QueueMeasurement runVariant(
+      Variant variant, Optional<String> store, PrintStream out) throws Exception {
+    EventLog log = new EventLog(event -> {});
+    try (DemoEnvironment env =
+            DemoEnvironment.open(new EnvironmentOptions(variant, store, true, TTL), log);
+        InitialHolder holder = InitialHolder.of(variant, env)) {
+      List<WorkerProcess> processes = new ArrayList<>();
+      for (int i = 1; i <= PROCESSES; i++) {
+        processes.add(env.waiters("P" + i, THREADS));
+      }
+      for (WorkerProcess process : processes) {
+        process.await(READY);
+        process.send("begin");
+      }
+      log.awaitCount(REQUESTED, WAITERS, TIMEOUT);
+      env.sleep(Duration.ofMillis(500));
+      printProgress(
+          out,
+          "%d waiting; counting the server's commands for %ds",
+          WAITERS,
+          COUNT_PERIOD.toSeconds());
+
+      long startNanos = System.nanoTime();
+      long before = commandCount(env.store());
+      env.sleep(COUNT_PERIOD);
+      long commands = commandCount(env.store()) - before;
+      double seconds = (System.nanoTime() - startNanos) / 1e9;
+      printProgress(out, "%d commands, %.0f per second", commands, commands / seconds);
+
+      long releasedMicros = Event.nowMicros();
+      holder.release();
+      log.awaitCount(DONE, PROCESSES, TIMEOUT);
+      QueueMeasurement measurement =
+          evaluate(variant, commands, seconds, releasedMicros, log.events());
+      printProgress(
+          out,
+          "%d acquired the lock in turn; handoff latency: median %.1f ms, at most %.1f ms",
+          measurement.acquisitions(),
+          measurement.medianHandoff(),
+          measurement.longestHandoff());
+      return measurement;
+    }
+  }
+
+  private static void printProgress(PrintStream out, String format, Object... values) {
+    out.print("  " + String.format(Locale.ROOT, format, values) + "\n");
+    EventPrinter.flush(out);
+  }
+
+  private static QueueMeasurement evaluate(
+      Variant variant, long commands, double seconds, long releasedMicros, List<Event> events) {
+    List<Double> handoffs = new ArrayList<>();
+    long freeSince = releasedMicros;
+    int acquisitions = 0;
+    boolean exclusive = true;
+    boolean held = false;
+    for (Event event : events) {
+      if (event.type() == ACQUIRED) {
+        exclusive &= !held;
+        held = true;
+        acquisitions++;
+        handoffs.add((event.micros() - freeSince) / 1e3);
+      } else if (event.type() == RELEASING) {
+        held = false;
+        freeSince = event.micros();
+      }
+    }
+    return new QueueMeasurement(variant, commands, seconds, handoffs, acquisitions, exclusive);
+  }
+
+  /** All commands so far, but for those that ask for this. */
+  private static long commandCount(String store) throws IOException {
+    try (PlainRedis redis = PlainRedis.connect(RedisAddress.parse(store))) {
+      @Nullable String info = redis.command("INFO", "commandstats");
+      long sum = 0;
+      Matcher calls = CALLS.matcher(info == null ? "" : info);
+      while (calls.find()) {
+        boolean ours = List.of("info", "auth", "select").contains(calls.group(1));
+        sum += ours ? 0 : Long.parseLong(calls.group(2));
+      }
+      return sum;
+    }
+  }
+
+  /** Has the lock first. */
+  private interface InitialHolder extends AutoCloseable {
+
+    void release() throws IOException;
+
+    static InitialHolder of(Variant variant, DemoEnvironment env)
+        throws IOException, InterruptedException {
+      return variant.isNaive() ? naive(env) : holdfast(env);
+    }
+
+    private static InitialHolder naive(DemoEnvironment env)
+        throws IOException, InterruptedException {
+      PlainRedis redis = PlainRedis.connect(RedisAddress.parse(env.store()));
+      redis.command(
+          "SET", env.lockName(), "demo", "PX", Long.toString(INITIAL_LOCK_TTL.toMillis()));
+      return new InitialHolder() {
+        @Override
+        public void release() throws IOException {
+          redis.command("DEL", env.lockName());
+        }
+
+        @Override
+        public void close() throws IOException {
+          redis.close();
+        }
+      };
+    }
+
+    private static InitialHolder holdfast(DemoEnvironment env)
+        throws IOException, InterruptedException {
+      LockClient locks =
+          LockClient.builder(env.store()).clientName("demo").sessionTtl(TTL).connect();
+      Lease lease = locks.lock(env.lockName()).acquire();
+      return new InitialHolder() {
+        @Override
+        public void release() {
+          lease.close();
+        }
+
+        @Override
+        public void close() {
+          locks.close();
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,192 @@
+package dev.holdfast.embedded;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Joins the users of a server, whatever state the last ones have left it in.
+ *
+ * <pre>
+ *   folder   presence has a reader   users/   what is the matter          what we do
+ *   none     -                       -        nobody uses a server        start one
+ *   there    yes                     there    it is in use                join
+ *   there    yes                     none     it is ending                wait until the folder goes
+ *   there    no                      there    its supervisor was killed   start another on the folder
+ *   there    no                      none     killed while ending, or     remove the folder,
+ *                                             before it was complete      start afresh
+ * </pre>
+ *
+ * All this is done by one process at a time, under the {@link StartLock}. Only the supervisor acts
+ * without it: it may seal (remove {@code users}) at any moment when nobody has joined, so the
+ * creation of the own file in there is what decides.
+ */
+final class ServerJoiner {
+
+  private static final Duration START_LOCK_WAIT = Duration.ofSeconds(60);
+
+  /** Long, because a pause of the machine here must not make a living supervisor look dead. */
+  private static final Duration READER_WAIT = Duration.ofSeconds(5);
+
+  /** For one that was just started: a shell has to come up. */
+  private static final Duration SUPERVISOR_WAIT = Duration.ofSeconds(20);
+
+  private static final Duration SHUTDOWN_WAIT = Duration.ofSeconds(10);
+
+  /** Also for one that others use: moving it would cost them their locks. */
+  private static final Duration START_WAIT = Duration.ofSeconds(10);
+
+  private static final int START_ATTEMPTS = 3;
+  private static final long RETRY_MILLIS = 5;
+
+  private final Path stateFolder;
+  private final Path redisServer;
+  private final ServerFolder folder;
+
+  /** The folder of the last server, if it ended with data that was still needed. */
+  private final ServerFolder retained;
+
+  ServerJoiner(Path stateFolder, Path redisServer) {
+    this.stateFolder = stateFolder;
+    this.redisServer = redisServer;
+    this.folder = new ServerFolder(stateFolder.resolve("run"));
+    this.retained = new ServerFolder(stateFolder.resolve("retained"));
+  }
+
+  SharedRedis join() throws IOException, InterruptedException {
+    try (StartLock lock = StartLock.acquire(stateFolder.resolve("lock"), START_LOCK_WAIT)) {
+      while (true) {
+        Optional<SharedRedis> existing = joinOrResume();
+        @Nullable SharedRedis joined =
+            existing.isPresent() ? existing.get() : start(Endpoint.allocate());
+        if (joined != null) {
+          return joined;
+        }
+      }
+    }
+  }
+
+  /** Joins the users of a server if there are any, and starts one only for retained data. */
+  Optional<SharedRedis> joinIfUsed() throws IOException, InterruptedException {
+    try (StartLock lock = StartLock.acquire(stateFolder.resolve("lock"), START_LOCK_WAIT)) {
+      return joinOrResume();
+    }
+  }
+
+  /** Empty if there is neither a server nor retained data. */
+  private Optional<SharedRedis> joinOrResume() throws IOException, InterruptedException {
+    @Nullable SharedRedis joined = null;
+    while (joined == null) {
+      if (folder.exists()) {
+        joined = joinExisting();
+      } else if (retained.isRetainedAt(Instant.now())) {
+        retained.moveTo(folder);
+        joined = start(Endpoint.allocate());
+      } else {
+        retained.remove();
+        return Optional.empty();
+      }
+    }
+    return Optional.of(joined);
+  }
+
+  /** Does what a supervisor does last. */
+  private void retire() throws IOException {
+    if (folder.isRetainedAt(Instant.now()) && !retained.exists()) {
+      folder.moveTo(retained);
+    } else {
+      folder.remove();
+    }
+  }
+
+  /** Null if the server ended meanwhile. */
+  private @Nullable SharedRedis joinExisting() throws IOException, InterruptedException {
+    Optional<PresencePipe> presence = PresencePipe.open(folder.presence(), READER_WAIT);
+    if (presence.isPresent()) {
+      @Nullable SharedRedis joined = join(presence.get(), false);
+      if (joined == null) {
+        awaitShutdown();
+      }
+      return joined;
+    }
+    Optional<Endpoint> endpoint = folder.endpoint();
+    if (endpoint.isPresent() && Files.exists(folder.users())) {
+      ServerProbe.shutDown(endpoint.get());
+      return start(endpoint.get());
+    }
+    retire();
+    return null;
+  }
+
+  private @Nullable SharedRedis start(Endpoint endpoint) throws IOException, InterruptedException {
+    folder.write(endpoint);
+    return join(startSupervisor(), true);
+  }
+
+  private PresencePipe startSupervisor() throws IOException, InterruptedException {
+    try (Supervisor supervisor = Supervisor.start(folder, redisServer)) {
+      return PresencePipe.open(folder.presence(), SUPERVISOR_WAIT)
+          .orElseThrow(() -> new IOException("No process is reading " + folder.presence()));
+    }
+  }
+
+  private @Nullable SharedRedis join(PresencePipe presence, boolean startedHere)
+      throws IOException, InterruptedException {
+    Path user = folder.users().resolve(ProcessHandle.current().pid() + "-" + UUID.randomUUID());
+    boolean joined = false;
+    try {
+      Files.createFile(user);
+      Endpoint endpoint = awaitServer(presence);
+      joined = true;
+      return new SharedRedis(endpoint, startedHere, presence, user, folder);
+    } catch (NoSuchFileException e) {
+      return null; // Sealed.
+    } finally {
+      if (!joined) {
+        Files.deleteIfExists(user);
+        presence.close();
+      }
+    }
+  }
+
+  /**
+   * A server that died is started again by its supervisor. Only when that fails, as when another
+   * process has taken its port, it is moved to another port; its data keep what is held by users
+   * who don't find it there.
+   */
+  private Endpoint awaitServer(PresencePipe presence) throws IOException, InterruptedException {
+    Optional<Endpoint> known = folder.endpoint();
+    if (known.isPresent() && ServerProbe.awaitResponse(known.get(), START_WAIT)) {
+      return known.get();
+    }
+    for (int attempt = 0; attempt < START_ATTEMPTS; attempt++) {
+      Endpoint moved = Endpoint.allocate();
+      folder.write(moved);
+      presence.requestRestart();
+      if (ServerProbe.awaitResponse(moved, START_WAIT)) {
+        return moved;
+      }
+    }
+    throw new EmbeddedRedisException(
+        "The embedded Redis failed to start. End of the log in %s: %s"
+            .formatted(folder.log(), folder.logTail()),
+        null);
+  }
+
+  private void awaitShutdown() throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + SHUTDOWN_WAIT.toNanos();
+    while (folder.exists()) {
+      if (System.nanoTime() - deadlineNanos > 0) {
+        retire();
+        return;
+      }
+      Thread.sleep(RETRY_MILLIS);
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package dev.holdfast.engine.flow;
+
+import dev.holdfast.spi.Scheduler;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * Exponential backoff for the failed calls of a shard. Those with the same delay share a timer, on
+ * which they run in the order of their failure. The mutex is a leaf.
+ */
+public final class RetryBatcher {
+
+  private static final long DELAY_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int DOUBLINGS_MAX = 5;
+
+  private final Scheduler scheduler;
+  private final ReentrantLock mutex = new ReentrantLock();
+
+  // Guarded by mutex: by number of doublings.
+  private final Map<Integer, List<Runnable>> batches = new HashMap<>();
+
+  public RetryBatcher(Scheduler scheduler) {
+    this.scheduler = scheduler;
+  }
+
+  /**
+   * Runs a retry with the next batch for its number of failures.
+   *
+   * @param jitter returns a number from zero to below its argument
+   */
+  public void add(int failures, LongUnaryOperator jitter, Runnable retry) {
+    int doublings = Math.min(DOUBLINGS_MAX, failures);
+    boolean first;
+    mutex.lock();
+    try {
+      List<Runnable> batch = batches.computeIfAbsent(doublings, key -> new ArrayList<>());
+      first = batch.isEmpty();
+      batch.add(retry);
+    } finally {
+      mutex.unlock();
+    }
+    if (first) {
+      long half = (DELAY_NANOS_MIN << doublings) / 2;
+      var unused = scheduler.schedule(() -> run(doublings), half + jitter.applyAsLong(half + 1));
+    }
+  }
+
+  private void run(int doublings) {
+    List<Runnable> batch;
+    mutex.lock();
+    try {
+      batch = batches.remove(doublings);
+    } finally {
+      mutex.unlock();
+    }
+    if (batch != null) {
+      SlicedRunner.run(batch, scheduler);
+    }
+  }
+}

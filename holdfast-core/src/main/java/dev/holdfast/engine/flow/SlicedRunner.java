@@ -1,0 +1,34 @@
+package dev.holdfast.engine.flow;
+
+import dev.holdfast.spi.Scheduler;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+
+/** Runs many tasks on the timer, a slice at a time, so that a due renewal runs in between. */
+public final class SlicedRunner {
+
+  private static final Logger LOGGER = System.getLogger(SlicedRunner.class.getName());
+  private static final int SLICE_SIZE = 256;
+
+  private SlicedRunner() {}
+
+  /** Called on the timer. The tasks run in order. */
+  public static void run(List<Runnable> tasks, Scheduler scheduler) {
+    run(tasks, 0, scheduler);
+  }
+
+  private static void run(List<Runnable> tasks, int from, Scheduler scheduler) {
+    int to = Math.min(from + SLICE_SIZE, tasks.size());
+    for (Runnable task : tasks.subList(from, to)) {
+      try {
+        task.run();
+      } catch (RuntimeException | Error bug) {
+        LOGGER.log(Level.ERROR, "A timer task failed", bug);
+      }
+    }
+    if (to < tasks.size()) {
+      var unused = scheduler.schedule(() -> run(tasks, to, scheduler), 0);
+    }
+  }
+}

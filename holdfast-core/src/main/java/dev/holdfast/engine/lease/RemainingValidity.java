@@ -1,0 +1,68 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.DurationText;
+import java.time.Duration;
+import java.util.Objects;
+
+/** The remaining validity of a lease, as handles report it. */
+public final class RemainingValidity {
+
+  private RemainingValidity() {}
+
+  /** How long it is valid; zero when it is not held. */
+  public static Duration remaining(SessionServices client, EngineLease lease) {
+    long nowNanos = client.nanos();
+    return lease.held(nowNanos) ? Duration.ofNanos(lease.remainingNanos(nowNanos)) : Duration.ZERO;
+  }
+
+  /**
+   * Throws unless enough is left.
+   *
+   * @param messagePrefix how the message begins, up to the name
+   * @param remaining what is left
+   */
+  public static void require(
+      SessionServices client,
+      EngineLease lease,
+      String messagePrefix,
+      Duration remaining,
+      Duration atLeast) {
+    Objects.requireNonNull(atLeast, "atLeast");
+    if (atLeast.isNegative()) {
+      throw new IllegalArgumentException(
+          "A required time must not be negative: " + DurationText.of(atLeast));
+    }
+    if (remaining.isZero() || remaining.compareTo(atLeast) < 0) {
+      LossReason reason = lease.lossReason();
+      String name = lease.queue().resource().name();
+      throw new LockLostException(
+          messagePrefix
+              + name
+              + "': "
+              + (remaining.isZero()
+                  ? describeEnd(lease)
+                  : DurationText.of(remaining)
+                      + " is left and "
+                      + DurationText.of(atLeast)
+                      + " is needed")
+              + ". Don't start the work; acquire a new lease.",
+          name,
+          client.store(),
+          reason == null ? LossReason.EXPIRED : reason);
+    }
+  }
+
+  private static String describeEnd(EngineLease lease) {
+    LossReason reason = lease.lossReason();
+    if (reason != null) {
+      return "the lease was lost: " + LossFailures.describe(reason, "");
+    }
+    return lease.units() == 0
+        ? "it was released"
+        : "it has expired, or the store has not confirmed it in time";
+  }
+}

@@ -1,0 +1,225 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.engine.queue.UnlockResult.Kind;
+import dev.holdfast.engine.request.Effects;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transitions of those who want a lock alone: who gets the lease next, and what is asked of the
+ * store for whom. Guarded by the queue.
+ */
+final class ExclusiveState extends ModeState {
+
+  /** What the writer that reads on keeps of all units. */
+  private static final int READER_UNITS = 1;
+
+  private @Nullable EngineLease current;
+
+  ExclusiveState(LocalQueue queue, LockState lockState, @Nullable EngineLease current) {
+    super(queue, lockState, LockMode.WRITE);
+    this.current = current;
+  }
+
+  @Nullable EngineLease current() {
+    return current;
+  }
+
+  /** The current lease, if this core has no other state. */
+  @Nullable EngineLease soleLease() {
+    return super.idle() && waiters.pending() == null ? current : null;
+  }
+
+  /** Clears the hint, and returns whether only a waiter is missing for another handoff. */
+  boolean consumeYieldHint() {
+    queue.handingOff = false;
+    return current != null
+        && waiters.isEmpty()
+        && current.request().handoffAllowed(current.handoffs(), queue.client().nanos());
+  }
+
+  @Override
+  boolean idle() {
+    return current == null && super.idle();
+  }
+
+  // ---- callers -----------------------------------------------------------------------------
+
+  @Override
+  void admit(Waiter waiter, Effects effects) {
+    if (queue.client().closed()) {
+      waiter.fail(closedFailure(), effects);
+    } else if (!waiter.spec().mayWait() && (busy() || lockState.isSharedHeld())) {
+      waiter.refuse(effects);
+    } else if (!waiter.spec().mayWait() || waiter.spec().options().fair()) {
+      lockState.stopSharing(effects);
+      sendDedicatedRequest(waiter, effects);
+    } else {
+      lockState.stopSharing(effects);
+      waiters.addCoalesced(waiter);
+      serveWaiters(effects);
+    }
+  }
+
+  /**
+   * Whether somebody here holds the lock alone, or is next. That somebody asks for it says nothing
+   * of the lock as long as the store has not answered, or can't be reached.
+   */
+  boolean busy() {
+    EngineLease lease = current;
+    if (lease != null && lease.held(queue.client().nanos())) {
+      return true;
+    }
+    StoreRequest pending = waiters.pending();
+    return waiters.anyCoalesced()
+        && (pending == null || !(pending.firstResponsePending() || pending.failing()));
+  }
+
+  /** Whoever has a request of its own here counts like a waiter of another client. */
+  void markContended() {
+    EngineLease lease = current;
+    if (lease != null) {
+      lease.request().budget().onOthersWait(queue.client().nanos());
+    }
+  }
+
+  @Override
+  void serveWaiters(Effects effects) {
+    Waiter head = waiters.head();
+    EngineLease lease = current;
+    // What may be handed on is waited for; if it is not, its release sends the next request.
+    boolean handoffLikely = lease != null && lease.isOpen() && lease.allowsHandoff();
+    if (head != null && waiters.pending() == null && !handoffLikely && !queue.client().closed()) {
+      sendCoalescedRequest(head, effects);
+    }
+  }
+
+  // ---- leases ------------------------------------------------------------------------------
+
+  @Override
+  UnlockResult onLastUnlock(ThreadHold hold, Effects effects) {
+    EngineLease lease = hold.lease();
+    return new UnlockResult(
+        Kind.RELEASING,
+        hold,
+        lockState.alsoHoldsRead(hold) ? downgrade(lease, effects) : release(lease, effects));
+  }
+
+  @Override
+  CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
+    long nowNanos = queue.client().nanos();
+    expireIfDue(lease, nowNanos, effects);
+    CompletableFuture<ReleaseOutcome> released = lease.request().released();
+    if (lease.isOpen()) {
+      lease.release();
+      current = null;
+      if (tryHandOff(lease, nowNanos, effects)) {
+        return CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF);
+      }
+      released = lease.request().pendingRelease().begin(effects);
+    } else {
+      releaseLostGrant(lease, effects);
+    }
+    serveWaiters(effects);
+    return released;
+  }
+
+  /** The thread goes on reading: its lease stays, and the store lets other readers in. */
+  private CompletableFuture<ReleaseOutcome> downgrade(EngineLease lease, Effects effects) {
+    expireIfDue(lease, queue.client().nanos(), effects);
+    if (!lease.isOpen()) {
+      serveWaiters(effects);
+      return lease.request().released();
+    }
+    current = null;
+    lockState.shared().addDowngraded(lease);
+    CompletableFuture<ReleaseOutcome> shrunk = lease.shrink(READER_UNITS, effects);
+    serveWaiters(effects);
+    return shrunk;
+  }
+
+  private boolean tryHandOff(EngineLease lease, long nowNanos, Effects effects) {
+    Waiter next = waiters.head();
+    StoreRequest request = lease.request();
+    if (next == null
+        || !lease.allowsHandoff()
+        || next.spec().options().leaseTime().isPresent()
+        || !next.spec().options().atLeast().isZero()
+        || !request.handoffAllowed(lease.handoffs(), nowNanos)) {
+      return false;
+    }
+    waiters.remove(next);
+    request.budget().recordHandoff();
+    grantLease(next, request, lease.handoffs() + 1, effects);
+    queue.handingOff = true;
+    effects.add(() -> queue.handingOff = false);
+    return true;
+  }
+
+  private void grantLease(Waiter waiter, StoreRequest request, int handoffs, Effects effects) {
+    expireStale(effects);
+    lockState.expireShared(effects);
+    long nowNanos = queue.client().nanos();
+    EngineLease lease = EngineLease.create(request, waiter.spec(), handoffs, nowNanos, effects);
+    current = lease;
+    if (waiters.anyDedicatedWaiting() || lockState.hasSharedWaiters()) {
+      request.budget().onOthersWait(nowNanos);
+    }
+    Thread owner = waiter.spec().owner();
+    if (owner != null) {
+      addHold(owner, lease, effects);
+    }
+    waiter.grant(lease, handoffs > 0, effects);
+    serveWaiters(effects);
+  }
+
+  /** The store has given the lock to another request, so what is held is over, timer or not. */
+  void expireStale(Effects effects) {
+    EngineLease stale = current;
+    if (stale != null && stale.isOpen()) {
+      expire(stale, effects);
+    }
+  }
+
+  @Override
+  List<EngineLease> leasesOf(StoreRequest request) {
+    EngineLease lease = current;
+    return lease != null && lease.request() == request ? List.of(lease) : List.of();
+  }
+
+  @Override
+  void remove(EngineLease lease) {
+    if (current == lease) {
+      current = null;
+    }
+  }
+
+  // ---- events of requests ------------------------------------------------------------------
+
+  @Override
+  void deliverGrant(StoreRequest request, Effects effects) {
+    Waiter dedicatedWaiter = waiters.removeDedicated(request);
+    if (dedicatedWaiter != null) {
+      grantLease(dedicatedWaiter, request, 0, effects);
+      return;
+    }
+    if (request == waiters.pending()) {
+      waiters.setPending(null);
+      Waiter head = waiters.head();
+      if (head != null && leaseTimeMatches(request, head)) {
+        waiters.remove(head);
+        grantLease(head, request, 0, effects);
+        return;
+      }
+    }
+    // Nobody wants it any more, or its bound was meant for somebody who has left.
+    request.withdraw(effects);
+    serveWaiters(effects);
+  }
+
+  private static boolean leaseTimeMatches(StoreRequest request, Waiter waiter) {
+    return !request.leaseTimeStartsAtFirstSend()
+        || request.leaseTime().equals(waiter.spec().options().leaseTime());
+  }
+}

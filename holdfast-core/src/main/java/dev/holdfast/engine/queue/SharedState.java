@@ -1,0 +1,269 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.engine.queue.UnlockResult.Kind;
+import dev.holdfast.engine.request.Effects;
+import dev.holdfast.spi.ResourceKind;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transitions of those who share: the readers of a lock, or the holders of a semaphore's
+ * permits. Guarded by the queue.
+ *
+ * <p>Overlapping readers share a grant within the limits of {@link HandoffBudget}, but only while
+ * no writer is known to wait. Each has its own lease and token, and the last one releases the
+ * grant. Readers that arrive during a request await its response. If they cannot share it, each
+ * sends its own request, as permit holders always do.
+ *
+ * <p>A reader that owns the lock alone has no request here: it uses the writer's lease, and keeps
+ * that when the writer unlocks first.
+ */
+final class SharedState extends ModeState {
+
+  private final Map<StoreRequest, List<EngineLease>> leases = new LinkedHashMap<>(4);
+
+  // The grant that new readers may join, and how many have joined it.
+  private @Nullable StoreRequest joinable;
+  private int joins;
+
+  // The handles by acquiring thread. Null until a writer first looks for its own.
+  private @Nullable IdentityHashMap<Thread, Set<EngineLease>> handles;
+
+  SharedState(LocalQueue queue, LockState lockState) {
+    super(queue, lockState, LockMode.READ);
+  }
+
+  @Override
+  boolean idle() {
+    return leases.isEmpty() && super.idle();
+  }
+
+  @Override
+  void admit(Waiter waiter, Effects effects) {
+    if (queue.client().closed()) {
+      waiter.fail(closedFailure(), effects);
+    } else if (!waiter.spec().mayWait() && lockState.exclusive().busy()) {
+      waiter.refuse(effects);
+    } else if (!mayShareGrant(waiter)) {
+      splitPendingRequest(effects);
+      sendDedicatedRequest(waiter, effects);
+    } else if (!tryJoinGrant(waiter, effects)) {
+      waiters.addCoalesced(waiter);
+      if (waiters.pending() == null) {
+        sendCoalescedRequest(waiter, effects);
+      }
+    }
+  }
+
+  private boolean mayShareGrant(Waiter waiter) {
+    ExclusiveState writers = lockState.exclusive();
+    return queue.resource().kind() == ResourceKind.LOCK
+        && waiter.spec().mayShareGrant()
+        && writers.current() == null
+        && writers.waiters.isEmpty();
+  }
+
+  private boolean tryJoinGrant(Waiter waiter, Effects effects) {
+    StoreRequest request = joinable;
+    long nowNanos = queue.client().nanos();
+    if (request == null
+        || request.budget().contended()
+        || request.failing()
+        || request.remainingNanos(nowNanos) <= 0
+        || !request.handoffAllowed(joins, nowNanos)) {
+      return false;
+    }
+    grantLease(waiter, request, ++joins, nowNanos, effects);
+    return true;
+  }
+
+  /** A writer waits, or may: no reader may overtake it by sharing an earlier request. */
+  void stopSharing(Effects effects) {
+    joinable = null;
+    splitPendingRequest(effects);
+  }
+
+  /** Gives the readers of the pending request one request each, in their order of arrival. */
+  private void splitPendingRequest(Effects effects) {
+    if (waiters.dedicatePendingToHead()) {
+      serveWaiters(effects);
+    }
+  }
+
+  @Override
+  void serveWaiters(Effects effects) {
+    if (waiters.pending() == null && waiters.anyCoalesced()) {
+      for (Waiter waiter : waiters.drain()) {
+        if (!tryJoinGrant(waiter, effects)) {
+          sendDedicatedRequest(waiter, effects);
+        }
+      }
+    }
+  }
+
+  /** Whether something is held here. */
+  boolean anyHeld() {
+    long nowNanos = queue.client().nanos();
+    return leases().anyMatch(lease -> lease.held(nowNanos));
+  }
+
+  /** What is held here. */
+  Stream<EngineLease> leases() {
+    return leases.values().stream().flatMap(List::stream);
+  }
+
+  /** A lease that a thread has acquired as a handle; null if there is none. */
+  @Nullable EngineLease handleOf(Thread caller) {
+    if (handles == null) {
+      handles = new IdentityHashMap<>(2);
+      leases().forEach(this::index);
+    }
+    Set<EngineLease> callerHandles = handles.get(caller);
+    return callerHandles == null ? null : callerHandles.iterator().next();
+  }
+
+  private void index(EngineLease lease) {
+    if (handles != null && lease.spec().owner() == null) {
+      handles.computeIfAbsent(lease.spec().caller(), caller -> new LinkedHashSet<>(2)).add(lease);
+    }
+  }
+
+  private void unindex(EngineLease lease) {
+    if (handles != null) {
+      handles.computeIfPresent(
+          lease.spec().caller(),
+          (caller, callerHandles) ->
+              callerHandles.remove(lease) && callerHandles.isEmpty() ? null : callerHandles);
+    }
+  }
+
+  // ---- leases ------------------------------------------------------------------------------
+
+  /** A thread that owns the lock alone begins to read. */
+  void addReadHoldForWriter(ThreadHold writeHold, Effects effects) {
+    addHold(writeHold.owner(), writeHold.lease(), effects);
+  }
+
+  /** The writer's lease becomes a reader's. */
+  void addDowngraded(EngineLease lease) {
+    add(lease);
+    lease.request().downgrade();
+  }
+
+  @Override
+  UnlockResult onLastUnlock(ThreadHold hold, Effects effects) {
+    return lockState.alsoHoldsWrite(hold)
+        ? new UnlockResult(Kind.DECREMENTED, hold, null)
+        : new UnlockResult(Kind.RELEASING, hold, release(hold.lease(), effects));
+  }
+
+  @Override
+  CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
+    expireIfDue(lease, queue.client().nanos(), effects);
+    if (lease.isOpen()) {
+      lease.release();
+      remove(lease);
+      if (lease.leaveRequest()) {
+        return lease.request().pendingRelease().begin(effects);
+      }
+    }
+    releaseLostGrant(lease, effects);
+    return lease.leaveRequest()
+        ? lease.request().released()
+        : CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF);
+  }
+
+  /** Gives a part back; null if there is less, and then nothing is changed. */
+  @Nullable CompletableFuture<ReleaseOutcome> release(
+      EngineLease lease, int units, Effects effects) {
+    int remainingUnits = lease.units() - units;
+    if (remainingUnits < 0) {
+      return null;
+    }
+    boolean valid = lease.remainingNanos(queue.client().nanos()) > 0;
+    return valid && remainingUnits > 0
+        ? lease.shrink(remainingUnits, effects)
+        : release(lease, effects);
+  }
+
+  /** The store has given the whole lock to somebody, so all that is held is over, timers or not. */
+  void expireAll(Effects effects) {
+    for (EngineLease lease : leases().toList()) {
+      expire(lease, effects);
+    }
+  }
+
+  @Override
+  List<EngineLease> leasesOf(StoreRequest request) {
+    return List.copyOf(leases.getOrDefault(request, List.of()));
+  }
+
+  private void add(EngineLease lease) {
+    leases.computeIfAbsent(lease.request(), request -> new ArrayList<>(1)).add(lease);
+    index(lease);
+  }
+
+  @Override
+  void remove(EngineLease lease) {
+    unindex(lease);
+    List<EngineLease> grantLeases = leases.get(lease.request());
+    if (grantLeases != null && grantLeases.remove(lease) && grantLeases.isEmpty()) {
+      leases.remove(lease.request());
+      if (joinable == lease.request()) {
+        joinable = null;
+      }
+    }
+  }
+
+  // ---- events of requests ------------------------------------------------------------------
+
+  @Override
+  void onQueued(StoreRequest request, Effects effects) {
+    super.onQueued(request, effects);
+    stopSharing(effects);
+  }
+
+  @Override
+  void onRefused(StoreRequest request, Effects effects) {
+    super.onRefused(request, effects);
+    stopSharing(effects);
+  }
+
+  @Override
+  void deliverGrant(StoreRequest request, Effects effects) {
+    if (request == waiters.pending()) {
+      waiters.dedicatePendingToHead();
+    }
+    Waiter waiter = waiters.removeDedicated(request);
+    if (waiter == null) {
+      request.withdraw(effects);
+      return;
+    }
+    lockState.exclusive().expireStale(effects);
+    grantLease(waiter, request, 0, queue.client().nanos(), effects);
+    if (mayShareGrant(waiter)) {
+      joinable = request;
+      joins = 0;
+    }
+    serveWaiters(effects);
+  }
+
+  private void grantLease(
+      Waiter waiter, StoreRequest request, int joinIndex, long nowNanos, Effects effects) {
+    EngineLease lease = EngineLease.create(request, waiter.spec(), joinIndex, nowNanos, effects);
+    add(lease);
+    Thread owner = waiter.spec().owner();
+    if (owner != null) {
+      addHold(owner, lease, effects);
+    }
+    waiter.grant(lease, joinIndex > 0, effects);
+  }
+}

@@ -1,0 +1,15 @@
+package dev.holdfast.engine.session;
+
+import java.util.concurrent.Executor;
+
+/**
+ * The client's own executors, one per kind of task, so that no kind starves another.
+ *
+ * @param results completes the futures of acquisitions and latches
+ * @param releases completes the futures of releases, which a callback in {@code results} may await
+ * @param events runs loss callbacks and listeners
+ * @param interrupts interrupts threads and fetches credentials, whatever the application's executor
+ * @param dispatch submits tasks to the application's executor, in order
+ */
+public record CallbackExecutors(
+    Executor results, Executor releases, Executor events, Executor interrupts, Executor dispatch) {}

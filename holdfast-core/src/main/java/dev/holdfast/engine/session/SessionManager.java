@@ -1,0 +1,142 @@
+package dev.holdfast.engine.session;
+
+import dev.holdfast.ClientClosedException;
+import dev.holdfast.ClientStatus;
+import dev.holdfast.engine.flow.ShardFlow;
+import dev.holdfast.store.support.Futures;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one live session per shard: opened by the first request, one opening at a time however many
+ * ask, replaced by a fresh one after a loss.
+ */
+public final class SessionManager {
+
+  private final EngineContext context;
+  private final int shard;
+  private final Duration ttl;
+  private final ShardFlow flow;
+
+  private final ReentrantLock mutex = new ReentrantLock();
+  // Written under mutex; read without it on the fast path.
+  private volatile @Nullable CompletableFuture<ClientSession> current;
+  // Guarded by mutex.
+  private boolean closed;
+
+  /** Opens nothing yet. */
+  public SessionManager(EngineContext context, int shard, Duration ttl) {
+    this.context = context;
+    this.shard = shard;
+    this.ttl = ttl;
+    this.flow =
+        new ShardFlow(context.time(), context.scheduler(), context.store().commandTimeout(), ttl);
+  }
+
+  public ShardFlow flow() {
+    return flow;
+  }
+
+  /**
+   * The live session, opened if there is none.
+   *
+   * @return completes on a thread of the store, or at once; exceptionally when the opening failed,
+   *     and then the next call tries again
+   */
+  public CompletableFuture<ClientSession> session() {
+    CompletableFuture<ClientSession> existing = current;
+    return existing != null ? existing : open();
+  }
+
+  private CompletableFuture<ClientSession> open() {
+    CompletableFuture<ClientSession> opening = new CompletableFuture<>();
+    mutex.lock();
+    try {
+      CompletableFuture<ClientSession> existing = current;
+      if (existing != null) {
+        return existing;
+      }
+      if (closed) {
+        return CompletableFuture.failedFuture(
+            new ClientClosedException(
+                "The lock client is closed", "", context.store().address(), null));
+      }
+      current = opening;
+    } finally {
+      mutex.unlock();
+    }
+    var unused =
+        ClientSession.open(context, shard, ttl, flow.calls(), ended -> clearIfCurrent(opening))
+            .whenComplete(
+                (session, failure) -> {
+                  if (failure != null) {
+                    clearIfCurrent(opening);
+                    opening.completeExceptionally(Futures.cause(failure));
+                  } else {
+                    opening.complete(session);
+                  }
+                });
+    return opening;
+  }
+
+  private void clearIfCurrent(CompletableFuture<ClientSession> ended) {
+    mutex.lock();
+    try {
+      if (current == ended) {
+        current = null;
+      }
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** The live session for people; empty if there is none. Opens none. */
+  public Optional<ClientStatus.Session> status(long nowNanos) {
+    CompletableFuture<ClientSession> existing = current;
+    if (existing == null || !existing.isDone() || existing.isCompletedExceptionally()) {
+      return Optional.empty();
+    }
+    return Optional.of(existing.join().status(nowNanos))
+        .filter(status -> !status.remaining().isZero());
+  }
+
+  /**
+   * Ends the session, if there is one, and opens no other.
+   *
+   * @return completes when the store has confirmed, or has failed to
+   */
+  public CompletableFuture<@Nullable Void> close() {
+    return end(ClientSession::close);
+  }
+
+  /** Like {@link #close}, but the session's leases are reported lost and left to expire. */
+  public CompletableFuture<@Nullable Void> abandon() {
+    return end(ClientSession::abandon);
+  }
+
+  private CompletableFuture<@Nullable Void> end(
+      Function<ClientSession, CompletableFuture<@Nullable Void>> endAction) {
+    CompletableFuture<ClientSession> last;
+    mutex.lock();
+    try {
+      closed = true;
+      last = current;
+      current = null;
+    } finally {
+      mutex.unlock();
+    }
+    if (last == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return last.handle((session, failure) -> session)
+        .thenCompose(
+            session ->
+                session == null
+                    ? CompletableFuture.<@Nullable Void>completedFuture(null)
+                    : endAction.apply(session));
+  }
+}

@@ -1,0 +1,117 @@
+package dev.holdfast.engine;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.LockListener;
+import dev.holdfast.engine.session.Callbacks;
+import dev.holdfast.engine.session.EngineContext;
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.memory.MemoryStoreProvider;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.spi.TimeSource;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/** Clients of the store in memory that hear other answers to their requests. */
+final class InterceptedClients {
+
+  private InterceptedClients() {}
+
+  /** A client whose listeners are called on the thread that has news for them. */
+  static LockClient client(
+      String storeName,
+      Duration ttl,
+      UnaryOperator<CompletionStage<RequestAnswer>> interceptor,
+      LockListener... listeners) {
+    TimerThread timer = new TimerThread(storeName);
+    return client(
+        storeName, ttl, interceptor, new SystemTime(), timer, List.of(timer::close), listeners);
+  }
+
+  static LockClient client(
+      String storeName,
+      Duration ttl,
+      UnaryOperator<CompletionStage<RequestAnswer>> interceptor,
+      TimeSource time,
+      Scheduler timer,
+      List<Runnable> closers,
+      LockListener... listeners) {
+    LockStore store =
+        new MemoryStoreProvider()
+            .create(
+                StoreAddress.parse("memory://" + storeName),
+                new StoreContext("a", "host", 42, time, timer));
+    var unused = store.connect();
+    Callbacks callbacks = new Callbacks(Runnable::run, Runnable::run, time, List.of(listeners));
+    ClientOptions options =
+        new ClientOptions(
+            Optional.empty(),
+            "a",
+            ttl,
+            ttl,
+            1000,
+            false,
+            false,
+            false,
+            Duration.ZERO,
+            Optional.empty(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty());
+    EngineContext context =
+        new EngineContext(intercept(store, interceptor), time, timer, callbacks);
+    return new HoldfastClient(new ClientComponents(context, options, ttl, closers));
+  }
+
+  private static LockStore intercept(
+      LockStore store, UnaryOperator<CompletionStage<RequestAnswer>> interceptor) {
+    return intercept(
+        LockStore.class,
+        intercept(LockStore.class, store, "takesTogether", supported -> false),
+        "openSession",
+        opened ->
+            ((CompletionStage<?>) opened)
+                .thenApply(
+                    session ->
+                        intercept(
+                            StoreSession.class,
+                            (StoreSession) session,
+                            "request",
+                            answer -> interceptor.apply(castAnswer(answer)))));
+  }
+
+  private static CompletionStage<RequestAnswer> castAnswer(Object answer) {
+    return ((CompletionStage<?>) answer).thenApply(RequestAnswer.class::cast);
+  }
+
+  private interface Interceptor {
+    Object apply(Object result);
+  }
+
+  private static <T> T intercept(Class<T> type, T real, String method, Interceptor interceptor) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, called, arguments) -> {
+              try {
+                Object result = called.invoke(real, arguments);
+                return called.getName().equals(method) ? interceptor.apply(result) : result;
+              } catch (InvocationTargetException failed) {
+                throw failed.getCause();
+              }
+            }));
+  }
+}

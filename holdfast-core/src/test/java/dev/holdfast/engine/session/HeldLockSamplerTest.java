@@ -1,0 +1,112 @@
+package dev.holdfast.engine.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.SessionListener.Known;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Test;
+
+/** Which held requests a renewal looks after. */
+class HeldLockSamplerTest {
+
+  private final Map<RequestId, SessionMember> members = new ConcurrentHashMap<>();
+  private final HeldLockSampler sampler = new HeldLockSampler(members.values());
+
+  private static final class Member extends StubMember {
+
+    private final boolean holds;
+    private final Optional<Boolean> known;
+
+    Member(String name, boolean holds, Optional<Boolean> known) {
+      super(name);
+      this.holds = holds;
+      this.known = known;
+    }
+
+    @Override
+    public boolean holdsExclusively() {
+      return holds;
+    }
+
+    @Override
+    public Optional<Known> known() {
+      return known.map(held -> new Known(id(), resource(), held));
+    }
+  }
+
+  private void add(Member member) {
+    members.put(member.id(), member);
+  }
+
+  private void addHolders(int from, int to) {
+    for (int i = from; i < to; i++) {
+      add(new Member("held-" + i, true, Optional.of(true)));
+    }
+  }
+
+  private Set<String> nextSample() {
+    List<Known> chosen = sampler.nextSample();
+    Set<String> names = new HashSet<>();
+    chosen.forEach(known -> names.add(known.id().value()));
+    assertThat(names).hasSameSizeAs(chosen);
+    return names;
+  }
+
+  @Test
+  void nothingHeld_nothingIsChosen() {
+    assertThat(nextSample()).isEmpty();
+    add(new Member("waits", false, Optional.of(false)));
+    assertThat(nextSample()).isEmpty();
+  }
+
+  @Test
+  void upToAHundred_areAllChosen_everyTime() {
+    for (int count = 1; count <= HeldLockSampler.SAMPLE_MAX; count++) {
+      addHolders(count - 1, count);
+      add(new Member("waits-" + count, false, Optional.of(false)));
+      assertThat(nextSample()).hasSize(count);
+      assertThat(nextSample()).hasSize(count);
+    }
+  }
+
+  @Test
+  void moreThanAHundred_areChosenInRotation_eachOncePerRound() {
+    addHolders(0, 250);
+    for (int round = 0; round < 3; round++) {
+      Set<String> all = new HashSet<>();
+      for (int size : new int[] {100, 100, 50}) {
+        Set<String> sample = nextSample();
+        assertThat(sample).hasSize(size).noneMatch(all::contains);
+        all.addAll(sample);
+      }
+      assertThat(all).hasSize(250);
+    }
+  }
+
+  @Test
+  void lockReleasedDuringSelection_isNotChosen() {
+    add(new Member("being-released", true, Optional.empty()));
+    add(new Member("not-any-more", true, Optional.of(false)));
+    addHolders(0, 1);
+    assertThat(nextSample()).containsExactly("held-0");
+  }
+
+  @Test
+  void membersThatLeaveAndJoin_doNotBreakTheRotation() {
+    addHolders(0, 150);
+    assertThat(nextSample()).hasSize(100);
+    members.clear();
+    addHolders(200, 230);
+    Set<String> rest = nextSample();
+    rest.addAll(nextSample());
+    assertThat(rest).filteredOn(name -> name.startsWith("held-2")).hasSize(30);
+    rest.removeIf(name -> name.startsWith("held-2"));
+    assertThat(rest).as("at most the one at which the round stood").hasSizeLessThan(2);
+  }
+}

@@ -1,0 +1,168 @@
+package dev.holdfast.guard.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.guard.jdbc.CounterWriter;
+import dev.holdfast.guard.jdbc.EachDatabase;
+import dev.holdfast.guard.jdbc.JdbcGuard;
+import dev.holdfast.guard.jdbc.TestDatabase;
+import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
+import dev.holdfast.testing.server.RedisServer;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+
+/**
+ * Many processes write under one lock, stopped past their leases and killed at random, and write
+ * late on purpose. Then the database's own history is looked through: it has no stale write.
+ *
+ * <p>{@code -Dcrowd.seconds=120 -Dcrowd.processes=8} for longer than the few seconds of each build,
+ * {@code -Dseed=…} for the same draws again.
+ */
+@Tag("slow")
+@Timeout(900)
+class ContendingWritersTest {
+
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(90);
+  private static final int SECONDS = Integer.getInteger("crowd.seconds", 5);
+  private static final int PROCESSES = Integer.getInteger("crowd.processes", 3);
+
+  private final String resource = TestDatabase.unique("crowd");
+  private final CounterWriter writer = new CounterWriter(JdbcGuard.create(), resource);
+  private final long seed = Long.getLong("seed", System.nanoTime() % 1_000_000);
+  private final Random random = new Random(seed);
+  private final List<LineProcess> allProcesses = new ArrayList<>();
+  private int pauses;
+  private int kills;
+
+  @ParameterizedTest
+  @EachDatabase
+  void pausedAndKilledWriters_commitNoStaleWrite(TestDatabase database) throws Exception {
+    BooleanSupplier isSufficient =
+        () -> countLines("refused") > 0 && countLines("committed") > PROCESSES;
+    run(database, "guarded", Duration.ofSeconds(SECONDS), true, isSufficient);
+
+    List<CounterWriter.Entry> history = writer.history(database);
+    System.out.printf(
+        "%s, seed %d: %d writes, %d refused, %d leases lost, %d stops, %d kills%n",
+        database, seed, history.size(), countLines("refused"), countLines("lost"), pauses, kills);
+    assertThat(violations(database, history)).as("seed %d", seed).isEmpty();
+    assertThat(history.size()).isGreaterThan(PROCESSES);
+    assertThat(countLines("refused")).isPositive();
+  }
+
+  /** So the test above can fail. */
+  @Test
+  void withoutTheGuard_updatesAreLost() throws Exception {
+    run(
+        TestDatabase.H2,
+        "naive",
+        Duration.ofSeconds(2),
+        false,
+        () -> countLines("committed") > 100);
+
+    assertThat(violations(TestDatabase.H2, writer.history(TestDatabase.H2))).isNotEmpty();
+  }
+
+  private long countLines(String line) {
+    return allProcesses.stream()
+        .flatMap(process -> process.lines().stream())
+        .filter(line::equals)
+        .count();
+  }
+
+  private List<String> violations(TestDatabase database, List<CounterWriter.Entry> history)
+      throws Exception {
+    try (Connection connection = database.connect()) {
+      return CounterWriter.violations(history, writer.value(connection));
+    }
+  }
+
+  /** For a time, and on a busy machine for longer: until enough has happened. */
+  private void run(
+      TestDatabase database,
+      String mode,
+      Duration time,
+      boolean injectFaults,
+      BooleanSupplier isSufficient)
+      throws Exception {
+    CounterWriter.create(database, resource);
+    List<LineProcess> processes = new ArrayList<>();
+    try (RedisServer redis = RedisServer.start()) {
+      for (int i = 0; i < PROCESSES; i++) {
+        processes.add(start(database, redis, mode));
+      }
+      for (LineProcess process : processes) {
+        process.await("ready", RESPONSE_TIMEOUT);
+      }
+      long end = System.nanoTime() + time.toNanos();
+      while (System.nanoTime() < end || !isSufficient.getAsBoolean()) {
+        sleep(Duration.ofMillis(50 + random.nextInt(300)));
+        if (injectFaults) {
+          int victim = random.nextInt(PROCESSES);
+          if (random.nextInt(4) == 0) {
+            kill(processes, victim);
+            processes.set(victim, start(database, redis, mode));
+          } else {
+            pause(processes.get(victim));
+          }
+        }
+      }
+      for (LineProcess process : processes) {
+        process.send("end");
+      }
+      for (LineProcess process : processes) {
+        assertThat(process.awaitExit(RESPONSE_TIMEOUT)).isZero();
+      }
+    } finally {
+      processes.forEach(LineProcess::close);
+    }
+  }
+
+  private LineProcess start(TestDatabase database, RedisServer redis, String mode) {
+    String processSeed = Long.toString(seed + allProcesses.size());
+    LineProcess process =
+        ChildJvm.of(
+                ContendingWriterMain.class,
+                database.url(),
+                redis.uri(),
+                resource,
+                processSeed,
+                mode)
+            .options("-Xmx64m")
+            .withClassArchive()
+            .start();
+    allProcesses.add(process);
+    return process;
+  }
+
+  /** Mostly past its lease. */
+  private void pause(LineProcess victim) {
+    pauses++;
+    victim.pause();
+    sleep(SteppedWriterMain.TTL.plusMillis(random.nextInt(800) - 300));
+    victim.resume();
+  }
+
+  private void kill(List<LineProcess> processes, int victim) {
+    kills++;
+    processes.get(victim).kill();
+  }
+
+  /** The length of a pause is what is tested here, so there is nothing to wait for. */
+  private static void sleep(Duration time) {
+    long end = System.nanoTime() + time.toNanos();
+    while (System.nanoTime() < end) {
+      LockSupport.parkNanos(end - System.nanoTime());
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.intercept.LockedMethod.ResultKind;
+import dev.holdfast.spring.jpa.PersistenceContexts;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+
+/**
+ * One call of a guarded method.
+ *
+ * @param invocation how it goes on
+ * @param target the object behind the proxy
+ * @param method what its annotation says
+ * @param client has the lock
+ * @param name the lock's name
+ * @param waitFor how long it waits for the lock
+ * @param nested whether the publisher of another guarded method has subscribed to it
+ */
+record LockedCall(
+    MethodInvocation invocation,
+    Object target,
+    LockedMethod method,
+    LockClient client,
+    String name,
+    Duration waitFor,
+    boolean nested) {
+
+  LockedCall asNested() {
+    return new LockedCall(invocation, target, method, client, name, waitFor, true);
+  }
+
+  DistributedLock lock() {
+    return lockWithMinimumHold().orElseGet(() -> method.lock(client, name));
+  }
+
+  /** Empty if there is no minimum hold time, or the application's own lock class lacks the view. */
+  Optional<DistributedLock> lockWithMinimumHold() {
+    try {
+      return method
+          .atLeast()
+          .filter(it -> !it.isZero())
+          .map(it -> method.lock(client, name).atLeast(it));
+    } catch (UnsupportedOperationException customLock) {
+      return Optional.empty();
+    }
+  }
+
+  /** Goes on under a lease that an outer call has taken. */
+  @Nullable Object proceedReentrant(Lease lease) throws Throwable {
+    // An earlier holder can still commit until a fenced call has recorded the token.
+    return run(lease, method.fenced() != null && !FencedMethod.isFenced(lease, method.exclusive()));
+  }
+
+  private @Nullable Object run(Lease lease, boolean refresh) throws Throwable {
+    if (invocation instanceof ProxyMethodInvocation proxied) {
+      proxied.setArguments(method.withLease(invocation.getArguments(), lease));
+    }
+    FencedMethod fenced = method.fenced();
+    return fenced == null
+        ? invokeMethod(refresh)
+        : fenced.run(
+            lease, client.store(), method.exclusive(), waitFor, () -> invokeMethod(refresh));
+  }
+
+  /** The refresh is a read like the method's own, so it must follow the claim of a token. */
+  private @Nullable Object invokeMethod(boolean refresh) throws Throwable {
+    if (!refresh || !method.refreshEntities()) {
+      return invocation.proceed();
+    }
+    Runnable afterCall =
+        PersistenceContexts.refresh(
+            method.methodName(), invocation.getArguments(), method.suspendsTransaction());
+    try {
+      return invocation.proceed();
+    } finally {
+      afterCall.run();
+    }
+  }
+
+  /** Goes on under a lease of its own, which the thread has until the method returns. */
+  @Nullable Object proceedHolding(Lease lease) throws Throwable {
+    HeldLocks.push(client, name, method.exclusive(), lease);
+    try {
+      // A publisher's method runs on any thread, whose persistence context is not the caller's.
+      return run(lease, method.result() == ResultKind.VALUE || method.result() == ResultKind.STAGE);
+    } finally {
+      HeldLocks.pop();
+    }
+  }
+
+  /** Calls another method of the same object instead. */
+  @Nullable Object invokeFallback(Method fallback, LockNotAcquiredException failure)
+      throws Throwable {
+    @Nullable Object[] args = invocation.getArguments();
+    if (fallback.getParameterCount() > args.length) {
+      args = Arrays.copyOf(args, args.length + 1);
+      args[args.length - 1] = failure;
+    }
+    try {
+      return fallback.invoke(target, args);
+    } catch (InvocationTargetException wrapped) {
+      throw wrapped.getTargetException();
+    }
+  }
+}

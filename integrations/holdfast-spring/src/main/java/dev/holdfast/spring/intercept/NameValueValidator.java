@@ -1,0 +1,151 @@
+package dev.holdfast.spring.intercept;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
+
+/** Decides whether a value identifies a lock, the same way in every process. */
+final class NameValueValidator {
+
+  /** The output of Object.toString for an array, a lambda, or (group 1) a possible class name. */
+  private static final Pattern IDENTITY =
+      Pattern.compile(
+          "(?:\\[(?:[ZBCSIJFD]|L[\\w.$]++;)|\\$\\$Lambda[\\w$/]*+|(?<![\\w.$])([\\w.$]++))"
+              + "@[0-9a-f]{1,8}+(?![\\w.])");
+
+  private static final Pattern CLASS_NAME = Pattern.compile("(.*\\.)?[A-Z][\\w$]*");
+  private static final Pattern NULL_FIELD = Pattern.compile("=(null|Optional\\.empty)[,\\])}]");
+  private static final String SHARED_LOCK_MESSAGE =
+      ", so unrelated calls would share one lock; give it a value";
+  private static final String UNSTABLE_TEXT_MESSAGE =
+      ", whose text differs between equal values, so calls would not share a lock; ";
+
+  private final Consumer<String> invalid;
+  private final Consumer<String> ambiguous;
+
+  /**
+   * Reports problems as the rest of a sentence about the value.
+   *
+   * @param invalid for values that cannot name a lock
+   * @param ambiguous for values that work only if all callers pass them in the same form
+   */
+  NameValueValidator(Consumer<String> invalid, Consumer<String> ambiguous) {
+    this.invalid = invalid;
+    this.ambiguous = ambiguous;
+  }
+
+  /** Checks the result of an expression. */
+  void check(@Nullable Object value) {
+    check(value, "is ");
+  }
+
+  private void check(@Nullable Object value, String messagePrefix) {
+    if (value == null || isEmpty(value)) {
+      invalid.accept(messagePrefix + (value == null ? "null" : "empty") + SHARED_LOCK_MESSAGE);
+      return;
+    }
+    Class<?> toStringOwner = ClassUtils.getMethod(value.getClass(), "toString").getDeclaringClass();
+    if (toStringOwner == Object.class) {
+      invalid.accept(
+          messagePrefix
+              + "a "
+              + value.getClass().getTypeName()
+              + UNSTABLE_TEXT_MESSAGE
+              + "use an ID");
+    } else if (toStringOwner.getName().startsWith("java.util.")) {
+      checkContainer(value, messagePrefix);
+    } else if (!(value instanceof CharSequence) && NULL_FIELD.matcher(value.toString()).find()) {
+      ambiguous.accept(
+          messagePrefix + "an object with a null field; use the fields that identify it");
+    }
+  }
+
+  /** Checks one of the operands of a concatenation, where SpEL joins the elements of an array. */
+  void checkOperand(@Nullable Object value, Collection<?> all) {
+    checkPart(
+        ObjectUtils.isArray(value) ? Arrays.asList(ObjectUtils.toObjectArray(value)) : value,
+        all,
+        "is ");
+  }
+
+  /** A name with a missing part can still identify a lock if another part has a value. */
+  private void checkPart(@Nullable Object part, Collection<?> all, String messagePrefix) {
+    if (isEmpty(part) && !all.stream().allMatch(NameValueValidator::isEmpty)) {
+      ambiguous.accept(
+          messagePrefix
+              + "null or empty, so unrelated calls may share one lock; give it a default");
+    } else {
+      check(part, messagePrefix);
+    }
+  }
+
+  private void checkContainer(Object value, String messagePrefix) {
+    if (value instanceof Collection<?> elements) {
+      elements.forEach(element -> checkPart(element, elements, "has an element that is "));
+      if (value instanceof Set<?> && elements.size() > 1) {
+        checkOrder(value, messagePrefix);
+      }
+    } else if (value instanceof Map<?, ?> map) {
+      map.forEach((key, element) -> check(Arrays.asList(key, element)));
+      if (map.size() > 1) {
+        checkOrder(value, messagePrefix);
+      }
+    } else if (value.getClass().getName().startsWith("java.util.Optional")) {
+      if (value instanceof Optional<?> optional) {
+        check(optional.orElse(null), "has an element that is ");
+      }
+      ambiguous.accept(
+          messagePrefix
+              + "an Optional, which can name a different lock than its value; add .orElseThrow()");
+    }
+  }
+
+  private void checkOrder(Object value, String messagePrefix) {
+    if (!(value instanceof SortedSet
+        || value instanceof SortedMap
+        || value instanceof EnumSet
+        || value instanceof EnumMap)) {
+      // Set.of and Map.of shuffle their elements in each JVM.
+      boolean shuffled = value.getClass().getName().startsWith("java.util.ImmutableCollections");
+      (shuffled ? invalid : ambiguous)
+          .accept(messagePrefix + "an unsorted set or map" + UNSTABLE_TEXT_MESSAGE + "sort it");
+    }
+  }
+
+  private static boolean isEmpty(@Nullable Object value) {
+    return value == null
+        || ObjectUtils.isEmpty(value)
+        || List.of(OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty())
+            .contains(value)
+        || Objects.toString(value.toString(), "").isBlank();
+  }
+
+  /** Finds Object.toString output that a record, another toString or a method has embedded. */
+  void checkText(String text, @Nullable ClassLoader loader) {
+    Matcher identity = IDENTITY.matcher(text);
+    while (identity.find()) {
+      String type = identity.group(1);
+      if (type == null
+          || (CLASS_NAME.matcher(type).matches() && ClassUtils.isPresent(type, loader))) {
+        invalid.accept("contains " + identity.group() + UNSTABLE_TEXT_MESSAGE + "use an ID");
+      }
+    }
+  }
+}

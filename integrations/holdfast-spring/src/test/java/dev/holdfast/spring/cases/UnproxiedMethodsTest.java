@@ -1,0 +1,131 @@
+package dev.holdfast.spring.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locks;
+import dev.holdfast.spring.TestApplication;
+import dev.holdfast.spring.Warnings;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.PriorityOrdered;
+
+/** A method with the annotation is guarded, or it is warned of at the start. */
+class UnproxiedMethodsTest {
+
+  private static final String STORE = "memory://UnproxiedMethodsTest";
+
+  static class Base {
+    public void baseCaller() {
+      inherited();
+    }
+
+    @Locked("inherited")
+    public void inherited() {}
+  }
+
+  static class BypassesProxy extends Base {
+    public Runnable reference() {
+      return this::callee;
+    }
+
+    public void caller() {
+      callee();
+    }
+
+    @Locked("callee")
+    public void callee() {}
+
+    @SuppressWarnings("UnusedMethod")
+    @Locked("hidden")
+    private void privateMethod() {}
+
+    @Locked("last")
+    public final void finalMethod() {}
+
+    @Locked("fixed")
+    static void staticMethod() {}
+  }
+
+  /** The compiler adds a method here that calls the one below. */
+  static class Typed implements Consumer<String> {
+    @Override
+    @Locked("typed")
+    public void accept(String text) {}
+  }
+
+  /** Made before there are proxies, because a processor of beans needs it. */
+  static class Early {
+    @Locked("early")
+    public void run() {}
+  }
+
+  static class Processor implements BeanPostProcessor, PriorityOrdered, BeanFactoryAware {
+    @Override
+    public void setBeanFactory(BeanFactory beans) {
+      beans.getBean(Early.class).run();
+    }
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+  }
+
+  /** A class whose methods are guarded by the annotation of an interface. */
+  interface Contract {
+    @Locked("contract")
+    String name();
+  }
+
+  static class Implementation implements Contract {
+    @Override
+    public String name() {
+      return Locks.currentLease().map(Lease::name).orElse("none");
+    }
+  }
+
+  @Locked("whole")
+  static class AnnotatedClass {
+    @Override
+    public String toString() {
+      return name();
+    }
+
+    public String name() {
+      return Locks.currentLease().map(Lease::name).orElse("none");
+    }
+  }
+
+  @Test
+  void methodsThatBypassTheProxy_causeWarnings() {
+    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+        var context =
+            TestApplication.start(
+                STORE, BypassesProxy.class, Typed.class, Early.class, Processor.class)) {
+      assertThat(context.getBean(Early.class)).isNotNull();
+      assertThat(warnings.texts())
+          .anyMatch(it -> it.contains("caller calls callee"))
+          .anyMatch(it -> it.contains("reference calls callee"))
+          .anyMatch(it -> it.contains("below calls inherited"))
+          .anyMatch(it -> it.contains("BypassesProxy.privateMethod() is @Locked and private"))
+          .anyMatch(it -> it.contains("BypassesProxy.finalMethod() is @Locked and final"))
+          .anyMatch(it -> it.contains("BypassesProxy.staticMethod() is @Locked and static"))
+          .anyMatch(it -> it.contains("Early") && it.contains("no proxy"))
+          .noneMatch(it -> it.contains("Typed"));
+    }
+  }
+
+  @Test
+  void annotationOnAnInterfaceOrClass_applies() {
+    try (var context = TestApplication.start(STORE, Implementation.class, AnnotatedClass.class)) {
+      assertThat(context.getBean(Contract.class).name()).isEqualTo("contract");
+      assertThat(context.getBean(AnnotatedClass.class).name()).isEqualTo("whole");
+      assertThat(context.getBean(AnnotatedClass.class)).hasToString("none");
+    }
+  }
+}

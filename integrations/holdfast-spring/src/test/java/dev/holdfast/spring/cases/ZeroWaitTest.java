@@ -1,0 +1,44 @@
+package dev.holdfast.spring.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.TestApplication;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.Bean;
+
+/** A method that asks for no wait does not wait for the default of the application. */
+class ZeroWaitTest {
+
+  static class LockedService {
+    @Locked(name = "taken", waitFor = "0")
+    public void run() {}
+  }
+
+  /** Its default wait outlasts the test's timeout. */
+  static class LongDefaultWait {
+    @Bean
+    LockedSettings settings() {
+      return new LockedSettings(
+          "", Duration.ofHours(1), LockedSettings.DEFAULT_ORDER, true, Duration.ofSeconds(20));
+    }
+  }
+
+  @Test
+  void zeroWait_failsImmediately() throws Exception {
+    try (var context =
+            TestApplication.start(
+                "memory://ZeroWaitTest", LockedService.class, LongDefaultWait.class);
+        Lease busy = context.getBean(LockClient.class).lock("taken").acquire(Duration.ZERO)) {
+      LockedService service = context.getBean(LockedService.class);
+      assertThatThrownBy(service::run).isInstanceOf(LockNotAcquiredException.class);
+      assertThat(busy.isHeld()).isTrue();
+    }
+  }
+}

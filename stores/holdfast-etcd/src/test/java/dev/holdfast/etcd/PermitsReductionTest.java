@@ -1,0 +1,198 @@
+package dev.holdfast.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import dev.holdfast.PermitsNotSetException;
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.EtcdServer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Permits become fewer while more hold or wait than one transaction has room for: whoever holds by
+ * then keeps what it has.
+ */
+class PermitsReductionTest {
+
+  private static final Duration WAIT = Duration.ofSeconds(60);
+  private static final String TRANSACTIONS =
+      "grpc_server_started_total{grpc_method=\"Txn\",grpc_service=\"etcdserverpb.KV\","
+          + "grpc_type=\"unary\"}";
+  private static final String KEYS = "hf/semaphore/p/";
+
+  private final EtcdServer server = EtcdServer.start();
+  private final TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
+  private final LockClient holderClient = LockClient.connect(server.uri() + "?ttl=60s");
+  private final LockClient waiterClient = LockClient.connect(server.uri() + "?ttl=60s");
+  private final LockClient adminClient =
+      LockClient.connect("etcd://127.0.0.1:" + network.port() + "?ttl=60s&timeout=20s");
+
+  @BeforeEach
+  void openTheSession() throws Exception {
+    adminClient.lock("any").acquire(WAIT).close();
+  }
+
+  @AfterEach
+  void stop() {
+    adminClient.close();
+    waiterClient.close();
+    holderClient.close();
+    network.close();
+    server.close();
+  }
+
+  private void awaitKeys(int count) {
+    await().atMost(WAIT).until(() -> server.raw().keys(KEYS).size() == count);
+  }
+
+  private static long countHeld(List<CompletableFuture<Permits>> all) {
+    return all.stream()
+        .filter(each -> each.isDone() && !each.isCompletedExceptionally() && each.join().isHeld())
+        .count();
+  }
+
+  @Test
+  @Tag("slow")
+  void raisedWhileWaitersAreBeingRemoved_newHolderIsNotDeleted() throws Exception {
+    holderClient.semaphore("p").trySetPermits(2);
+    Permits first = holderClient.semaphore("p").acquire(2);
+    List<CompletableFuture<Permits>> all = new ArrayList<>();
+    for (int i = 0; i < 103; i++) {
+      all.add(waiterClient.semaphore("p").acquireAsync(2, WAIT).toCompletableFuture());
+    }
+    awaitKeys(105);
+    network.delay(Direction.TO_CLIENT, Duration.ofSeconds(3));
+    CompletableFuture<Integer> lowered =
+        CompletableFuture.supplyAsync(() -> adminClient.semaphore("p").addPermits(-1));
+    await().atMost(WAIT).until(() -> server.raw().keys(KEYS).get(0).value().contains("permits=1 "));
+    // The client hears of that in three seconds, and only then deletes the last who wait in vain.
+    assertThat(holderClient.semaphore("p").addPermits(1)).isEqualTo(2);
+    first.close();
+    await().atMost(WAIT).until(() -> countHeld(all) == 1);
+    network.delay(Direction.TO_CLIENT, Duration.ZERO);
+
+    lowered.get(WAIT.toSeconds(), TimeUnit.SECONDS);
+
+    assertThat(holderClient.semaphore("p").availablePermits()).isZero();
+  }
+
+  /** The holders, the waiter that was promoted during a reduction, and that reduction. */
+  private record Race(
+      List<Permits> holders, Permits promoted, CompletableFuture<Integer> lowered) {}
+
+  /** Promotes a waiter after a reduction to 1 has read the queue, and holds that reply back. */
+  private Race promoteDuringReduction(int holders) throws Exception {
+    holderClient.semaphore("p").trySetPermits(holders);
+    List<Permits> held = new ArrayList<>();
+    for (int i = 0; i < holders; i++) {
+      held.add(holderClient.semaphore("p").acquire());
+    }
+    CompletableFuture<Permits> next =
+        waiterClient.semaphore("p").acquireAsync(2, WAIT).toCompletableFuture();
+    awaitKeys(holders + 2);
+    network.blackHole(Direction.TO_CLIENT);
+    long before = server.raw().metric(TRANSACTIONS);
+    CompletableFuture<Integer> lowered =
+        CompletableFuture.supplyAsync(() -> adminClient.semaphore("p").addPermits(1 - holders));
+    await().atMost(WAIT).until(() -> server.raw().metric(TRANSACTIONS) > before);
+    held.remove(holders - 1).close();
+    held.remove(holders - 2).close();
+    return new Race(held, next.get(WAIT.toSeconds(), TimeUnit.SECONDS), lowered);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {102, 140})
+  void holdersReleaseDuringReduction_promotedWaiterIsNotDeleted(int holders) throws Exception {
+    Race race = promoteDuringReduction(holders);
+    network.heal();
+    assertThat(race.lowered()).succeedsWithin(WAIT).isEqualTo(1);
+    race.holders().forEach(Permits::close);
+
+    assertThat(race.promoted().isHeld()).isTrue();
+    assertThat(holderClient.semaphore("p").tryAcquire()).isEmpty();
+    assertThat(holderClient.semaphore("p").availablePermits()).isEqualTo(-1);
+  }
+
+  @Test
+  void reductionStallsAfterItsFirstWrite_otherChangesSpareThePromotedWaiter() throws Exception {
+    Race race = promoteDuringReduction(140);
+    network.delay(Direction.TO_SERVER, Duration.ofSeconds(1));
+    network.heal();
+    await().atMost(WAIT).until(() -> server.raw().keys(KEYS).get(0).value().contains("permits=1 "));
+    network.blackHole();
+    race.holders().forEach(Permits::close);
+
+    holderClient.semaphore("p").addPermits(-1);
+    holderClient.semaphore("p").addPermits(1);
+
+    assertThat(holderClient.semaphore("p").tryAcquire()).isEmpty();
+    race.promoted().release(1);
+    assertThat(race.promoted().isHeld()).isTrue();
+    network.delay(Direction.TO_SERVER, Duration.ZERO);
+    network.heal();
+    assertThat(race.lowered()).succeedsWithin(WAIT).isEqualTo(1);
+    assertThat(holderClient.semaphore("p").availablePermits()).isZero();
+  }
+
+  @Test
+  void deletedWithMoreWaitersThanATransactionRemoves_noneIsGranted() throws Exception {
+    holderClient.semaphore("p").trySetPermits(1);
+    Permits held = holderClient.semaphore("p").acquire();
+    List<CompletableFuture<Permits>> all = new ArrayList<>();
+    for (int i = 0; i < 140; i++) {
+      all.add(waiterClient.semaphore("p").acquireAsync(1, WAIT).toCompletableFuture());
+    }
+    awaitKeys(142);
+    network.delay(Direction.TO_CLIENT, Duration.ofMillis(200));
+
+    assertThat(adminClient.semaphore("p").delete()).isTrue();
+
+    await().atMost(WAIT).until(() -> all.stream().allMatch(CompletableFuture::isDone));
+    assertThat(all)
+        .allSatisfy(
+            each ->
+                assertThatThrownBy(each::join).hasCauseInstanceOf(PermitsNotSetException.class));
+    assertThat(held.isHeld()).isTrue();
+    awaitKeys(1);
+  }
+
+  @Test
+  void tombstoneOfAnInterruptedDeletion_countsAsNotSet() {
+    server.raw().put(KEYS, "v=1 permits=0 granted=0 changes= deleted=1", 0);
+    var semaphore = holderClient.semaphore("p");
+
+    assertThatThrownBy(semaphore::acquire).isInstanceOf(PermitsNotSetException.class);
+    assertThatThrownBy(() -> semaphore.addPermits(1)).isInstanceOf(PermitsNotSetException.class);
+    assertThat(semaphore.trySetPermits(1)).isTrue();
+    assertThat(semaphore.tryAcquire()).isPresent();
+  }
+
+  @Test
+  void moreHoldersThanTheTransactionLimit_reductionSucceeds() throws Exception {
+    holderClient.semaphore("p").trySetPermits(140);
+    for (int i = 0; i < 140; i++) {
+      assertThat(holderClient.semaphore("p").acquire().isHeld()).isTrue();
+    }
+    CompletableFuture<Permits> next =
+        waiterClient.semaphore("p").acquireAsync(1, WAIT).toCompletableFuture();
+    awaitKeys(142);
+
+    assertThat(adminClient.semaphore("p").addPermits(-10)).isEqualTo(130);
+
+    assertThat(next).isNotDone();
+  }
+}

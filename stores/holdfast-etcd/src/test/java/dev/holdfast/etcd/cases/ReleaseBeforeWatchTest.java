@@ -1,0 +1,42 @@
+package dev.holdfast.etcd.cases;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.tck.time.PausableTime;
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.EtcdServer;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** C066: a release while a waiter's watch is still on its way is not missed. */
+class ReleaseBeforeWatchTest {
+
+  private static final Duration WAIT = Duration.ofSeconds(20);
+
+  @Test
+  void releasedBeforeTheWatchStarts_waiterAcquiresWithoutPolling() throws Exception {
+    try (EtcdServer server = EtcdServer.start();
+        TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
+        PausableTime time = new PausableTime();
+        LockClient a = LockClient.connect(server.uri());
+        LockClient b =
+            LockClient.builder("etcd://127.0.0.1:" + network.port())
+                .time(time, time)
+                .sessionTtl(Duration.ofMinutes(1))
+                .connect();
+        Lease held = a.lock("k").acquire(WAIT)) {
+      b.lock("other").acquire(WAIT).close();
+      network.delay(Direction.TO_SERVER, Duration.ofMillis(300));
+      var waiting = b.lock("k").acquireAsync(WAIT).toCompletableFuture();
+      // Its entry is there; what it sends next, the watch, arrives 300 ms later.
+      await().until(() -> server.raw().keys("hf/lock/k/").size() == 2);
+      try (var noPolling = time.pauseTimers()) {
+        held.close();
+        waiting.get().close();
+      }
+    }
+  }
+}

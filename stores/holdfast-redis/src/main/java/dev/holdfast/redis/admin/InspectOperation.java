@@ -1,0 +1,163 @@
+package dev.holdfast.redis.admin;
+
+import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.layout.ViewText;
+import dev.holdfast.redis.script.InspectHead;
+import dev.holdfast.redis.script.InspectLock;
+import dev.holdfast.redis.script.InspectLock.Row;
+import dev.holdfast.redis.script.ReadLatch;
+import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Looks at a lock, semaphore or latch, page by page, so that no call of a long queue stops the
+ * server for others.
+ */
+public final class InspectOperation {
+
+  static final int ROWS_PER_PAGE = 500;
+  static final int ROWS_MAX = 100_000;
+
+  private final ShardContext shard;
+  private final ShardConnection connection;
+  private final ResourceId resource;
+  private final LockKeys keys;
+  private final List<LockView.Holder> holders = new ArrayList<>();
+  private final List<LockView.Waiter> queue = new ArrayList<>();
+  private final List<LockView.Holder> minimumHolds = new ArrayList<>();
+  private long capacity;
+  // Whether some sharers were not read.
+  private boolean partial;
+
+  /** The fields are changed by one answer after the other. */
+  public InspectOperation(ShardContext shard, ShardConnection connection, ResourceId resource) {
+    this.shard = shard;
+    this.connection = connection;
+    this.resource = resource;
+    this.keys = shard.keys.lock(resource);
+  }
+
+  /** Shows all. */
+  public CompletionStage<LockView> readAll() {
+    return toView(isLatch() ? readLatchCount() : readPages(0));
+  }
+
+  /** Shows no more of those who share or wait than one call brings. */
+  CompletionStage<LockView> readFirstPage() {
+    return toView(
+        isLatch() ? readLatchCount() : InspectLock.call(connection, keys, 0).thenAccept(this::add));
+  }
+
+  /** Reads the first holders and waiters of a lock or semaphore, and counts the others. */
+  public CompletionStage<QueueHead> readHead() {
+    CompletionStage<InspectHead.Reply> call =
+        InspectHead.call(connection, keys, QueueHead.LISTED_MAX);
+    return toView(call.thenAccept(this::addHead))
+        .thenCompose(view -> call.thenApply(reply -> readHead(view, reply)));
+  }
+
+  private void addHead(InspectHead.Reply reply) {
+    capacity = reply.capacity();
+    partial = reply.omittedHolders() > 0;
+    reply.rows().forEach(this::add);
+  }
+
+  private static QueueHead readHead(LockView view, InspectHead.Reply reply) {
+    QueueHead listed = QueueHead.of(view);
+    return new QueueHead(
+        listed.view(),
+        listed.omittedHolders() + reply.omittedHolders(),
+        listed.omittedUnits() + reply.omittedUnits(),
+        reply.omittedWaiters(),
+        true);
+  }
+
+  private boolean isLatch() {
+    return resource.kind() == ResourceKind.LATCH;
+  }
+
+  private CompletionStage<Void> readLatchCount() {
+    return ReadLatch.call(connection, shard.keys.latch(resource))
+        .thenAccept(count -> capacity = count);
+  }
+
+  private CompletionStage<LockView> toView(CompletionStage<Void> pages) {
+    return pages.handle(
+        (done, failure) -> {
+          if (failure != null) {
+            throw new CompletionException(
+                shard.errors.forServer(connection).translate(failure, resource.name()));
+          }
+          mergeMinimumHolds();
+          return new LockView(resource.name(), resource.kind().shown(), capacity, holders, queue);
+        });
+  }
+
+  private CompletionStage<Void> readPages(int offset) {
+    return InspectLock.call(connection, keys, offset)
+        .thenCompose(
+            page -> {
+              add(page);
+              int next = offset + ROWS_PER_PAGE;
+              return page.more() && next < ROWS_MAX
+                  ? readPages(next)
+                  : CompletableFuture.completedFuture(null);
+            });
+  }
+
+  private void add(InspectLock.Page page) {
+    capacity = page.capacity();
+    page.rows().forEach(this::add);
+  }
+
+  private void add(Row row) {
+    boolean exclusive = row.request().isEmpty();
+    String request = exclusive ? ViewText.request(row.text()) : row.request();
+    if (exclusive || ViewText.isSharer(row.text())) {
+      LockView.Holder holder =
+          exclusive
+              ? ViewText.holder(row.text(), row.remaining(), row.description())
+              : ViewText.sharer(row.text(), row.remaining(), row.description());
+      if (ViewText.isHold(request)) {
+        minimumHolds.add(ViewText.hold(request, holder.units(), holder.party(), row.remaining()));
+      } else {
+        holders.add(holder);
+      }
+      return;
+    }
+    LockView.Waiter waiter = ViewText.waiter(row.text(), request, row.description());
+    if (!ViewText.isHold(request)) {
+      queue.add(waiter);
+      return;
+    }
+    LockView.Holder hold = ViewText.hold(request, waiter.units(), waiter.party(), row.remaining());
+    // The hold of a sharer that was not read must not be shown as if that sharer were gone.
+    if (!partial || holders.stream().anyMatch(it -> it.fencingToken() == hold.fencingToken())) {
+      minimumHolds.add(hold);
+    }
+  }
+
+  /** Shows each minimum hold as part of its holder, or in its place. */
+  private void mergeMinimumHolds() {
+    Instant now = Instant.ofEpochMilli(shard.context.time().wallMillis());
+    List<Long> tokens = holders.stream().map(LockView.Holder::fencingToken).toList();
+    for (LockView.Holder hold : minimumHolds) {
+      int index = tokens.indexOf(hold.fencingToken());
+      if (index < 0) {
+        holders.add(hold.withMinimumHold(now, hold.remaining(), true));
+      } else {
+        holders.set(index, holders.get(index).withMinimumHold(now, hold.remaining(), false));
+      }
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package dev.holdfast.redis.admin;
+
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.redis.connection.ScanPage;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.ResourceId;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Lists locks: goes through the keys of the server, some hundreds at a time, and looks at each
+ * record that is among them. A record whose holder is dead and for which nobody waits is no lock.
+ */
+public final class ListOperation {
+
+  private static final Logger LOGGER = System.getLogger(ListOperation.class.getName());
+
+  private static final String FIRST_CURSOR = "0";
+
+  private final ShardContext shard;
+  private final ShardConnection connection;
+  private final NamePattern pattern;
+
+  public ListOperation(ShardContext shard, ShardConnection connection, NamePattern pattern) {
+    this.shard = shard;
+    this.connection = connection;
+    this.pattern = pattern;
+  }
+
+  /**
+   * Reads a page.
+   *
+   * @param cursor the number of the link and where its server goes on; another server would go on
+   *     elsewhere, so that a new link begins anew
+   */
+  public CompletionStage<ListPage> readPage(String cursor) {
+    String epochPrefix = connection.epoch() + " ";
+    return connection
+        .scan(
+            cursor.startsWith(epochPrefix) ? cursor.substring(epochPrefix.length()) : FIRST_CURSOR,
+            shard.keys.recordPattern(pattern))
+        .thenCompose(this::inspectAll)
+        .handle(
+            (page, failure) -> {
+              if (failure != null) {
+                throw new CompletionException(
+                    shard.errors.forServer(connection).translate(failure, ""));
+              }
+              return page;
+            });
+  }
+
+  private CompletionStage<ListPage> inspectAll(ScanPage found) {
+    List<CompletableFuture<Optional<LockView>>> views =
+        found.keys().stream()
+            .distinct()
+            .map(shard.keys::resourceOf)
+            .flatMap(Optional::stream)
+            .filter(resource -> pattern.matches(resource.name()))
+            .map(this::inspect)
+            .toList();
+    Optional<String> next =
+        found.last() ? Optional.empty() : Optional.of(connection.epoch() + " " + found.cursor());
+    return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            all ->
+                new ListPage(
+                    views.stream()
+                        .map(CompletableFuture::join)
+                        .flatMap(Optional::stream)
+                        .filter(LockView::inUse)
+                        .map(LockSummary::of)
+                        .toList(),
+                    next));
+  }
+
+  /** Empty for what can't be read while its slot is being moved: the others are listed. */
+  private CompletableFuture<Optional<LockView>> inspect(ResourceId resource) {
+    return new InspectOperation(shard, connection, resource)
+        .readFirstPage()
+        .handle(
+            (view, failure) -> {
+              if (failure == null) {
+                return Optional.of(view);
+              }
+              if (!RedisErrors.isSlotMigrating(failure)) {
+                throw new CompletionException(failure);
+              }
+              LOGGER.log(
+                  Level.WARNING,
+                  "''{0}'' is omitted from the list because its slot is migrating",
+                  resource.name());
+              return Optional.<LockView>empty();
+            })
+        .toCompletableFuture();
+  }
+}

@@ -1,0 +1,115 @@
+package dev.holdfast.redis.admin;
+
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.layout.RevocationText;
+import dev.holdfast.redis.layout.ViewText;
+import dev.holdfast.redis.script.EndHold;
+import dev.holdfast.redis.script.InspectLock;
+import dev.holdfast.redis.script.InspectLock.Row;
+import dev.holdfast.redis.script.RevokeLease;
+import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.RevokeAnswer;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Finds the holder that has a sequence, and notes with its session that the lease is taken away.
+ *
+ * <p>These are two calls. If the holder releases between them, its client finds a note about a
+ * request that is finished, and acknowledges it: no other request is named. The grant's minimum
+ * hold is ended first.
+ */
+public final class RevokeOperation {
+
+  private final ShardContext shard;
+  private final ShardConnection connection;
+  private final LockKeys keys;
+  private final ResourceId resource;
+
+  public RevokeOperation(ShardContext shard, ShardConnection connection, ResourceId resource) {
+    this.shard = shard;
+    this.connection = connection;
+    this.resource = resource;
+    this.keys = shard.keys.lock(resource);
+  }
+
+  public CompletionStage<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
+    return EndHold.call(connection, keys, sequence)
+        .thenCompose(
+            holdEnded ->
+                notifyHolder(sequence, token, force)
+                    .thenApply(
+                        answer ->
+                            holdEnded && answer instanceof RevokeAnswer.NotHeld
+                                ? RevokeAnswer.HOLD_ENDED
+                                : answer))
+        .handle(
+            (answer, failure) -> {
+              if (failure != null) {
+                throw new CompletionException(
+                    shard.errors.forServer(connection).translate(failure, resource.name()));
+              }
+              return answer;
+            });
+  }
+
+  private CompletionStage<RevokeAnswer> notifyHolder(
+      long sequence, OptionalLong token, boolean force) {
+    return findHolder(sequence, 0)
+        .thenCompose(
+            holder ->
+                holder
+                    .map(row -> recordRevocation(row, token, force))
+                    .orElseGet(
+                        () -> CompletableFuture.completedFuture(new RevokeAnswer.NotHeld())));
+  }
+
+  private CompletionStage<Optional<Row>> findHolder(long sequence, int offset) {
+    return InspectLock.call(connection, keys, offset)
+        .thenCompose(
+            page -> {
+              Optional<Row> holder =
+                  page.rows().stream()
+                      .filter(row -> isExclusiveHolder(row) || ViewText.isSharer(row.text()))
+                      .filter(row -> ViewText.sequence(row.text()) == sequence)
+                      .findFirst();
+              int next = offset + InspectOperation.ROWS_PER_PAGE;
+              return holder.isEmpty() && page.more() && next < InspectOperation.ROWS_MAX
+                  ? findHolder(sequence, next)
+                  : CompletableFuture.completedFuture(holder);
+            });
+  }
+
+  private static boolean isExclusiveHolder(Row row) {
+    return row.request().isEmpty();
+  }
+
+  private CompletionStage<RevokeAnswer> recordRevocation(
+      Row row, OptionalLong token, boolean force) {
+    String text = row.text();
+    String request = isExclusiveHolder(row) ? ViewText.request(text) : row.request();
+    String session = isExclusiveHolder(row) ? ViewText.session(text) : ViewText.sharerSession(text);
+    String revocation =
+        RevocationText.of(request, token, force, keys.record(), shard.clientDescription());
+    return RevokeLease.call(connection, shard.keys, session, revocation)
+        .thenApply(
+            answer ->
+                switch (answer) {
+                  case NOTED -> new RevokeAnswer.Noted(new RequestId(request), false);
+                  case PENDING -> new RevokeAnswer.Noted(new RequestId(request), true);
+                  case GONE -> new RevokeAnswer.NotHeld();
+                  case FULL ->
+                      throw shard.errors.refused(
+                          "the holder's client has too many unacknowledged revocations;"
+                              + " retry later",
+                          resource.name(),
+                          null);
+                });
+  }
+}

@@ -1,0 +1,163 @@
+package dev.holdfast.redis.admin;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.SampleIndex;
+import dev.holdfast.redis.script.SweepLatch;
+import dev.holdfast.redis.script.SweepLock;
+import dev.holdfast.redis.script.SweepReply;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreContext;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Removes what dead sessions have left in a shard, in bounded steps. The scripts decide what is
+ * dead, so any number of clients may sweep at once, and a failed or late step is harmless.
+ *
+ * <p>Runs on network threads and the timer thread, and never blocks. {@code running} admits one
+ * periodic series of steps at a time, and {@code reclaiming} one for a full server; a series ends
+ * with its link at the latest.
+ */
+public final class ShardSweeper {
+
+  private static final Logger LOGGER = System.getLogger(ShardSweeper.class.getName());
+
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
+  private static final Duration STEP_DELAY = Duration.ofMillis(100);
+
+  /** A tenth of a sample: with this much garbage, another step is worthwhile. */
+  private static final int REMOVED_TO_CONTINUE = 5;
+
+  /** Half of a sample, as after a client has closed with very many locks. */
+  private static final int REMOVED_IN_BACKLOG = 25;
+
+  private static final Duration BACKLOG_STEP_DELAY = Duration.ofMillis(10);
+
+  private final ShardKeys keys;
+  private final RedisErrors errors;
+  private final StoreContext context;
+  private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicReference<CompletableFuture<Void>> reclaiming =
+      new AtomicReference<>(CompletableFuture.completedFuture(null));
+  private final AtomicBoolean warned = new AtomicBoolean();
+
+  // Written by the thread that has set running.
+  private volatile long startedNanos;
+
+  public ShardSweeper(ShardKeys keys, RedisErrors errors, StoreContext context) {
+    this.keys = keys;
+    this.errors = errors;
+    this.context = context;
+    this.startedNanos = context.time().nanos();
+  }
+
+  /** Starts a series unless the last one was recent. */
+  public void startIfDue(ShardConnection connection) {
+    if (context.time().nanos() - startedNanos >= INTERVAL.toNanos()) {
+      start(connection);
+    }
+  }
+
+  /** Sends the first step at once, so that even a short-lived client completes one. */
+  public void start(ShardConnection connection) {
+    if (running.compareAndSet(false, true)) {
+      startedNanos = context.time().nanos();
+      runStep(connection);
+    }
+  }
+
+  private void runStep(ShardConnection connection) {
+    SampleIndex.call(connection, keys)
+        .thenCompose(due -> sweepAll(connection, due))
+        .whenComplete(
+            (replies, failure) -> {
+              if (failure == null && shouldContinue(replies)) {
+                boolean backlog =
+                    Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_IN_BACKLOG;
+                context
+                    .scheduler()
+                    .schedule(
+                        () -> runStep(connection),
+                        (backlog ? BACKLOG_STEP_DELAY : STEP_DELAY).toNanos());
+                return;
+              }
+              running.set(false);
+              if (failure != null) {
+                logFailure(errors.forServer(connection).translate(failure, ""));
+              }
+            });
+  }
+
+  /**
+   * For a full server: sweeps recently used names too, until a step removes nothing. Joins such a
+   * series if one is running, and never fails.
+   */
+  public CompletionStage<Void> reclaimMemory(ShardConnection connection) {
+    CompletableFuture<Void> candidate = new CompletableFuture<>();
+    CompletableFuture<Void> current =
+        Objects.requireNonNull(reclaiming.updateAndGet(last -> last.isDone() ? candidate : last));
+    if (current == candidate) {
+      runReclaimStep(connection, candidate);
+    }
+    return current;
+  }
+
+  private void runReclaimStep(ShardConnection connection, CompletableFuture<Void> done) {
+    SampleIndex.callIncludingRecent(connection, keys)
+        .thenCompose(sample -> sweepAll(connection, sample))
+        .whenComplete(
+            (replies, failure) -> {
+              if (failure == null && replies.stream().anyMatch(r -> r != SweepReply.KEPT)) {
+                context
+                    .scheduler()
+                    .schedule(() -> runReclaimStep(connection, done), BACKLOG_STEP_DELAY.toNanos());
+                return;
+              }
+              done.complete(null);
+              if (failure != null) {
+                logFailure(errors.forServer(connection).translate(failure, ""));
+              }
+            });
+  }
+
+  private CompletionStage<List<SweepReply>> sweepAll(
+      ShardConnection connection, List<ResourceId> due) {
+    List<CompletableFuture<SweepReply>> calls =
+        due.stream().map(resource -> sweep(connection, resource).toCompletableFuture()).toList();
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> calls.stream().map(CompletableFuture::join).toList());
+  }
+
+  private CompletionStage<SweepReply> sweep(ShardConnection connection, ResourceId resource) {
+    return resource.kind() == ResourceKind.LATCH
+        ? SweepLatch.call(connection, keys.latch(resource))
+        : SweepLock.call(connection, keys.lock(resource));
+  }
+
+  private static boolean shouldContinue(List<SweepReply> replies) {
+    return replies.contains(SweepReply.MORE)
+        || Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_TO_CONTINUE;
+  }
+
+  /** An outage passes and is reported elsewhere; a refusal needs an operator. */
+  private void logFailure(HoldfastException failure) {
+    boolean warn = failure instanceof StoreRefusedException && !warned.getAndSet(true);
+    LOGGER.log(
+        warn ? Level.WARNING : Level.DEBUG,
+        "Removing the keys of dead sessions failed and will be retried: {0}",
+        failure.getMessage());
+  }
+}

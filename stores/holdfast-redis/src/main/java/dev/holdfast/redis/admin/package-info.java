@@ -1,0 +1,5 @@
+/** Inspects, lists, revokes and sweeps locks. */
+@NullMarked
+package dev.holdfast.redis.admin;
+
+import org.jspecify.annotations.NullMarked;

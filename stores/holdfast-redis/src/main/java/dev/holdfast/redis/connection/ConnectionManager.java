@@ -1,0 +1,179 @@
+package dev.holdfast.redis.connection;
+
+import dev.holdfast.redis.doctor.RedisDoctor;
+import dev.holdfast.redis.driver.OneShotQueries;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.topology.ClusterPrimaryLocator;
+import dev.holdfast.redis.topology.PrimaryLocator;
+import dev.holdfast.redis.topology.SentinelPrimaryLocator;
+import dev.holdfast.redis.topology.SentinelQuorumQuery;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreContext;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+
+/** All connections of a store: a wire for each server that it uses, a link for each shard. */
+public final class ConnectionManager {
+
+  private final RedisOptions options;
+  private final StoreContext context;
+  private final RedisErrors errors;
+  private final NodeConnector connector;
+  private final NodeConnectionPool nodes;
+  private final PrimaryLocator locator;
+  private final ServerWarnings warnings = new ServerWarnings();
+  private final List<ShardReconnector> reconnectors = new CopyOnWriteArrayList<>();
+
+  /** Sets up the driver. Does not connect. */
+  public ConnectionManager(RedisOptions options, StoreContext context, RedisErrors errors) {
+    this.options = options;
+    this.context = context;
+    this.errors = errors;
+    this.connector = new NodeConnector(options, context, errors);
+    this.nodes = new NodeConnectionPool(connector);
+    this.locator =
+        switch (options.topology()) {
+          case SENTINEL -> sentinelLocator();
+          case CLUSTER ->
+              new ClusterPrimaryLocator(
+                  oneShotQueries(), errors, context.scheduler(), options.servers());
+          case SINGLE -> PrimaryLocator.fixed(options.servers().get(0));
+          case INDEPENDENT -> PrimaryLocator.fixedPerShard(options.servers());
+        };
+  }
+
+  private OneShotQueries oneShotQueries() {
+    return new OneShotQueries(
+        connector.resp2Client(), connector.dialer(), context.scheduler(), options.timeout());
+  }
+
+  private PrimaryLocator sentinelLocator() {
+    return new SentinelPrimaryLocator(
+        new SentinelQuorumQuery(oneShotQueries(), errors, options),
+        connector.resp2Client(),
+        connector.dialer(),
+        options,
+        context.scheduler(),
+        primary -> reconnectors.forEach(reconnector -> reconnector.onPrimaryChanged(primary)));
+  }
+
+  /**
+   * Adds a shard, before anything is connected.
+   *
+   * @param slot the slot of its keys in a Cluster
+   * @param layoutKey the key that has the version of what is stored
+   * @param layoutVersion the version that is known here
+   */
+  public ShardReconnector addShard(
+      int shard,
+      int slot,
+      String layoutKey,
+      String layoutVersion,
+      ShardReconnector.Listener listener) {
+    locator.registerShard(shard, slot);
+    ShardConnection.RedirectHandler redirectHandler = new ShardRedirectHandler(shard);
+    ShardReconnector reconnector =
+        new ShardReconnector(
+            (epoch, events) ->
+                new ConnectAttempt(locator, shard, context.scheduler(), errors)
+                    .start(
+                        options.connectTimeout(),
+                        connector.dialer().warmedUp(),
+                        server ->
+                            nodes
+                                .openShardConnection(server, epoch, events, redirectHandler)
+                                .thenCompose(
+                                    connection ->
+                                        verifyShard(connection, layoutKey, layoutVersion)))
+                    .thenApply(
+                        connection -> {
+                          warnings.update(shard, connection.node().warnings());
+                          return connection;
+                        }),
+            context,
+            options.topology() == RedisOptions.Topology.INDEPENDENT
+                ? errors.forServer(options.servers().get(shard))
+                : errors,
+            listener);
+    reconnectors.add(reconnector);
+    return reconnector;
+  }
+
+  private CompletionStage<ShardConnection> verifyShard(
+      ShardConnection connection, String layoutKey, String layoutVersion) {
+    CompletionStage<Void> probe =
+        options.topology() == RedisOptions.Topology.INDEPENDENT
+            ? CompletableFuture.completedFuture(null)
+            : ScriptPermissionProbe.requireTime(connection.node(), layoutKey, errors);
+    return connection
+        .readProbeKey(layoutKey)
+        .thenApply(
+            (@Nullable String layout) -> {
+              if (layout != null && !layout.equals(layoutVersion)) {
+                throw errors.layoutMismatch(layoutKey, layout, layoutVersion);
+              }
+              return connection;
+            })
+        .thenCombine(probe, (verified, allowed) -> verified)
+        .whenComplete(
+            (verified, failure) -> {
+              if (failure != null) {
+                connection.fail(failure);
+              }
+            });
+  }
+
+  /** A router for keys outside of the shards; to be called after those were added. */
+  public KeyRouter router() {
+    return locator instanceof ClusterPrimaryLocator cluster
+        ? new ClusterRouter(cluster, nodes)
+        : KeyRouter.single(reconnectors.get(0));
+  }
+
+  /** Unsafe settings of the servers in use, as of the last connection to each. */
+  public List<String> warnings() {
+    return warnings.current();
+  }
+
+  /** Checks the servers of all shards. */
+  public RedisDoctor doctor() {
+    return new RedisDoctor(options, context, errors, oneShotQueries(), reconnectors);
+  }
+
+  /** Where links of a shard are sent to. */
+  private final class ShardRedirectHandler implements ShardConnection.RedirectHandler {
+
+    private final int shard;
+
+    private ShardRedirectHandler(int shard) {
+      this.shard = shard;
+    }
+
+    @Override
+    public void onMoved(Endpoint server) {
+      locator.onMoved(shard, server);
+    }
+
+    @Override
+    public CompletionStage<NodeConnection> attachToNode(
+        Endpoint server, ShardConnection connection) {
+      return nodes.attach(server, connection);
+    }
+  }
+
+  /**
+   * Ends everything.
+   *
+   * @return completes when all is freed
+   */
+  public CompletionStage<Void> close() {
+    reconnectors.forEach(ShardReconnector::close);
+    return CompletableFuture.allOf(
+            locator.close().toCompletableFuture(), nodes.close().toCompletableFuture())
+        .thenCompose(closed -> connector.close());
+  }
+}

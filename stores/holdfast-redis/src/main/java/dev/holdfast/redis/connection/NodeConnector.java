@@ -1,0 +1,251 @@
+package dev.holdfast.redis.connection;
+
+import dev.holdfast.redis.driver.Dialer;
+import dev.holdfast.redis.driver.LettuceDriver;
+import dev.holdfast.redis.driver.QuietClient;
+import dev.holdfast.redis.driver.ResolvedUri;
+import dev.holdfast.redis.driver.TextCodec;
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.replication.ReplicaWaitConnection;
+import dev.holdfast.redis.replication.ReplicationWaiter;
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.redis.server.ServerCheck;
+import dev.holdfast.redis.server.ServerInfo;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreContext;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.protocol.ProtocolVersion;
+import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
+import io.lettuce.core.resource.ClientResources;
+import io.netty.util.concurrent.Future;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/** Makes wires: connects, says who we are, and looks whether the server can hold locks. */
+final class NodeConnector {
+
+  private static final Logger LOGGER = System.getLogger(NodeConnector.class.getName());
+  private static final long SHUTDOWN_TIMEOUT_MILLIS = 2_000;
+
+  private final RedisOptions options;
+  private final LettuceDriver driver;
+  private final StoreContext context;
+  private final ServerCheck serverCheck;
+  private final ClientResources resources;
+  private final Dialer dialer;
+
+  // The driver keeps the protocol version in its client, so that there is one for each.
+  private final RedisClient resp3;
+  private final RedisClient resp2;
+
+  NodeConnector(RedisOptions options, StoreContext context, RedisErrors errors) {
+    this.options = options;
+    this.driver = new LettuceDriver(options, context);
+    this.context = context;
+    this.serverCheck = new ServerCheck(options, errors);
+    this.resources = driver.resources();
+    this.dialer = new Dialer(options, context, errors, driver, resources);
+    this.resp3 = client(ProtocolVersion.RESP3);
+    this.resp2 = client(ProtocolVersion.RESP2);
+  }
+
+  private RedisClient client(ProtocolVersion protocol) {
+    RedisClient client = new QuietClient(resources);
+    client.setOptions(driver.clientOptions(protocol));
+    return client;
+  }
+
+  /** Makes a wire. It is usable when the stage completes. */
+  CompletionStage<NodeConnection> connect(Endpoint server) {
+    return dialer.dial(
+        server,
+        Dialer.Role.DATA,
+        options.connectTimeout(),
+        uri -> connect(server, uri),
+        late -> late.fail(new ConnectionDownException("another address answered first")));
+  }
+
+  /** All connections of a wire go to the same address. */
+  private CompletionStage<NodeConnection> connect(Endpoint server, ResolvedUri uri) {
+    CompletionStage<NodeConnection> connecting =
+        options.protocol() == RedisOptions.Protocol.RESP2
+            ? connectResp2(server, uri)
+            : connectResp3(server, uri)
+                .exceptionallyCompose(
+                    failure ->
+                        refusesHello(failure)
+                            ? connectResp2(server, uri)
+                            : CompletableFuture.failedFuture(failure));
+    return connecting.thenCompose(this::verify);
+  }
+
+  // The driver's own type of future never completes a stage of a method that came after Java 8, so
+  // that each is turned into the plain one at once.
+  private CompletionStage<NodeConnection> connectResp3(Endpoint server, ResolvedUri uri) {
+    return resp3
+        .connectPubSubAsync(TextCodec.INSTANCE, uri)
+        .toCompletableFuture()
+        .thenApply(connection -> createNode(server, uri, connection, connection));
+  }
+
+  private CompletionStage<NodeConnection> connectResp2(Endpoint server, ResolvedUri uri) {
+    return resp2
+        .connectPubSubAsync(TextCodec.INSTANCE, uri)
+        .toCompletableFuture()
+        .thenCompose(messages -> addCommandConnection(server, uri, messages));
+  }
+
+  private CompletionStage<NodeConnection> addCommandConnection(
+      Endpoint server, ResolvedUri uri, StatefulRedisPubSubConnection<String, String> messages) {
+    return resp2
+        .connectAsync(TextCodec.INSTANCE, uri)
+        .toCompletableFuture()
+        .thenApply(commands -> createNode(server, uri, messages, commands))
+        .whenComplete(
+            (node, failure) -> {
+              if (failure != null) {
+                CompletableFuture<?> unused = LettuceDriver.close(messages);
+              }
+            });
+  }
+
+  private NodeConnection createNode(
+      Endpoint server,
+      ResolvedUri uri,
+      StatefulRedisPubSubConnection<String, String> messages,
+      StatefulRedisConnection<String, String> commands) {
+    NodeConnection node =
+        new NodeConnection(server, messages, commands, context, options.timeout());
+    if (options.minReplicas() > 0) {
+      node.setReplicationWaiter(
+          new ReplicationWaiter(
+              options, context.time(), () -> openReplicaWaitConnection(node, uri)));
+    }
+    if (options.topology() != RedisOptions.Topology.INDEPENDENT) {
+      node.onFirstSubscription(channel -> ScriptPermissionProbe.checkMessaging(node, channel));
+    }
+    node.start();
+    return node;
+  }
+
+  /** A connection to the process that a wire leads to, for the waiting alone. */
+  private CompletionStage<ReplicaWaitConnection> openReplicaWaitConnection(
+      NodeConnection node, ResolvedUri uri) {
+    Duration silenceLimit = options.timeout().plus(options.minReplicasTimeout());
+    return dialer
+        .refresh(uri)
+        .thenCompose(
+            refreshed -> resp2.connectAsync(TextCodec.INSTANCE, refreshed).toCompletableFuture())
+        .thenCompose(
+            connection -> {
+              ReplicaWaitConnection waitConnection =
+                  new ReplicaWaitConnection(
+                      connection, context, silenceLimit, node.isSharded(), node::fail);
+              return waitConnection
+                  .verifyIdentity(node.serverInfo().identity())
+                  .whenComplete(
+                      (verified, failure) -> {
+                        if (failure != null) {
+                          waitConnection.fail(failure);
+                        }
+                      });
+            });
+  }
+
+  private static boolean refusesHello(Throwable failure) {
+    Optional<String> error = RedisErrors.serverError(failure);
+    return error.isPresent()
+        && (error.get().startsWith("NOPROTO")
+            || error.get().startsWith("ERR unknown command")
+            || (error.get().startsWith("NOPERM") && error.get().contains("hello")));
+  }
+
+  /**
+   * Looks at the server, and makes it know the scripts. Without the right to load them, they are
+   * sent whole the first time that they are needed.
+   */
+  private CompletionStage<NodeConnection> verify(NodeConnection node) {
+    return node.info()
+        .thenApply(
+            info -> {
+              ServerInfo facts = ServerInfo.parse(info);
+              List<String> warnings =
+                  serverCheck.forServer(node.server()).check(facts, node.isSingleChannel());
+              node.markVerified(facts, warnings, context.time().nanos());
+              return node;
+            })
+        .thenCompose(this::loadScripts)
+        .whenComplete(
+            (verified, failure) -> {
+              if (failure != null) {
+                node.fail(failure);
+              }
+            });
+  }
+
+  private CompletionStage<NodeConnection> loadScripts(NodeConnection node) {
+    List<CompletableFuture<String>> loads = new ArrayList<>();
+    boolean plain = options.topology() == RedisOptions.Topology.INDEPENDENT;
+    for (Script script : plain ? Script.PLAIN : Script.NATIVE) {
+      loads.add(node.loadScript(script.variant(node.isSharded())));
+    }
+    return CompletableFuture.allOf(loads.toArray(CompletableFuture<?>[]::new))
+        .handle(
+            (loaded, failure) -> {
+              if (failure != null && node.failureCause() != null) {
+                throw new CompletionException(failure);
+              }
+              return node;
+            });
+  }
+
+  /** What makes connections that are not wires. */
+  RedisClient resp2Client() {
+    return resp2;
+  }
+
+  Dialer dialer() {
+    return dialer;
+  }
+
+  /** Frees threads, sockets and timers. */
+  CompletionStage<Void> close() {
+    dialer.close();
+    return CompletableFuture.allOf(shutdown(resp3), shutdown(resp2))
+        .exceptionally(failure -> null)
+        .thenCompose(closed -> shutdownResources());
+  }
+
+  private CompletableFuture<Void> shutdownResources() {
+    return toFuture(resources.shutdown(0, SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+        .thenCompose(ended -> toFuture(driver.shutdownEventLoops(SHUTDOWN_TIMEOUT_MILLIS)));
+  }
+
+  private static CompletableFuture<Void> toFuture(Future<?> shutdown) {
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    Future<?> unused =
+        shutdown.addListener(
+            result -> {
+              if (!result.isSuccess()) {
+                LOGGER.log(Level.DEBUG, "Shutting down failed", result.cause());
+              }
+              ended.complete(null);
+            });
+    return ended;
+  }
+
+  private static CompletableFuture<Void> shutdown(RedisClient client) {
+    return client.shutdownAsync(0, SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+  }
+}

@@ -1,0 +1,128 @@
+package dev.holdfast.redis.doctor;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.redis.connection.NodeConnection;
+import dev.holdfast.redis.connection.ScriptPermissionProbe;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreCheck;
+import io.lettuce.core.ScriptOutputType;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Publishes from a script, as a release does, and waits for the message. Runs on network threads
+ * and the timer.
+ */
+final class MessageProbe implements ShardConnection.Listener, ShardConnection.RedirectHandler {
+
+  private final NodeConnection node;
+  private final String channel;
+  private final RedisOptions options;
+  private final StoreCheck check;
+
+  /** Empty if the message arrived. */
+  private final CompletableFuture<String> error = new CompletableFuture<>();
+
+  MessageProbe(NodeConnection node, String channel, RedisOptions options) {
+    this.node = node;
+    this.channel = channel;
+    this.options = options;
+    this.check = new StoreCheck("notifications", node.server().toString());
+  }
+
+  CompletionStage<StoreFinding> run(Scheduler scheduler) {
+    ShardConnection connection = ShardConnection.attach(node, 0, this, this);
+    if (connection == null) {
+      return CompletableFuture.failedFuture(
+          new ConnectionDownException("the connection was closed"));
+    }
+    Scheduler.Timer limit =
+        scheduler.schedule(
+            () -> error.complete("a published message did not arrive"),
+            2 * options.timeout().toNanos());
+    connection
+        .subscribe(channel)
+        .thenCompose(
+            subscribed -> runInScript(node.isSharded() ? "SPUBLISH" : "PUBLISH", channel, ""))
+        .exceptionally(
+            failure -> RedisErrors.serverError(failure).orElse("the connection was closed"))
+        .thenAccept(
+            refusal -> {
+              if (!refusal.isEmpty()) {
+                error.complete(refusal);
+              }
+            });
+    return error.thenCompose(
+        text -> {
+          limit.cancel();
+          connection.fail(new ConnectionDownException("the probe has ended"));
+          return text.isEmpty()
+              ? countSubscribers()
+              : CompletableFuture.completedFuture(undelivered(text));
+        });
+  }
+
+  private StoreFinding undelivered(String reason) {
+    return check.problem(
+        Status.FAILED,
+        reason,
+        "Waiters are not notified of releases, and acquire late or not at all.",
+        reason.startsWith("OOM")
+            ? "Free memory, or raise maxmemory."
+            : "Allow the user to subscribe and publish on channels such as " + channel + ".");
+  }
+
+  private CompletionStage<StoreFinding> countSubscribers() {
+    StoreFinding delivered = check.ok("a message published by a script arrived");
+    if (options.topology() == RedisOptions.Topology.INDEPENDENT) {
+      return CompletableFuture.completedFuture(delivered);
+    }
+    String subcommand = node.isSharded() ? "SHARDNUMSUB" : "NUMSUB";
+    return runInScript("PUBSUB", subcommand, channel)
+        .thenApply(
+            refusal ->
+                refusal.isEmpty()
+                    ? delivered
+                    : check.problem(
+                        Status.WARNING,
+                        refusal,
+                        "A disconnected waiter can delay a lock until its session expires.",
+                        "Allow the user to run PUBSUB " + subcommand + "."));
+  }
+
+  private CompletionStage<String> runInScript(String... command) {
+    // Only sharded channels need a key for their slot; an ACL may forbid that key elsewhere.
+    String[] keys = node.isSharded() ? new String[] {channel} : new String[0];
+    return node.<String>call(
+            commands ->
+                commands.eval(ScriptPermissionProbe.SCRIPT, ScriptOutputType.VALUE, keys, command))
+        .thenApply(refusal -> refusal.isEmpty() ? "" : command[0] + " in a script: " + refusal);
+  }
+
+  @Override
+  public void onMessage(String from, String message) {
+    error.complete("");
+  }
+
+  @Override
+  public void onDown(ShardConnection connection) {
+    error.complete("the connection was closed");
+  }
+
+  @Override
+  public void onMoved(Endpoint server) {
+    error.complete("the shard moved to " + server + " during the check");
+  }
+
+  @Override
+  public CompletionStage<NodeConnection> attachToNode(Endpoint server, ShardConnection connection) {
+    return CompletableFuture.failedFuture(
+        new ConnectionDownException("the probe follows no redirect"));
+  }
+}

@@ -1,0 +1,270 @@
+package dev.holdfast.redis.doctor;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.redis.connection.NodeConnection;
+import dev.holdfast.redis.connection.ShardReconnector;
+import dev.holdfast.redis.driver.Dialer;
+import dev.holdfast.redis.driver.OneShotQueries;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Topology;
+import dev.holdfast.redis.server.ServerCheck;
+import dev.holdfast.redis.server.ServerInfo;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.Probes;
+import dev.holdfast.spi.StoreCheck;
+import dev.holdfast.spi.StoreContext;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * Checks every server of a store. Primaries are reached over the store's own links, so they pass
+ * through {@link ServerCheck} first. Stateless; runs on network threads.
+ */
+public final class RedisDoctor {
+
+  private static final long CLOCK_OFFSET_MAX_MILLIS = 1_000;
+
+  private final RedisOptions options;
+  private final StoreContext context;
+  private final RedisErrors errors;
+  private final OneShotQueries queries;
+  private final List<ShardReconnector> shards;
+
+  /**
+   * What the store requires of a primary.
+   *
+   * @param ttl the session TTL
+   * @param timeout how long it waits for one server
+   * @param quarantine how long a restarted server grants nothing
+   */
+  public record Limits(Duration ttl, Duration timeout, Duration quarantine) {}
+
+  public RedisDoctor(
+      RedisOptions options,
+      StoreContext context,
+      RedisErrors errors,
+      OneShotQueries queries,
+      List<ShardReconnector> shards) {
+    this.options = options;
+    this.context = context;
+    this.errors = errors;
+    this.queries = queries;
+    this.shards = shards;
+  }
+
+  static boolean hasFailover(RedisOptions options) {
+    return options.topology() == Topology.SENTINEL || options.topology() == Topology.CLUSTER;
+  }
+
+  /** Checks the servers of a single, Sentinel or Cluster address. */
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return diagnose(
+        new Limits(ttl, options.timeout(), Duration.ZERO),
+        (shard, name) -> keys(shard).channel(name));
+  }
+
+  /**
+   * Checks the servers.
+   *
+   * @param channel maps a shard and a scratch name to a channel that the user must be able to use
+   */
+  public CompletionStage<List<StoreFinding>> diagnose(
+      Limits limits, BiFunction<Integer, String, String> channel) {
+    String scratch = "holdfast-doctor-" + UUID.randomUUID();
+    Set<Endpoint> seen = ConcurrentHashMap.newKeySet();
+    List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
+    for (int i = 0; i < shards.size(); i++) {
+      String probe = channel.apply(i, scratch);
+      String server = hasFailover(options) ? "" : options.serverNames().get(i);
+      checks.add(
+          shards
+              .get(i)
+              .awaitConnection()
+              .thenCompose(
+                  connection ->
+                      seen.add(connection.server())
+                          ? checkPrimary(connection.node(), limits, probe)
+                          : CompletableFuture.completedFuture(List.of()))
+              .exceptionally(
+                  failure ->
+                      List.of(
+                          new StoreCheck("connection", server)
+                              .unusable(errors.translate(failure, "")))));
+    }
+    if (options.topology() == Topology.SENTINEL) {
+      options.servers().forEach(sentinel -> checks.add(checkSentinel(sentinel)));
+    }
+    return Probes.all(checks).thenApply(findings -> findings.stream().distinct().toList());
+  }
+
+  /** Prepares to delete the bookkeeping keys of a shard, if the test is the first to use it. */
+  public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(int shard) {
+    return new ScratchCleanup(shards.get(shard), errors).ofUnusedShard(keys(shard));
+  }
+
+  /** Deletes a scratch key from one server. */
+  public CompletionStage<Void> delete(int shard, String key) {
+    return new ScratchCleanup(shards.get(shard), errors).delete(key);
+  }
+
+  private ShardKeys keys(int shard) {
+    return options.topology() == Topology.CLUSTER
+        ? ShardKeys.inCluster(options.prefix(), shard)
+        : new ShardKeys(options.prefix(), shard);
+  }
+
+  private CompletionStage<List<StoreFinding>> checkPrimary(
+      NodeConnection node, Limits limits, String channel) {
+    String server = node.server().toString();
+    // In sequence, so that one check does not distort the timing of the next.
+    List<StoreFinding> findings = new ArrayList<>();
+    return node.info()
+        .thenApply(ServerInfo::parse)
+        .thenCompose(
+            info -> {
+              findings.add(new StoreCheck("version", server).ok(info.product()));
+              findings.add(checkEviction(node.server(), info));
+              findings.add(DurabilityCheck.replication(server, info, options));
+              return Probes.latency(
+                      server, () -> ping(node), context.time(), limits.ttl(), limits.timeout())
+                  .thenAccept(findings::add)
+                  .thenCompose(
+                      done -> checkClock(server, () -> node.call(commands -> commands.time())))
+                  .thenAccept(findings::add)
+                  .thenCompose(
+                      done -> new MessageProbe(node, channel, options).run(context.scheduler()))
+                  .thenAccept(findings::add)
+                  .thenCompose(done -> fsyncSettings(node.server()))
+                  .thenAccept(
+                      config ->
+                          findings.add(
+                              DurabilityCheck.persistence(
+                                  server, info, config, options, limits.quarantine())))
+                  .thenCompose(done -> checkReplicas(info))
+                  .thenAccept(findings::addAll);
+            })
+        .handle(
+            (done, failure) -> {
+              if (failure != null) {
+                findings.add(
+                    new StoreCheck("connection", server)
+                        .unusable(errors.forServer(node.server()).translate(failure, "")));
+              }
+              return findings;
+            });
+  }
+
+  /** A refusal is a round trip too. */
+  private static CompletionStage<String> ping(NodeConnection node) {
+    return node.call(commands -> commands.ping())
+        .exceptionally(
+            failure ->
+                RedisErrors.serverError(failure)
+                    .orElseThrow(() -> new CompletionException(failure)));
+  }
+
+  /** On a separate connection, because a proxy may answer CONFIG by disconnecting. */
+  private CompletionStage<Map<String, String>> fsyncSettings(Endpoint server) {
+    return queries
+        .query(server, Dialer.Role.DATA, commands -> commands.configGet("*appendfsync*"))
+        .exceptionally(failure -> Map.of());
+  }
+
+  private StoreFinding checkEviction(Endpoint server, ServerInfo info) {
+    return new ServerCheck(options, errors).forServer(server).evictionFinding(info);
+  }
+
+  private CompletionStage<StoreFinding> checkClock(
+      String server, Supplier<CompletionStage<List<String>>> time) {
+    StoreCheck check = new StoreCheck("clock", server);
+    String consequence =
+        "If the server's clock is stepped forward, or a replica whose clock is ahead takes over, held locks expire early.";
+    String remedy = "Synchronize the servers and this machine with NTP, by slewing.";
+    long before = context.time().wallMillis();
+    return time.get()
+        .handle(
+            (reply, failure) -> {
+              if (failure != null) {
+                return check.problem(Status.UNKNOWN, "TIME is not available", consequence, remedy);
+              }
+              long uncertainty = Math.abs(context.time().wallMillis() - before) / 2;
+              long offset =
+                  Long.parseLong(reply.get(0)) * 1_000
+                      + Long.parseLong(reply.get(1)) / 1_000
+                      - (before + uncertainty);
+              String detail =
+                  Math.abs(offset)
+                      + "ms "
+                      + (offset < 0 ? "behind" : "ahead of")
+                      + " this machine (+/-"
+                      + (uncertainty + 1)
+                      + "ms)";
+              return Math.abs(offset) - uncertainty <= CLOCK_OFFSET_MAX_MILLIS
+                  ? check.ok(detail)
+                  : check.problem(Status.WARNING, detail, consequence, remedy);
+            });
+  }
+
+  /** Only where the client would follow a failover, and so send its credentials there anyway. */
+  private CompletionStage<List<StoreFinding>> checkReplicas(ServerInfo primary) {
+    return Probes.all(
+        hasFailover(options)
+            ? primary.replicaAddresses().stream().map(this::checkReplica).toList()
+            : List.of());
+  }
+
+  private CompletionStage<List<StoreFinding>> checkReplica(Endpoint server) {
+    StoreCheck check = new StoreCheck("replica", server.toString());
+    return queries
+        .query(
+            server,
+            Dialer.Role.DATA,
+            commands ->
+                checkClock(server.toString(), () -> commands.time().toCompletableFuture())
+                    .thenCombine(
+                        commands.info().thenApply(ServerInfo::parse),
+                        (clock, info) ->
+                            List.of(check.ok(info.product()), checkEviction(server, info), clock)))
+        .exceptionally(
+            failure ->
+                List.of(
+                    check.problem(
+                        Status.UNKNOWN,
+                        message(server, failure),
+                        "After a failover, clients may find this server unusable or unsafe.",
+                        "Check that clients can reach it, and that it has the primary's users and settings.")));
+  }
+
+  private CompletionStage<List<StoreFinding>> checkSentinel(Endpoint server) {
+    StoreCheck check = new StoreCheck("sentinel", server.toString());
+    return queries
+        .query(server, Dialer.Role.SENTINEL, commands -> commands.ping())
+        .handle(
+            (pong, failure) ->
+                List.of(
+                    failure == null
+                        ? check.ok("reachable")
+                        : check.problem(
+                            Status.WARNING,
+                            message(server, failure),
+                            "Without a majority of the sentinels there is no failover.",
+                            "Start it, or correct its address, sentinelUser and sentinelPassword.")));
+  }
+
+  private String message(Endpoint server, Throwable failure) {
+    return String.valueOf(errors.forServer(server).translate(failure, "").getMessage());
+  }
+}

@@ -1,0 +1,174 @@
+package dev.holdfast.redis.driver;
+
+import dev.holdfast.Credentials;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreContext;
+import io.lettuce.core.resource.ClientResources;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Starts every connection: fetches the current credentials, resolves the host, and tries its
+ * addresses until a server accepts or refuses. Thread-safe; never blocks.
+ */
+public final class Dialer {
+
+  /** Sentinels have their own users and no databases. */
+  public enum Role {
+    DATA,
+    SENTINEL
+  }
+
+  private static final Duration STAGGER_MAX = Duration.ofSeconds(1);
+
+  private final RedisOptions options;
+  private final StoreContext context;
+  private final RedisErrors errors;
+  private final LettuceDriver driver;
+  private final HostLookup lookup;
+  private final Map<Endpoint, InetSocketAddress> lastWorking = new ConcurrentHashMap<>();
+  private final CompletableFuture<Void> warmedUp = new CompletableFuture<>();
+  private volatile boolean closed;
+
+  private record Connected<T>(InetSocketAddress address, T value) {}
+
+  public Dialer(
+      RedisOptions options,
+      StoreContext context,
+      RedisErrors errors,
+      LettuceDriver driver,
+      ClientResources resources) {
+    this.options = options;
+    this.context = context;
+    this.errors = errors;
+    this.driver = driver;
+    this.lookup = new HostLookup(resources, context.scheduler());
+  }
+
+  /**
+   * Connects to a server.
+   *
+   * @param timeout bounds the lookup, and the time until the last address is tried
+   * @param connect tries one address, within a bounded time
+   * @param discard closes a connection that another address was quicker to provide
+   */
+  public <T> CompletionStage<T> dial(
+      Endpoint server,
+      Role role,
+      Duration timeout,
+      Function<ResolvedUri, CompletionStage<T>> connect,
+      Consumer<T> discard) {
+    return credentials(role)
+        .thenCompose(
+            login ->
+                tryAddresses(
+                    server, timeout, address -> connect.apply(uri(address, role, login)), discard))
+        .whenComplete((value, failure) -> warmedUp.complete(null));
+  }
+
+  private <T> CompletionStage<T> tryAddresses(
+      Endpoint server,
+      Duration timeout,
+      Function<InetSocketAddress, CompletionStage<T>> connect,
+      Consumer<T> discard) {
+    checkOpen();
+    Function<InetSocketAddress, CompletionStage<Connected<T>>> attempt =
+        address -> {
+          checkOpen();
+          CompletionStage<T> connecting = PasswordRedactor.redact(connect.apply(address));
+          warmedUp.complete(null);
+          return connecting.thenApply(value -> new Connected<>(address, value));
+        };
+    return lookup
+        .addresses(server, timeout)
+        .thenCompose(
+            addresses ->
+                new StaggeredRace<>(
+                        lastWorkingFirst(server, addresses),
+                        attempt,
+                        late -> discard.accept(late.value()),
+                        failure -> errors.translate(failure, "") instanceof StoreRefusedException,
+                        context.scheduler(),
+                        Collections.min(List.of(STAGGER_MAX, timeout.dividedBy(addresses.size()))))
+                    .start())
+        .whenComplete(
+            (connected, failure) ->
+                lastWorking.compute(
+                    server, (key, before) -> failure == null ? connected.address() : null))
+        .thenApply(Connected::value);
+  }
+
+  private List<InetSocketAddress> lastWorkingFirst(
+      Endpoint server, List<InetSocketAddress> addresses) {
+    InetSocketAddress preferred = lastWorking.get(server);
+    return addresses.stream()
+        .sorted(Comparator.comparing(address -> !address.equals(preferred)))
+        .toList();
+  }
+
+  /** The same address of a data server, with the credentials that are valid now. */
+  public CompletionStage<ResolvedUri> refresh(ResolvedUri before) {
+    return credentials(Role.DATA).thenApply(login -> uri(before.address(), Role.DATA, login));
+  }
+
+  private ResolvedUri uri(InetSocketAddress address, Role role, Optional<Credentials> login) {
+    return driver.uri(address, login, role == Role.DATA ? options.database() : 0);
+  }
+
+  private CompletionStage<Optional<Credentials>> credentials(Role role) {
+    if (role == Role.SENTINEL) {
+      return staticCredentials(options.sentinelUser(), options.sentinelPassword());
+    }
+    if (context.credentials().isEmpty()) {
+      return staticCredentials(options.user(), options.password());
+    }
+    return context
+        .credentials()
+        .get()
+        .fetch()
+        .thenApply(
+            supplied ->
+                Optional.of(
+                    supplied.username().isEmpty()
+                        ? new Credentials(options.user(), supplied.password())
+                        : supplied));
+  }
+
+  private static CompletionStage<Optional<Credentials>> staticCredentials(
+      String user, Optional<String> password) {
+    return CompletableFuture.completedFuture(password.map(secret -> new Credentials(user, secret)));
+  }
+
+  /**
+   * Completes when the first dial has reached the driver or failed. Until then, time goes into
+   * loading classes, the supplier's included, and must not count against the server.
+   */
+  public CompletionStage<Void> warmedUp() {
+    return warmedUp;
+  }
+
+  private void checkOpen() {
+    if (closed) {
+      throw new ConnectionDownException("the client is closed");
+    }
+  }
+
+  public void close() {
+    closed = true;
+    lookup.close();
+  }
+}

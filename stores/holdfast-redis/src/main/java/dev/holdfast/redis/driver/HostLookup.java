@@ -1,0 +1,115 @@
+package dev.holdfast.redis.driver;
+
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.Scheduler;
+import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.Transports;
+import io.netty.resolver.AddressResolver;
+import io.netty.util.NetUtil;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Finds all addresses of a host with the driver's resolver: the JVM's, or Netty's DNS client where
+ * that is present. The JVM's blocks, so lookups run on their own threads, at most one per endpoint.
+ */
+final class HostLookup {
+
+  private final ClientResources resources;
+  private final Scheduler scheduler;
+  private final Map<Endpoint, CompletableFuture<List<InetSocketAddress>>> latest =
+      new ConcurrentHashMap<>();
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(new DefaultThreadFactory("holdfast-dns", true));
+
+  HostLookup(ClientResources resources, Scheduler scheduler) {
+    this.resources = resources;
+    this.scheduler = scheduler;
+  }
+
+  /** Completes within the timeout, with at least one address or exceptionally. */
+  CompletableFuture<List<InetSocketAddress>> addresses(Endpoint server, Duration timeout) {
+    InetSocketAddress name = InetSocketAddress.createUnresolved(server.host(), server.port());
+    if (NetUtil.isValidIpV4Address(server.host()) || NetUtil.isValidIpV6Address(server.host())) {
+      return CompletableFuture.completedFuture(List.of(name));
+    }
+    AddressResolver<?> resolver =
+        resources
+            .addressResolverGroup()
+            .getResolver(
+                resources
+                    .eventLoopGroupProvider()
+                    .allocate(Transports.eventLoopGroupClass())
+                    .next());
+    CompletableFuture<List<InetSocketAddress>> found =
+        latest
+            .compute(
+                server,
+                (key, before) ->
+                    before != null && !before.isDone()
+                        ? before
+                        : CompletableFuture.supplyAsync(
+                            () -> resolve(resolver, name, timeout), threads))
+            .copy();
+    Scheduler.Timer limit =
+        scheduler.schedule(() -> found.completeExceptionally(timedOut(timeout)), timeout.toNanos());
+    return found.whenComplete((addresses, failure) -> limit.cancel());
+  }
+
+  private static List<InetSocketAddress> resolve(
+      AddressResolver<?> resolver, InetSocketAddress name, Duration timeout) {
+    try {
+      Set<InetSocketAddress> found = new LinkedHashSet<>();
+      for (SocketAddress resolved :
+          resolver.resolveAll(name).get(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+        InetAddress address = ((InetSocketAddress) resolved).getAddress();
+        found.add(
+            new InetSocketAddress(withHostName(name.getHostString(), address), name.getPort()));
+      }
+      return List.copyOf(found);
+    } catch (TimeoutException timedOut) {
+      throw timedOut(timeout);
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+      throw new ConnectionDownException("the client is closed");
+    } catch (ExecutionException | UnknownHostException failure) {
+      throw new CompletionException(failure);
+    }
+  }
+
+  /** TLS must verify the name that was asked for, not one that the resolver substituted. */
+  private static InetAddress withHostName(String host, InetAddress address)
+      throws UnknownHostException {
+    return address instanceof Inet6Address v6 && v6.getScopeId() != 0
+        ? Inet6Address.getByAddress(host, v6.getAddress(), v6.getScopeId())
+        : InetAddress.getByAddress(host, address.getAddress());
+  }
+
+  private static ConnectionDownException timedOut(Duration timeout) {
+    return new ConnectionDownException(
+        "host name not resolved in " + DurationText.of(timeout) + "; check the DNS servers");
+  }
+
+  void close() {
+    threads.shutdownNow();
+  }
+}

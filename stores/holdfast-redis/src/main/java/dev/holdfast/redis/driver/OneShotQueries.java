@@ -1,0 +1,94 @@
+package dev.holdfast.redis.driver;
+
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.Scheduler;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.async.RedisAsyncCommands;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Asks servers one question each, over a connection that ends with the answer. */
+public final class OneShotQueries {
+
+  private final RedisClient client;
+  private final Dialer dialer;
+  private final Scheduler scheduler;
+  private final Duration timeout;
+
+  /**
+   * Sends nothing yet.
+   *
+   * @param timeout how long each address of a server may take, the connection included
+   */
+  public OneShotQueries(RedisClient client, Dialer dialer, Scheduler scheduler, Duration timeout) {
+    this.client = client;
+    this.dialer = dialer;
+    this.scheduler = scheduler;
+    this.timeout = timeout;
+  }
+
+  /** Connects, asks and disconnects. */
+  public <T> CompletionStage<T> query(
+      Endpoint server,
+      Dialer.Role role,
+      Function<RedisAsyncCommands<String, String>, CompletionStage<T>> command) {
+    return dialer.dial(server, role, timeout, uri -> query(uri, command), late -> {});
+  }
+
+  private <T> CompletionStage<T> query(
+      RedisURI uri, Function<RedisAsyncCommands<String, String>, CompletionStage<T>> command) {
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    Scheduler.Timer limit =
+        scheduler.schedule(
+            () ->
+                reply.completeExceptionally(
+                    new ConnectionDownException(
+                        "no answer from %s:%d in %s"
+                            .formatted(uri.getHost(), uri.getPort(), DurationText.of(timeout)))),
+            timeout.toNanos());
+    CompletableFuture<?> unused =
+        client
+            .connectAsync(TextCodec.INSTANCE, uri)
+            .toCompletableFuture()
+            .whenComplete(
+                (connection, failure) -> {
+                  if (failure != null) {
+                    reply.completeExceptionally(failure);
+                  } else {
+                    query(connection, command, reply);
+                  }
+                });
+    return reply.whenComplete((done, failure) -> limit.cancel());
+  }
+
+  private static <T> void query(
+      StatefulRedisConnection<String, String> connection,
+      Function<RedisAsyncCommands<String, String>, CompletionStage<T>> command,
+      CompletableFuture<T> reply) {
+    CompletableFuture<T> disconnected =
+        reply.whenComplete((done, failure) -> disconnect(connection));
+    if (disconnected.isDone()) {
+      return;
+    }
+    command
+        .apply(connection.async())
+        .whenComplete(
+            (value, failure) -> {
+              if (failure != null) {
+                reply.completeExceptionally(failure);
+              } else {
+                reply.complete(value);
+              }
+            });
+  }
+
+  private static void disconnect(StatefulRedisConnection<String, String> connection) {
+    CompletableFuture<Void> unused = LettuceDriver.close(connection);
+  }
+}

@@ -1,0 +1,33 @@
+package dev.holdfast.redis.driver;
+
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.resource.SocketAddressResolver;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
+
+/** A URI that is pinned to one address of its host. The driver would always take the first. */
+public final class ResolvedUri extends RedisURI {
+
+  private static final long serialVersionUID = 1;
+
+  /** Makes the driver connect to the pinned address. */
+  static final SocketAddressResolver RESOLVER =
+      new SocketAddressResolver() {
+        @Override
+        public SocketAddress resolve(RedisURI uri) {
+          return uri instanceof ResolvedUri resolved ? resolved.address : super.resolve(uri);
+        }
+      };
+
+  private final InetSocketAddress address;
+
+  ResolvedUri(InetSocketAddress address, Duration timeout) {
+    super(address.getHostString(), address.getPort(), timeout);
+    this.address = address;
+  }
+
+  InetSocketAddress address() {
+    return address;
+  }
+}

@@ -1,0 +1,97 @@
+package dev.holdfast.redis.driver;
+
+import dev.holdfast.redis.error.ScriptFailedException;
+import dev.holdfast.redis.script.Script;
+import io.lettuce.core.RedisFuture;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.output.CommandOutput;
+import io.lettuce.core.output.StatusOutput;
+import io.lettuce.core.output.ValueListOutput;
+import io.lettuce.core.output.ValueOutput;
+import io.lettuce.core.protocol.AsyncCommand;
+import io.lettuce.core.protocol.Command;
+import io.lettuce.core.protocol.CommandType;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** One call of a script, in each form in which it can be sent. */
+public final class ScriptCall<T> {
+
+  private final Script script;
+  private final Supplier<CommandOutput<String, String, T>> output;
+  private final String[] keys;
+  private final String[] arguments;
+
+  private ScriptCall(
+      Script script,
+      Supplier<CommandOutput<String, String, T>> output,
+      String[] keys,
+      String[] arguments) {
+    this.script = script;
+    this.output = output;
+    this.keys = keys;
+    this.arguments = arguments;
+  }
+
+  /** A script that answers a line. */
+  public static ScriptCall<String> returningString(
+      Script script, String[] keys, String[] arguments) {
+    return new ScriptCall<>(script, () -> new ValueOutput<>(TextCodec.INSTANCE), keys, arguments);
+  }
+
+  /** A script that answers a list. */
+  public static ScriptCall<List<String>> returningList(
+      Script script, String[] keys, String[] arguments) {
+    return new ScriptCall<>(
+        script, () -> new ValueListOutput<>(TextCodec.INSTANCE), keys, arguments);
+  }
+
+  public RedisFuture<T> sendByDigest(
+      StatefulRedisConnection<String, String> connection, boolean sharded) {
+    return send(connection, CommandType.EVALSHA, script.variant(sharded).digest());
+  }
+
+  public RedisFuture<T> sendByText(
+      StatefulRedisConnection<String, String> connection, boolean sharded) {
+    return send(connection, CommandType.EVAL, script.variant(sharded).text());
+  }
+
+  private RedisFuture<T> send(
+      StatefulRedisConnection<String, String> connection, CommandType type, String digestOrText) {
+    AsyncCommand<String, String, T> call = command(type, digestOrText);
+    connection.dispatch(call);
+    return call;
+  }
+
+  private AsyncCommand<String, String, T> command(CommandType type, String digestOrText) {
+    return new AsyncCommand<>(new EvalCommand<>(type, output.get(), digestOrText, keys, arguments));
+  }
+
+  public RedisFuture<T> sendAskingByDigest(
+      StatefulRedisConnection<String, String> connection, boolean sharded) {
+    return sendAsking(connection, CommandType.EVALSHA, script.variant(sharded).digest());
+  }
+
+  public RedisFuture<T> sendAskingByText(
+      StatefulRedisConnection<String, String> connection, boolean sharded) {
+    return sendAsking(connection, CommandType.EVAL, script.variant(sharded).text());
+  }
+
+  /** The permission counts for the next command only, so that nothing may come in between. */
+  private RedisFuture<T> sendAsking(
+      StatefulRedisConnection<String, String> connection,
+      CommandType command,
+      String digestOrText) {
+    AsyncCommand<String, String, String> asking =
+        new AsyncCommand<>(
+            new Command<>(CommandType.ASKING, new StatusOutput<>(TextCodec.INSTANCE)));
+    AsyncCommand<String, String, T> call = command(command, digestOrText);
+    connection.dispatch(List.of(asking, call));
+    return call;
+  }
+
+  /** Says which script has failed, and on which keys. */
+  public ScriptFailedException toException(Throwable cause) {
+    return new ScriptFailedException(script, keys, cause);
+  }
+}

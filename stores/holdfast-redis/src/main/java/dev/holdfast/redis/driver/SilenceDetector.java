@@ -1,0 +1,109 @@
+package dev.holdfast.redis.driver;
+
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.TimeSource;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Notices that a server has stopped answering, without a timer for every command.
+ *
+ * <p>A server replies in the order of the commands, so a connection that delivers any reply is
+ * alive, however long its backlog is. Nine times per timeout the counts are compared. The server is
+ * silent when eight checks in a row find a command pending and no new reply. An idle connection has
+ * no timer.
+ *
+ * <p>When a check is late, this process was paused and replies may be unread, so counting restarts.
+ *
+ * <p>The counters are atomic; the other fields are confined to the scheduler's thread.
+ */
+final class SilenceDetector {
+
+  private static final int SILENT_CHECKS_MAX = 8;
+
+  private final Scheduler scheduler;
+  private final TimeSource time;
+  private final long intervalNanos;
+  private final Runnable onSilence;
+  private final AtomicLong sent = new AtomicLong();
+  private final AtomicLong replied = new AtomicLong();
+  private final AtomicBoolean running = new AtomicBoolean();
+
+  // As of the last check.
+  private long sentBefore;
+  private long repliedBefore;
+  private long checkedNanos;
+  private int silentChecks;
+  private volatile boolean stopped;
+
+  SilenceDetector(Scheduler scheduler, TimeSource time, Duration timeout, Runnable onSilence) {
+    this.scheduler = scheduler;
+    this.time = time;
+    this.intervalNanos = timeout.toNanos() / (SILENT_CHECKS_MAX + 1);
+    this.onSilence = onSilence;
+  }
+
+  /** A command is being sent. */
+  void onSend() {
+    sent.incrementAndGet();
+    start();
+  }
+
+  /** A command was answered, or will never be. */
+  void onReply() {
+    replied.incrementAndGet();
+  }
+
+  /** The number of replies so far. */
+  long replyCount() {
+    return replied.get();
+  }
+
+  /** Nothing is watched any more. */
+  void stop() {
+    stopped = true;
+  }
+
+  private void start() {
+    if (!running.get() && running.compareAndSet(false, true)) {
+      Scheduler.Timer unused = scheduler.schedule(this::firstCheck, 0);
+    }
+  }
+
+  private void firstCheck() {
+    checkedNanos = time.nanos();
+    check();
+  }
+
+  private void check() {
+    if (stopped) {
+      return;
+    }
+    long nowNanos = time.nanos();
+    long replies = replied.get();
+    long commands = sent.get();
+    boolean paused = nowNanos - checkedNanos > 2 * intervalNanos;
+    boolean silent = !paused && replies == repliedBefore && replies < sentBefore;
+    silentChecks = silent ? silentChecks + 1 : 0;
+    if (silentChecks == SILENT_CHECKS_MAX) {
+      stopped = true;
+      onSilence.run();
+      return;
+    }
+    // Stopping between two commands would make each of them wake the scheduler's thread.
+    boolean idle = replies == commands && commands == sentBefore;
+    checkedNanos = nowNanos;
+    repliedBefore = replies;
+    sentBefore = commands;
+    if (idle) {
+      running.set(false);
+      // A command that was sent since, and saw us running, must not go unwatched.
+      if (sent.get() != replied.get()) {
+        start();
+      }
+      return;
+    }
+    Scheduler.Timer unused = scheduler.schedule(this::check, intervalNanos);
+  }
+}

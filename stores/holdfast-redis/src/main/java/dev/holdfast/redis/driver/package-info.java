@@ -1,0 +1,5 @@
+/** Adapts the Lettuce driver. */
+@NullMarked
+package dev.holdfast.redis.driver;
+
+import org.jspecify.annotations.NullMarked;

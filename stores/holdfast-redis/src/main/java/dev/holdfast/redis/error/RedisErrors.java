@@ -1,0 +1,312 @@
+package dev.holdfast.redis.error;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.LinkageErrors;
+import dev.holdfast.store.support.Futures;
+import io.lettuce.core.RedisCommandExecutionException;
+import io.netty.handler.ssl.NotSslRecordException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Says what a failure of driver or server means: it will pass, or somebody has to change something.
+ */
+public final class RedisErrors {
+
+  private static final Set<String> TEMPORARY_CODES =
+      Set.of(
+          "LOADING",
+          "BUSY",
+          "READONLY",
+          "MASTERDOWN",
+          "NOREPLICAS",
+          "TRYAGAIN",
+          "CLUSTERDOWN",
+          "MOVED",
+          "ASK",
+          "UNBLOCKED",
+          "UNKILLABLE");
+
+  private static final Set<String> REPLICA_CODES = Set.of("READONLY", "MASTERDOWN");
+
+  public static final String PERMISSIONS_ADVICE =
+      "; grant the user the permissions listed in docs/protocol/redis.md";
+
+  /** While a slot moves, a key that a script has deleted counts as one that is elsewhere. */
+  private static final String NON_LOCAL_KEY = "attempted to access a non local key";
+
+  /** Errors inside of a script are wrapped by older servers; their code stands further behind. */
+  private static final Pattern CODE = Pattern.compile("(?:^|: -?)([A-Z]{3,})\\b");
+
+  private final RedisOptions options;
+  private final String address;
+  private final String hostAndPort;
+  private final ConnectErrorMessages connectErrors;
+
+  /** Names the store of an address in messages. */
+  public RedisErrors(RedisOptions options) {
+    this(
+        options,
+        options.hostAndPort(),
+        new ConnectErrorMessages(options.connectTimeout(), options.tls()));
+  }
+
+  private RedisErrors(
+      RedisOptions options, String hostAndPort, ConnectErrorMessages connectErrors) {
+    this.options = options;
+    this.address = options.address();
+    this.hostAndPort = hostAndPort;
+    this.connectErrors = connectErrors;
+  }
+
+  /** Names one server, and not all of the address. */
+  public RedisErrors forServer(Endpoint server) {
+    return new RedisErrors(options, server.toString(), connectErrors);
+  }
+
+  /** Names the server that a link leads to. */
+  public RedisErrors forServer(ShardConnection connection) {
+    return forServer(connection.server());
+  }
+
+  /** Names one of the servers of the address, by its place in it. */
+  public RedisErrors forServer(int server) {
+    return forServer(options.servers().get(server));
+  }
+
+  /** What messages name. */
+  public String hostAndPort() {
+    return hostAndPort;
+  }
+
+  /**
+   * Says what a failure means.
+   *
+   * @param failure what came
+   * @param lockName the lock concerned; empty if none
+   */
+  public HoldfastException translate(Throwable failure, String lockName) {
+    Throwable cause = Futures.cause(failure);
+    if (cause instanceof HoldfastException translated) {
+      return translated;
+    }
+    var linkage = LinkageErrors.explain(cause, lockName, options.address());
+    if (linkage.isPresent()) {
+      return linkage.get();
+    }
+    if (cause instanceof TooFewReplicasException) {
+      return refused(String.valueOf(cause.getMessage()), lockName, cause);
+    }
+    if (cause instanceof IllegalStateException) {
+      // An answer that no version of the library that we know of gives.
+      return refused(text(cause), lockName, cause);
+    }
+    Optional<String> error = serverError(cause);
+    if (error.isPresent()) {
+      return translateServerError(error.get(), keys(cause), cause, lockName);
+    }
+    Optional<String> tlsFailure = tlsFailure(cause);
+    if (tlsFailure.isPresent()) {
+      return refused(
+          "failed the TLS handshake ("
+              + tlsFailure.get()
+              + "); set the CA certificate with ?ca=FILE and the client certificate with"
+              + " ?cert= and ?key=, and check that rediss:// is right for this port",
+          lockName,
+          cause);
+    }
+    return unavailable("can't be reached: " + connectErrors.describe(cause), lockName, cause);
+  }
+
+  private static String keys(Throwable cause) {
+    return cause instanceof ScriptFailedException script ? script.keys() : "";
+  }
+
+  private HoldfastException translateServerError(
+      String error, String keys, Throwable cause, String lockName) {
+    String code = code(error);
+    String detail = error + Script.errorLocation(error).map(line -> " (" + line + ")").orElse("");
+    if (isTemporary(error)) {
+      return unavailable("can't serve now: " + detail, lockName, cause);
+    }
+    return refused(detail + advice(code, error, keys), lockName, cause);
+  }
+
+  /** Whether a server's error can go away without anybody changing a setting. */
+  public static boolean isTemporary(String error) {
+    return TEMPORARY_CODES.contains(code(error))
+        || error.contains(NON_LOCAL_KEY)
+        || error.startsWith("ERR max number of clients");
+  }
+
+  /** What is stored under our keys has another layout. */
+  public StoreRefusedException layoutMismatch(String key, String stored, String supported) {
+    return refused(
+        "the layout stored under its key '%s' is '%s' and this library supports '%s'; use the same"
+                .formatted(key, stored, supported)
+            + " version of the library everywhere, or another ?prefix=",
+        "",
+        null);
+  }
+
+  /** Whether the keys of a call are not all at one server, because their slot is being moved. */
+  public static boolean isSlotMigrating(Throwable failure) {
+    String error = serverError(failure).orElse("");
+    return code(error).equals("TRYAGAIN") || error.contains(NON_LOCAL_KEY);
+  }
+
+  /** Whether the server refused a command because it has reached {@code maxmemory}. */
+  public static boolean isOutOfMemory(Throwable failure) {
+    return code(serverError(failure).orElse("")).equals("OOM");
+  }
+
+  /** Whether the user may run the command, but not on that key. */
+  public static boolean isForbiddenKey(Throwable failure) {
+    return serverError(failure)
+        .filter(error -> error.startsWith("NOPERM") && error.contains("to access"))
+        .isPresent();
+  }
+
+  /** Whether the server refuses because it only follows another one. */
+  public static boolean isReplicaError(Throwable failure) {
+    String error = serverError(failure).orElse("");
+    return REPLICA_CODES.contains(code(error));
+  }
+
+  private static String code(String error) {
+    Matcher code = CODE.matcher(error);
+    String first = "";
+    while (code.find()) {
+      first = code.group(1);
+      if (!first.equals("ERR")) {
+        return first;
+      }
+    }
+    return first;
+  }
+
+  private String advice(String code, String error, String keys) {
+    return switch (code) {
+      case "OOM" -> "; give it more memory, or remove other data. Held locks are not affected";
+      case "NOPERM" -> PERMISSIONS_ADVICE;
+      case "WRONGPASS", "NOAUTH" ->
+          options.credentialsSupplied()
+              ? "; check the user, and the password from the credentials supplier or password file"
+              : "; check the user and password in the address" + options.loginHint();
+      case "DENIED" -> "; it accepts no remote connections without a password";
+      case "MISCONF" -> "; it refuses to write until it can save its data again";
+      case "WRONGTYPE" ->
+          "; other data is stored under one of Holdfast's keys "
+              + keys
+              + ": choose another ?prefix=";
+      default -> adviceWithoutCode(error);
+    };
+  }
+
+  /** Errors of commands inside of a script have lost their code on the way. */
+  private static String adviceWithoutCode(String error) {
+    if (error.contains("executing the script can't") || error.contains("ACL failure in script")) {
+      return PERMISSIONS_ADVICE;
+    }
+    if (error.contains("cluster support disabled")) {
+      return "; use redis:// for a standalone server";
+    }
+    if (error.contains("allowed in this context")) {
+      return "; it runs no commands on a subscribed connection: add protocol=resp2 to the address";
+    }
+    if (error.matches("(?is)ERR unknown command .info\\b.*")) {
+      return "; INFO is needed to detect restarts and replicas: enable it, and connect without a"
+          + " proxy such as twemproxy";
+    }
+    return error.contains("DB index") ? "; check the database number of the address" : "";
+  }
+
+  /** No number is left for a grant or a round. */
+  public StoreRefusedException sequenceExhausted(String name) {
+    return refused("no sequence number below 2^53 is left; use another ?prefix=", name, null);
+  }
+
+  /** Somebody has to change something. */
+  public StoreRefusedException refused(String detail, String lockName, @Nullable Throwable cause) {
+    return new StoreRefusedException(
+        "Redis at " + hostAndPort + " refused: " + detail, lockName, address, cause);
+  }
+
+  /** It may pass by itself. */
+  public StoreUnavailableException unavailable(
+      String detail, String lockName, @Nullable Throwable cause) {
+    return new StoreUnavailableException(
+        "Redis at " + hostAndPort + " " + detail, lockName, address, cause);
+  }
+
+  /** There is no connection, for the reason for which the last attempt failed. */
+  public HoldfastException notConnected(@Nullable HoldfastException reason) {
+    if (reason == null) {
+      return unavailable(
+          "can't be reached: no answer yet; check the address and the network", "", null);
+    }
+    String message = String.valueOf(reason.getMessage());
+    return reason instanceof StoreRefusedException
+        ? new StoreRefusedException(message, "", address, reason)
+        : new StoreUnavailableException(message, "", address, reason);
+  }
+
+  /**
+   * As {@link #notConnected}, for a call that was not sent: nothing of it can have been refused.
+   */
+  public StoreUnavailableException notSent(String lockName, HoldfastException reason) {
+    return new StoreUnavailableException(
+        String.valueOf(reason.getMessage()), lockName, address, reason);
+  }
+
+  /** An attempt to connect had no answer in its time. */
+  public ConnectionDownException connectTimedOut() {
+    return new ConnectionDownException(
+        connectErrors.timeoutMessage()
+            + (options.credentialsSupplied() ? "; the credentials supplier may be slow, too" : ""));
+  }
+
+  /** The error text of the server, wherever the driver has put it. */
+  public static Optional<String> serverError(Throwable failure) {
+    for (Throwable t = failure; t != null; t = t.getCause()) {
+      if (t instanceof RedisCommandExecutionException) {
+        return Optional.ofNullable(t.getMessage());
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Why TLS was refused, if it was: what the driver says around it names only the server. */
+  private static Optional<String> tlsFailure(Throwable failure) {
+    for (Throwable t = failure; t != null; t = t.getCause()) {
+      if (t instanceof NotSslRecordException) {
+        return Optional.of("the server does not use TLS");
+      }
+      if (t instanceof SSLException && !text(t).contains("losed") && !text(t).contains("timed")) {
+        return Optional.of(ConnectErrorMessages.withoutClassNames(text(t)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static String text(Throwable failure) {
+    StringBuilder text = new StringBuilder();
+    for (Throwable t = failure; t != null; t = t.getCause()) {
+      String message = t.getMessage() == null ? t.getClass().getSimpleName() : t.getMessage();
+      if (text.indexOf(message) < 0) {
+        text.append(text.isEmpty() ? "" : ": ").append(message);
+      }
+    }
+    return text.toString();
+  }
+}

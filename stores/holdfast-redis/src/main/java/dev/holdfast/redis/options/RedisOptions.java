@@ -1,0 +1,400 @@
+package dev.holdfast.redis.options;
+
+import dev.holdfast.spi.AddressOptions;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The address of a Redis, checked. A class and not a record, so that no text form can show the
+ * password.
+ */
+public final class RedisOptions {
+
+  /** How the servers stand to each other, which the scheme tells. */
+  public enum Topology {
+    /** One server. */
+    SINGLE,
+    /** A primary that sentinels know of. */
+    SENTINEL,
+    /** Several primaries that share the keys. */
+    CLUSTER,
+    /** Servers that know nothing of each other, for locks of the published format. */
+    INDEPENDENT
+  }
+
+  /** How many connections make one link, and what they speak. */
+  public enum Protocol {
+    /** RESP3 if the server speaks it, else RESP2. */
+    AUTO,
+    /** Commands and messages on two connections. */
+    RESP2
+  }
+
+  /** How much of the server's certificate is checked. */
+  public enum Verify {
+    /** Issuer and host name. */
+    FULL,
+    /** The issuer only. */
+    CA,
+    /** Nothing. */
+    NONE
+  }
+
+  /** What to do about a server that may evict held locks. */
+  public enum Eviction {
+    WARN,
+    REFUSE,
+    IGNORE
+  }
+
+  private static final String MIN_REPLICAS = "minReplicas";
+  private static final String MIN_REPLICAS_TIMEOUT = "minReplicasTimeout";
+  private static final List<String> SUPPORTED =
+      List.of(
+          "ttl",
+          "timeout",
+          "connectTimeout",
+          "prefix",
+          "protocol",
+          "db",
+          "ca",
+          "cert",
+          "key",
+          "verify",
+          "sentinelUser",
+          "sentinelPassword",
+          "minReplicas",
+          "minReplicasTimeout",
+          "eviction",
+          "layout");
+  private static final List<String> SENTINEL_ONLY = List.of("sentinelUser", "sentinelPassword");
+  private static final Duration REPLICAS_TIMEOUT = Duration.ofSeconds(1);
+  private static final int PORT = 6379;
+  private static final int SENTINEL_PORT = 26_379;
+  private static final int PREFIX_MAX = 64;
+  private static final int REPLICAS_MAX = 99;
+
+  private final StoreAddress address;
+  private final AddressOptions options;
+  private final Topology topology;
+  private final List<Endpoint> servers;
+  private final String master;
+  private final int database;
+  private final String prefix;
+  private final Protocol protocol;
+  private final Verify verify;
+  private final Eviction eviction;
+  private final boolean redissonLayout;
+  private final boolean credentialsSupplied;
+  private final int minReplicas;
+  private final Duration minReplicasTimeout;
+
+  private RedisOptions(StoreAddress address, boolean credentialsSupplied) {
+    this.credentialsSupplied = credentialsSupplied;
+    this.address = address;
+    this.topology = topologyOf(address.scheme());
+    this.options = AddressOptions.of(address, tls(), "Redis", SUPPORTED);
+    checkSentinelOptions();
+    this.servers = address.endpoints(topology == Topology.SENTINEL ? SENTINEL_PORT : PORT);
+    this.master = topology == Topology.SENTINEL ? masterName(address) : "";
+    this.database = database(address, topology);
+    checkServers();
+    this.prefix = prefix(options.text("prefix").orElse("hf"));
+    this.protocol =
+        switch (options.text("protocol").orElse("auto")) {
+          case "auto" -> Protocol.AUTO;
+          case "resp2" -> Protocol.RESP2;
+          default -> throw invalidChoice("protocol", "auto, resp2");
+        };
+    this.verify =
+        switch (options.text("verify").orElse("full")) {
+          case "full" -> Verify.FULL;
+          case "ca" -> Verify.CA;
+          case "none" -> Verify.NONE;
+          default -> throw invalidChoice("verify", "full, ca, none");
+        };
+    this.eviction =
+        switch (options.text("eviction").orElse("warn")) {
+          case "warn" -> Eviction.WARN;
+          case "refuse" -> Eviction.REFUSE;
+          case "ignore" -> Eviction.IGNORE;
+          default -> throw invalidChoice("eviction", "warn, refuse, ignore");
+        };
+    this.redissonLayout =
+        switch (options.text("layout").orElse("native")) {
+          case "native" -> false;
+          case "redisson" -> true;
+          default -> throw invalidChoice("layout", "native, redisson");
+        };
+    if (topology == Topology.INDEPENDENT && options.text("layout").isPresent()) {
+      throw new IllegalArgumentException(
+          "Option 'layout' applies only to redis://, redis-sentinel:// and redis-cluster://");
+    }
+    this.minReplicas = minReplicas(options.text(MIN_REPLICAS).orElse("0"));
+    this.minReplicasTimeout = options.timeout(MIN_REPLICAS_TIMEOUT, REPLICAS_TIMEOUT);
+    if (options.text(MIN_REPLICAS).isEmpty() && options.text(MIN_REPLICAS_TIMEOUT).isPresent()) {
+      throw new IllegalArgumentException(
+          "minReplicasTimeout requires minReplicas, as in ?minReplicas=1&minReplicasTimeout=1s");
+    }
+    if (!address.user().isEmpty() && address.password().isEmpty() && !credentialsSupplied) {
+      // It is not shown: it may be the password.
+      throw new IllegalArgumentException(
+          "The address names a user without a password: write USER:PASSWORD@HOST, USER:@HOST for"
+              + " one that needs none, or :PASSWORD@HOST for the default user; or use a"
+              + " credentials supplier (CLI: --password-file)");
+    }
+    if (options.text("sentinelUser").isPresent() && options.text("sentinelPassword").isEmpty()) {
+      throw new IllegalArgumentException("The option sentinelUser needs a sentinelPassword");
+    }
+  }
+
+  /**
+   * Checks an address.
+   *
+   * @throws IllegalArgumentException if it can't be that of a Redis; the message has no password
+   */
+  public static RedisOptions of(StoreAddress address) {
+    return new RedisOptions(address, false);
+  }
+
+  /** As {@link #of(StoreAddress)}; with a credentials supplier, the address needs no password. */
+  public static RedisOptions of(StoreAddress address, StoreContext context) {
+    return new RedisOptions(address, context.credentials().isPresent());
+  }
+
+  private void checkSentinelOptions() {
+    for (String name : SENTINEL_ONLY) {
+      if (topology != Topology.SENTINEL && options.text(name).isPresent()) {
+        throw new IllegalArgumentException(
+            "Option '" + name + "' applies only to Sentinel, as in redis-sentinel://HOSTS/MASTER");
+      }
+    }
+  }
+
+  private void checkServers() {
+    if (topology == Topology.SINGLE && servers.size() > 1) {
+      throw new IllegalArgumentException(
+          "Several Redis addresses (%s) require redis-sentinel:// or redis-cluster://; for a"
+                  .formatted(address.hosts())
+              + " standalone server, give one address");
+    }
+  }
+
+  private static Topology topologyOf(String scheme) {
+    if (scheme.startsWith("redlock") || scheme.endsWith("-plain")) {
+      return Topology.INDEPENDENT;
+    }
+    if (scheme.endsWith("-sentinel")) {
+      return Topology.SENTINEL;
+    }
+    return scheme.endsWith("-cluster") ? Topology.CLUSTER : Topology.SINGLE;
+  }
+
+  private static String masterName(StoreAddress address) {
+    if (address.path().isEmpty()) {
+      throw new IllegalArgumentException(
+          "A Sentinel address needs the master name, as in"
+              + " redis-sentinel://host1,host2,host3/mymaster");
+    }
+    return address.path();
+  }
+
+  private IllegalArgumentException invalidChoice(String name, String allowed) {
+    return new IllegalArgumentException(
+        name + "=" + options.text(name).orElse("") + " is not one of " + allowed);
+  }
+
+  private static int database(StoreAddress address, Topology topology) {
+    @Nullable String option = address.options().get("db");
+    if (topology == Topology.SENTINEL) {
+      return option == null ? 0 : databaseNumber(option);
+    }
+    if (topology == Topology.CLUSTER && !(option == null && address.path().isEmpty())) {
+      throw new IllegalArgumentException(
+          "A Cluster has no database numbers: omit the path and db=");
+    }
+    if (option != null && !address.path().isEmpty() && !option.equals(address.path())) {
+      throw new IllegalArgumentException(
+          "The address names two databases, " + address.path() + " in the path and db=" + option);
+    }
+    String text = option != null ? option : address.path();
+    return text.isEmpty() ? 0 : databaseNumber(text);
+  }
+
+  private static int databaseNumber(String text) {
+    if (!text.matches("[0-9]{1,5}")) {
+      throw new IllegalArgumentException(
+          "The database '" + text + "' is not a number, as in redis://localhost/0");
+    }
+    return Integer.parseInt(text);
+  }
+
+  private static String prefix(String text) {
+    if (!text.matches("[!-z|~]{1," + PREFIX_MAX + "}")) {
+      throw new IllegalArgumentException(
+          "prefix="
+              + text
+              + " is not allowed: 1 to "
+              + PREFIX_MAX
+              + " printable ASCII characters without spaces or braces (braces would select"
+              + " the Cluster slot)");
+    }
+    return text;
+  }
+
+  private static int minReplicas(String text) {
+    if (!text.matches("[0-9]{1,2}")) {
+      throw new IllegalArgumentException(
+          "minReplicas=" + text + " is not a number of replicas, 0 to " + REPLICAS_MAX);
+    }
+    return Integer.parseInt(text);
+  }
+
+  /** A file that an option names. */
+  public Optional<Path> file(String option) {
+    return options.file(option);
+  }
+
+  /** The address for people. */
+  public String address() {
+    return address.withoutSecrets();
+  }
+
+  /** Where messages say that it is, ports included. */
+  public String hostAndPort() {
+    String all = servers.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+    return topology == Topology.SENTINEL ? all + "/" + master : all;
+  }
+
+  /** How the servers stand to each other. */
+  public Topology topology() {
+    return topology;
+  }
+
+  /** The servers that are named: the one, the sentinels, or some of a Cluster. */
+  public List<Endpoint> servers() {
+    return servers;
+  }
+
+  /** What messages call each of the servers that are named. */
+  public List<String> serverNames() {
+    return servers.stream().map(Endpoint::toString).toList();
+  }
+
+  /** The name by which sentinels know the primary. */
+  public String master() {
+    return master;
+  }
+
+  /** The user at the sentinels; empty for none. */
+  public String sentinelUser() {
+    return options.text("sentinelUser").orElse("");
+  }
+
+  /** The password at the sentinels, which is never that of the other servers by itself. */
+  public Optional<String> sentinelPassword() {
+    return options.text("sentinelPassword");
+  }
+
+  public String user() {
+    return address.user();
+  }
+
+  public Optional<String> password() {
+    return address.password();
+  }
+
+  /** What may explain a refused login; see {@link AddressOptions#strayCharacterHint}. */
+  public String loginHint() {
+    return AddressOptions.strayCharacterHint("the user", address.user())
+        + AddressOptions.strayCharacterHint("the password", address.password().orElse(""));
+  }
+
+  public String sentinelLoginHint() {
+    return AddressOptions.strayCharacterHint("sentinelUser", sentinelUser())
+        + AddressOptions.strayCharacterHint("sentinelPassword", sentinelPassword().orElse(""));
+  }
+
+  /** A master's name may contain a slash, so only the sentinels can tell that it was a mistake. */
+  public String unknownMasterHint() {
+    Matcher slash = Pattern.compile("(.+?)/([0-9]*)/?").matcher(master);
+    if (!slash.matches()) {
+      return AddressOptions.strayCharacterHint("the name", master);
+    }
+    return "; the whole path is the name, so you may mean /"
+        + slash.group(1)
+        + (slash.group(2).isEmpty() ? "" : "?db=" + slash.group(2));
+  }
+
+  public boolean credentialsSupplied() {
+    return credentialsSupplied;
+  }
+
+  public boolean isRedlock() {
+    return address.scheme().startsWith("redlock");
+  }
+
+  public Eviction eviction() {
+    return eviction;
+  }
+
+  public int database() {
+    return database;
+  }
+
+  public boolean tls() {
+    return address.scheme().startsWith("rediss") || address.scheme().equals("redlocks");
+  }
+
+  public Verify verify() {
+    return verify;
+  }
+
+  public Protocol protocol() {
+    return protocol;
+  }
+
+  /** How long a command may stay without an answer. */
+  public Duration timeout() {
+    return options.timeout();
+  }
+
+  /** How long an attempt to connect may take, its checks included. */
+  public Duration connectTimeout() {
+    return options.connectTimeout();
+  }
+
+  /** How many replicas have to have what is granted before it counts; 0 for none. */
+  public int minReplicas() {
+    return minReplicas;
+  }
+
+  /** How long they may take. */
+  public Duration minReplicasTimeout() {
+    return minReplicasTimeout;
+  }
+
+  /** Whether locks are shared with Redisson's {@code RLock}. */
+  public boolean redissonLayout() {
+    return redissonLayout;
+  }
+
+  /** What all keys begin with, inside of the braces. */
+  public String prefix() {
+    return prefix;
+  }
+
+  @Override
+  public String toString() {
+    return address();
+  }
+}

@@ -1,0 +1,5 @@
+/** The options of a Redis address. */
+@NullMarked
+package dev.holdfast.redis.options;
+
+import org.jspecify.annotations.NullMarked;

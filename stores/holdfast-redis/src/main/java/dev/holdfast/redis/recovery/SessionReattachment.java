@@ -1,0 +1,180 @@
+package dev.holdfast.redis.recovery;
+
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.script.CloseSession;
+import dev.holdfast.redis.script.ExtendSession;
+import dev.holdfast.redis.session.RedisSession;
+import dev.holdfast.redis.session.SessionState;
+import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.Scheduler;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Attaches a session to a new link: verifies it there, which renews it, and takes it over from the
+ * older link. When another server process answers, the session proves nothing, and it is re-based.
+ *
+ * <p>Repeated until answered, for as long as the link is up and the session still is to be attached
+ * to it; the next link begins anew.
+ */
+public final class SessionReattachment {
+
+  private static final Logger LOGGER = System.getLogger(SessionReattachment.class.getName());
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  private final ShardContext shard;
+  private final RedisSession session;
+  private final Duration ttl;
+
+  public SessionReattachment(ShardContext shard, RedisSession session, Duration ttl) {
+    this.shard = shard;
+    this.session = session;
+    this.ttl = ttl;
+  }
+
+  /** Attaches; the session is in the given state. */
+  public void start(SessionState attaching) {
+    if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
+      resumeOnSameServer(attaching);
+    } else {
+      recoverAfterFailover(attaching);
+    }
+  }
+
+  private void resumeOnSameServer(SessionState attaching) {
+    ShardConnection connection = attaching.connection();
+    // Counted from before the subscription, which is earlier than the call itself: that is safe.
+    long sentNanos = shard.context.time().nanos();
+    session
+        .subscription()
+        .subscribe(connection, attaching.id())
+        .thenCompose(subscribed -> ExtendSession.call(connection, shard.keys, attaching.caller()))
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure != null) {
+                retryLater(attaching, failure);
+              } else if (reply instanceof ExtendSession.Answer.Extended extended) {
+                SessionState attached = attaching.attachedAs(attaching.id());
+                completeAttach(
+                    () -> session.compareAndSetState(attaching, attached),
+                    () -> {},
+                    sentNanos,
+                    false,
+                    Set.of());
+                session.messages().reportRevocations(extended.notes());
+              } else if (reply == ExtendSession.Answer.Plain.GONE) {
+                session.markGone(attaching);
+              } else {
+                connection.fail(
+                    new ConnectionDownException("a newer connection has taken over the session"));
+              }
+            });
+  }
+
+  /** The id of this try is remembered before anything can be moved to it. */
+  private void recoverAfterFailover(SessionState attaching) {
+    long sentNanos = shard.context.time().nanos();
+    String newId = shard.sessionIds.next();
+    SessionState migrating = attaching.withRecoveryId(newId);
+    if (!session.compareAndSetState(attaching, migrating)) {
+      return;
+    }
+    String newChannel = shard.keys.channel(newId);
+    shard.sessionsByChannel.put(newChannel, session);
+    FailoverRecovery recovery =
+        new FailoverRecovery(shard, attaching.connection(), session.events(), ttl);
+    session
+        .subscription()
+        .subscribe(attaching.connection(), newId)
+        .thenCompose(subscribed -> recovery.moveToNewSession(attaching.allIds(), newId))
+        .whenComplete(
+            (missing, failure) -> {
+              if (failure != null) {
+                shard.sessionsByChannel.remove(newChannel);
+                attaching.connection().unsubscribe(newChannel);
+                retryLater(migrating, failure);
+                return;
+              }
+              completeAttach(
+                  () -> switchToNewSession(migrating, newId),
+                  () -> {
+                    shard.sessionsByChannel.remove(newChannel);
+                    closeIfSessionEnded(attaching.connection(), newId);
+                  },
+                  sentNanos,
+                  true,
+                  missing);
+            });
+  }
+
+  /** Makes the transition and reports it in one task, so a later disconnect is reported after. */
+  private void completeAttach(
+      BooleanSupplier transition,
+      Runnable ifSuperseded,
+      long sentNanos,
+      boolean serverChanged,
+      Set<RequestId> missing) {
+    long renewedNanos = session.replicaConfirmation().validityStartNanos(sentNanos);
+    var events = session.events();
+    events.execute(
+        () -> {
+          if (transition.getAsBoolean()) {
+            events.deliverNow(engine -> engine.onAttached(renewedNanos, serverChanged, missing));
+          } else {
+            ifSuperseded.run();
+          }
+        });
+  }
+
+  private boolean switchToNewSession(SessionState migrating, String newId) {
+    boolean switched = session.compareAndSetState(migrating, migrating.attachedAs(newId));
+    if (switched) {
+      shard.sessionsByChannel.remove(shard.keys.channel(migrating.id()));
+    }
+    return switched;
+  }
+
+  /**
+   * If the session was closed meanwhile, what has been moved must not live on. If a newer link is
+   * being attached instead, that goes on from here, and ending it would free what is held.
+   */
+  private void closeIfSessionEnded(ShardConnection connection, String newId) {
+    if (!session.state().isEnded()) {
+      return;
+    }
+    CloseSession.call(connection, shard.keys, connection.caller(newId))
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure != null) {
+                LOGGER.log(Level.DEBUG, "Closing an abandoned session failed", failure);
+              }
+            });
+  }
+
+  private void retryLater(SessionState attaching, Throwable failure) {
+    if (attaching.connection().isDown()) {
+      return;
+    }
+    LOGGER.log(
+        Level.WARNING,
+        "Verifying session {0} failed and will be retried: {1}",
+        attaching.id(),
+        shard.errors.forServer(attaching.connection()).translate(failure, "").getMessage());
+    Scheduler.Timer unused =
+        shard
+            .context
+            .scheduler()
+            .schedule(
+                () -> {
+                  if (session.state().equals(attaching)) {
+                    start(attaching);
+                  }
+                },
+                RETRY_DELAY.toNanos());
+  }
+}

@@ -1,0 +1,160 @@
+package dev.holdfast.redis.redisson;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.holdfast.redis.connection.KeyRouter;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.script.AcquireHash;
+import dev.holdfast.redis.script.ExpireHash;
+import dev.holdfast.redis.script.ExpireHash.Expiry;
+import dev.holdfast.redis.script.InspectHash;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.RevokeAnswer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** The commands on Redisson's hashes. Thread-safe; stages complete on network threads. */
+public final class HashCommands {
+
+  private final KeyRouter router;
+  private final RedisOptions options;
+  private final RedisErrors errors;
+
+  /** Sends nothing yet. */
+  public HashCommands(KeyRouter router, RedisOptions options, RedisErrors errors) {
+    this.router = router;
+    this.options = options;
+    this.errors = errors;
+  }
+
+  /**
+   * The result of an attempt to acquire a hash.
+   *
+   * @param connection the link that answered
+   * @param busyFor the other holder's remaining time; empty if the hash was acquired
+   */
+  record Attempt(ShardConnection connection, Optional<Duration> busyFor) {}
+
+  /** Redisson adds a hash tag unless the name contains an opening brace. */
+  static String channel(String name) {
+    return "redisson_lock__channel:" + (name.contains("{") ? name : "{" + name + "}");
+  }
+
+  CompletionStage<Attempt> acquire(String name, RequestId id, long sequence, long millis) {
+    return call(
+        name,
+        connection ->
+            AcquireHash.call(connection, name, field(id.value()), sequence, millis)
+                .thenCompose(
+                    reply -> {
+                      if (reply instanceof AcquireHash.Answer.Busy busy) {
+                        return completedFuture(
+                            new Attempt(connection, Optional.of(busy.remaining())));
+                      }
+                      if (reply == AcquireHash.Answer.Plain.NO_LOCK) {
+                        throw errors
+                            .forServer(connection)
+                            .refused(
+                                "layout=redisson uses the lock's name as a key, and the key '"
+                                    + name
+                                    + "' holds data that is not an RLock; choose another lock name",
+                                name,
+                                null);
+                      }
+                      return awaitReplicas(
+                          connection, name, new Attempt(connection, Optional.empty()));
+                    }));
+  }
+
+  /** Sets the expiry; false if the request no longer holds the hash. */
+  CompletionStage<Boolean> renew(String name, RequestId id, long sequence, Expiry expiry) {
+    return call(
+        name,
+        connection ->
+            expire(connection, name, field(id.value()), sequence, expiry)
+                .thenCompose(
+                    reply ->
+                        reply.found()
+                            ? awaitReplicas(connection, name, true)
+                            : completedFuture(false)));
+  }
+
+  /** Releases the hash of one native grant of a request, or of any if the sequence is 0. */
+  CompletionStage<ExpireHash.Answer> release(String name, RequestId id, long sequence) {
+    return call(
+        name, connection -> expire(connection, name, field(id.value()), sequence, Expiry.RELEASE));
+  }
+
+  /**
+   * Follows a native revocation: ends the grant's minimum hold, and its hash if the grant is over.
+   */
+  public CompletionStage<RevokeAnswer> revoke(String name, long sequence, RevokeAnswer reply) {
+    if (sequence == 0) {
+      // No grant has this sequence, but the script would take it for any.
+      return completedFuture(reply);
+    }
+    boolean held = reply instanceof RevokeAnswer.Noted && !reply.equals(RevokeAnswer.HOLD_ENDED);
+    Expiry expiry = held ? Expiry.NO_MINIMUM : Expiry.DELETE;
+    return call(name, connection -> expire(connection, name, field(""), sequence, expiry))
+        .thenApply(done -> reply);
+  }
+
+  private CompletionStage<ExpireHash.Answer> expire(
+      ShardConnection connection, String name, String field, long sequence, Expiry expiry) {
+    return ExpireHash.call(
+        connection, name, field, sequence, expiry, channel(name), connection.isSharded());
+  }
+
+  CompletionStage<Optional<InspectHash.Owner>> inspect(String name) {
+    return call(name, connection -> InspectHash.call(connection, name));
+  }
+
+  /** Makes a call that needs all primaries. */
+  <T> CompletionStage<T> onPrimaries(
+      boolean refresh, Function<List<ShardConnection>, CompletionStage<T>> call) {
+    return translateErrors(router.allPrimaries(refresh).thenCompose(call), errors, "");
+  }
+
+  CompletionStage<ShardConnection> connectionFor(String name) {
+    return router.connectionFor(name);
+  }
+
+  String address() {
+    return options.address();
+  }
+
+  RedisErrors errors() {
+    return errors;
+  }
+
+  private String field(String request) {
+    return "holdfast " + options.prefix() + " " + request;
+  }
+
+  private <T> CompletionStage<T> awaitReplicas(ShardConnection connection, String name, T reply) {
+    return options.minReplicas() == 0
+        ? completedFuture(reply)
+        : connection.awaitReplicationOfKey(name).thenApply(confirmed -> reply);
+  }
+
+  private <T> CompletionStage<T> call(
+      String name, Function<ShardConnection, CompletionStage<T>> call) {
+    return translateErrors(connectionFor(name), errors, name)
+        .thenCompose(
+            connection ->
+                translateErrors(call.apply(connection), errors.forServer(connection), name));
+  }
+
+  private static <T> CompletionStage<T> translateErrors(
+      CompletionStage<T> call, RedisErrors errors, String name) {
+    return call.exceptionally(
+        failure -> {
+          throw errors.translate(failure, name);
+        });
+  }
+}

@@ -1,0 +1,363 @@
+package dev.holdfast.redis.redisson;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.holdfast.redis.flow.KeyRenewals;
+import dev.holdfast.redis.script.ExpireHash;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.SettleAnswer;
+import dev.holdfast.spi.StoreSession;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request: waits in the native queue, then for Redisson's hash, and is granted once it has
+ * both.
+ *
+ * <p>Confined to the session's dispatcher. Attempts and releases run one after the other, so a
+ * release never overtakes an attempt that a message has started.
+ */
+final class RedissonRequest {
+
+  /** The head start of a notified Redisson waiter, which has no place in the native queue. */
+  private static final Duration YIELD = Duration.ofMillis(10);
+
+  /** Shorter leases do not pay for a subscription. */
+  private static final Duration WATCH_DELAY = Duration.ofMillis(100);
+
+  private final RedissonSessionState state;
+  private final StoreSession nativeSession;
+  private final Request request;
+  private final KeyRenewals<RedissonRequest> renewals;
+  private final ReleaseWatch watch;
+  private CompletionStage<?> lastStep = completedFuture(true);
+  // Null while there is no native grant.
+  private @Nullable HashLease hash;
+  private boolean granted;
+  private boolean retryQueued;
+  private boolean cancelled;
+
+  RedissonRequest(
+      RedissonSessionState state,
+      StoreSession nativeSession,
+      Request request,
+      KeyRenewals<RedissonRequest> renewals) {
+    this.state = state;
+    this.nativeSession = nativeSession;
+    this.renewals = renewals;
+    // The lease time must not run while Redisson still has the hash.
+    this.request = request.withoutLeaseTime();
+    this.watch = new ReleaseWatch(state, request.resource().name(), this::wake);
+  }
+
+  private <T> CompletionStage<T> enqueue(Supplier<CompletionStage<T>> step) {
+    CompletionStage<T> result =
+        lastStep.handle((value, failure) -> true).thenCompose(previous -> step.get());
+    lastStep = result;
+    return result;
+  }
+
+  CompletionStage<RequestAnswer> request(Optional<Duration> leaseTime) {
+    return enqueue(
+        () ->
+            attempt()
+                .thenApply(
+                    answer -> {
+                      if (answer instanceof RequestAnswer.Granted) {
+                        // Should this fail, the engine's own timer still ends the lease.
+                        leaseTime.ifPresent(this::settle);
+                      } else if (!(answer instanceof RequestAnswer.Queued)) {
+                        cancel();
+                        forget();
+                      }
+                      return answer;
+                    }));
+  }
+
+  /** The native lock or the hash may have become available, or a held hash was deleted. */
+  void wake() {
+    if (!cancelled) {
+      state.inBackground(this, () -> granted ? verify() : retry());
+    }
+  }
+
+  private CompletionStage<Boolean> retry() {
+    if (retryQueued) {
+      return completedFuture(true);
+    }
+    retryQueued = true;
+    return enqueue(
+        () -> {
+          retryQueued = false;
+          return granted || cancelled || state.events.hasEnded()
+              ? completedFuture(true)
+              : attempt()
+                  .whenComplete((answer, failure) -> report(answer))
+                  .thenApply(answer -> true);
+        });
+  }
+
+  private void report(@Nullable RequestAnswer answer) {
+    if (cancelled || answer instanceof RequestAnswer.Queued) {
+      return;
+    }
+    if (answer instanceof RequestAnswer.Granted grantedAnswer) {
+      state.events.deliverNow(
+          engine -> engine.onGrant(request.id(), request.resource(), grantedAnswer.grant()));
+    } else {
+      // The engine asks again, and retries or reports the failure.
+      state.events.deliverNow(engine -> engine.onRefused(request.id()));
+    }
+  }
+
+  /**
+   * Every attempt verifies the native grant, which may have been lost during the wait. A known
+   * grant tries the hash first, or Redisson's waiters would always be one round trip ahead.
+   */
+  private CompletionStage<RequestAnswer> attempt() {
+    if (!granted && renewals.isOverloaded()) {
+      return failedFuture(
+          KeyRenewals.overloadError(request.resource().name(), state.hashes.address()));
+    }
+    long disconnects = state.disconnects;
+    return hash == null || granted
+        ? requestNative(disconnects)
+        : acquire(hash).thenCompose(done -> requestNative(disconnects));
+  }
+
+  private CompletionStage<RequestAnswer> requestNative(long disconnects) {
+    return state
+        .onDispatcher(nativeSession.request(request))
+        .thenCompose(
+            answer -> {
+              if (!(answer instanceof RequestAnswer.Granted first)) {
+                dropHash();
+                return completedFuture(answer);
+              }
+              if (hash != null && hash.sequence() == first.grant().sequence()) {
+                return outcome(hash, disconnects);
+              }
+              dropHash();
+              HashLease fresh =
+                  new HashLease(state, request, first.grant().sequence(), nativeSession.ttl());
+              hash = fresh;
+              return acquire(fresh).thenCompose(done -> outcome(fresh, disconnects));
+            });
+  }
+
+  private CompletionStage<Void> acquire(HashLease target) {
+    return target
+        .acquire()
+        .thenAccept(
+            attempt -> {
+              if (!target.isHeld() && request.mayWait() && !cancelled) {
+                watch.start(attempt.connection(), attempt.busyFor().orElse(Duration.ZERO));
+              }
+            });
+  }
+
+  private CompletionStage<RequestAnswer> outcome(HashLease current, long disconnects) {
+    if (disconnects != state.disconnects) {
+      // A failover may have lost the native grant, which the engine does not yet know to be held.
+      return failedFuture(
+          state
+              .hashes
+              .errors()
+              .unavailable(
+                  "was disconnected while the lock was being acquired",
+                  request.resource().name(),
+                  null));
+    }
+    if (current.isHeld()) {
+      granted = true;
+      renewals.onHeld(this);
+      watch.stop();
+      watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
+      // Redisson's waiters are invisible, so local handoffs must always assume some.
+      return completedFuture(new RequestAnswer.Granted(new Grant(current.sequence(), true)));
+    }
+    return request.mayWait()
+        ? completedFuture(new RequestAnswer.Queued(1, nativeSession.ttl()))
+        : releaseNative().thenApply(released -> new RequestAnswer.Refused());
+  }
+
+  /** The native grant is gone. If this release fails, the hash expires or is replaced. */
+  private void dropHash() {
+    if (granted) {
+      granted = false;
+      reportLoss();
+    }
+    watch.stop();
+    releaseHash();
+    hash = null;
+  }
+
+  /** The session's renewal covers every lease, so one that it does not extend is reported lost. */
+  CompletionStage<?> renew() {
+    if (hash != null && isHolding(hash) && hash.isExpired()) {
+      reportLoss();
+      return completedFuture(true);
+    }
+    return extend();
+  }
+
+  private CompletionStage<?> extend() {
+    HashLease current = hash;
+    if (current == null || cancelled) {
+      return completedFuture(true);
+    }
+    return current
+        .renew()
+        .thenAccept(
+            held -> {
+              if (!isHolding(current)) {
+                return;
+              }
+              if (held) {
+                // The link may have been replaced.
+                watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
+              } else {
+                reportLoss();
+              }
+            });
+  }
+
+  private boolean isHolding(HashLease current) {
+    return granted && !cancelled && hash == current;
+  }
+
+  /** Best effort, like {@link #verify}: after a failure, the next renewal detects the loss. */
+  private void watchForcedUnlock() {
+    state.inBackground(
+        watch,
+        () ->
+            state
+                .onDispatcher(state.hashes.connectionFor(request.resource().name()))
+                .thenCompose(
+                    connection ->
+                        granted && !cancelled
+                            ? watch.subscribe(connection)
+                            : completedFuture(null)));
+  }
+
+  private CompletionStage<Boolean> verify() {
+    HashLease current = hash;
+    if (current == null || cancelled) {
+      return completedFuture(false);
+    }
+    return current
+        .verify()
+        // The native renewal delivers a revocation first, so that it is reported as such.
+        .thenCompose(
+            held ->
+                held
+                    ? completedFuture(true)
+                    : state.onDispatcher(nativeSession.renew()).thenApply(answer -> false))
+        .thenApply(
+            held -> {
+              if (!held && isHolding(current)) {
+                reportLoss();
+              }
+              return held;
+            });
+  }
+
+  private void reportLoss() {
+    state.events.deliverNow(engine -> engine.onMissing(Set.of(request.id())));
+  }
+
+  CompletionStage<SettleAnswer> settle(Duration leaseTime) {
+    if (hash == null || !granted) {
+      return completedFuture(SettleAnswer.NOT_HOLDING);
+    }
+    hash.setLeaseTime(leaseTime);
+    return state
+        .onDispatcher(nativeSession.settle(request.resource(), request.id(), leaseTime))
+        .thenCombine(extend(), (answer, renewed) -> answer)
+        .whenComplete(
+            (answer, failure) -> {
+              if (answer == SettleAnswer.NOT_HOLDING) {
+                // Makes the engine release the hash; the answer alone would not.
+                reportLoss();
+              }
+            });
+  }
+
+  CompletionStage<Boolean> holdHashAtLeast(Duration minimum) {
+    return hash == null || !granted ? completedFuture(false) : hash.holdAtLeast(minimum);
+  }
+
+  /** Releases the hash and then, even if that fails, the native lock. */
+  CompletionStage<ReleaseAnswer> release() {
+    cancel();
+    return enqueue(
+        () -> {
+          // A hash that was never granted is left to expire if its release fails.
+          CompletionStage<ExpireHash.Answer> first =
+              granted
+                  ? releaseHash()
+                  : releaseHash().exceptionally(failure -> ExpireHash.Answer.NONE);
+          return first
+              .handle((answer, failure) -> answer == ExpireHash.Answer.NOTIFIED)
+              .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))
+              .thenCompose(ready -> releaseNative())
+              .thenCombine(first, this::released);
+        });
+  }
+
+  private void forget() {
+    state.requests.remove(request.id(), this);
+    renewals.onRemoved(this);
+  }
+
+  private ReleaseAnswer released(ReleaseAnswer answer, ExpireHash.Answer hashReply) {
+    forget();
+    boolean lost =
+        granted && !hashReply.found() && answer.outcome() == ReleaseAnswer.Outcome.RELEASED;
+    return new ReleaseAnswer(
+        lost ? ReleaseAnswer.Outcome.NOT_HOLDING : answer.outcome(),
+        answer.heldByOther() || hashReply == ExpireHash.Answer.OTHER);
+  }
+
+  private CompletionStage<Boolean> yieldToRedisson() {
+    CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
+    state.schedule(() -> elapsed.complete(true), YIELD);
+    return elapsed;
+  }
+
+  /** The native request has ended without a release. */
+  CompletionStage<?> close() {
+    cancel();
+    return enqueue(this::releaseHash);
+  }
+
+  /** Like {@link #close}, in the background: a failover can end thousands of requests at once. */
+  void abandon() {
+    cancel();
+    state.inBackground(this, () -> enqueue(this::releaseHash));
+  }
+
+  private void cancel() {
+    cancelled = true;
+    watch.stop();
+    state.cancel(this);
+    state.cancel(watch);
+  }
+
+  private CompletionStage<ExpireHash.Answer> releaseHash() {
+    return hash == null ? completedFuture(ExpireHash.Answer.NONE) : hash.release();
+  }
+
+  private CompletionStage<ReleaseAnswer> releaseNative() {
+    return state.onDispatcher(nativeSession.release(request.resource(), request.id()));
+  }
+}

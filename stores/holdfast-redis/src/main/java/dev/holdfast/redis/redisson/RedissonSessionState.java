@@ -1,0 +1,79 @@
+package dev.holdfast.redis.redisson;
+
+import dev.holdfast.redis.flow.Window;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.SessionEventDispatcher;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * State shared by a session, its claims and its events. Mutable fields are confined to the
+ * dispatcher.
+ */
+final class RedissonSessionState {
+
+  private static final int BACKGROUND_IN_FLIGHT_MAX = 32;
+
+  final HashCommands hashes;
+  final StoreContext context;
+  final SessionEventDispatcher events;
+  final Map<RequestId, RedissonRequest> requests = new HashMap<>();
+  private final Window<Object> background = new Window<>(BACKGROUND_IN_FLIGHT_MAX);
+  long renewals;
+  long disconnects;
+
+  RedissonSessionState(HashCommands hashes, StoreContext context, SessionListener listener) {
+    this.hashes = hashes;
+    this.context = context;
+    this.events = new SessionEventDispatcher(listener);
+  }
+
+  /** Starts a call on the dispatcher. */
+  <T> CompletionStage<T> call(Supplier<CompletionStage<T>> call) {
+    CompletableFuture<Boolean> start = new CompletableFuture<>();
+    CompletionStage<T> result = start.thenCompose(started -> call.get());
+    events.execute(() -> start.complete(true));
+    return result;
+  }
+
+  /** Like {@link #call}, for work that the engine did not ask for. It waits for its turn. */
+  <T> void inBackground(Object key, Supplier<CompletionStage<T>> call) {
+    background.submit(key, () -> call(call));
+  }
+
+  /** Drops the key's background work unless it has started. */
+  void cancel(Object key) {
+    background.cancel(key);
+  }
+
+  /**
+   * The same result, delivered on the dispatcher. Called on the dispatcher, so dependents run there
+   * too.
+   */
+  <T> CompletionStage<T> onDispatcher(CompletionStage<T> stage) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    stage.whenComplete(
+        (value, failure) ->
+            events.execute(
+                () -> {
+                  if (failure == null) {
+                    result.complete(value);
+                  } else {
+                    result.completeExceptionally(failure);
+                  }
+                }));
+    return result;
+  }
+
+  /** Runs a task on the dispatcher after a delay. */
+  Scheduler.Timer schedule(Runnable task, Duration delay) {
+    return context.scheduler().schedule(() -> events.execute(task), delay.toNanos());
+  }
+}

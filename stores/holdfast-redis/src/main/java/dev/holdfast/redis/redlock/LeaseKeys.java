@@ -1,0 +1,193 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.Serial;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * What one round has set on the nodes, or may have: its value, where, and with which number.
+ *
+ * <p>A key that a node has lost is restored after a successful renewal. The command may arrive
+ * after another holder has come and gone, so the restored key counts towards a quorum only once a
+ * later extension has succeeded without it.
+ *
+ * <p>Confined to the serial of its claim.
+ */
+final class LeaseKeys {
+
+  /** Time for the losers of a split vote to release their keys. */
+  private static final Duration REPAIR_DELAY = Duration.ofMillis(200);
+
+  private final RedlockContext redlock;
+  private final Serial serial;
+  private final String lockName;
+  private final LeaseValidity validity;
+  private final PendingDeletions deletions;
+  private final QuorumAcquire round;
+  private final SerialTimer repairTimer;
+  private final BitSet mayHaveKey = new BitSet();
+  private final BitSet unverified = new BitSet();
+  // At most one restoration per node is in flight, so none can arrive after its verification.
+  private final BitSet restoring = new BitSet();
+  private KeyCommands commands;
+  // Has the last minimum hold that succeeded. No other may outlast the release.
+  private KeyCommands confirmed;
+  private boolean released;
+
+  /**
+   * Takes over the keys of a round that has ended.
+   *
+   * @param validity learns for how long the keys are set
+   */
+  LeaseKeys(
+      RedlockContext redlock,
+      Serial serial,
+      String lockName,
+      LeaseValidity validity,
+      PendingDeletions deletions,
+      QuorumAcquire finishedRound) {
+    this.redlock = redlock;
+    this.serial = serial;
+    this.lockName = lockName;
+    this.validity = validity;
+    this.deletions = deletions;
+    this.round = finishedRound;
+    this.commands =
+        new KeyCommands(redlock, redlock.key(lockName), finishedRound, validity.ttlMillis());
+    this.confirmed = commands;
+    this.repairTimer = new SerialTimer(redlock, serial);
+    redlock
+        .nodes()
+        .forEach(node -> mayHaveKey.set(node.index(), finishedRound.mayHaveKey(node.index())));
+  }
+
+  String value() {
+    return round.value();
+  }
+
+  /** The number of the lease, if the round has won. */
+  long sequence() {
+    return round.sequence();
+  }
+
+  /** Sets the expiry of the keys; if a quorum still had them, restores those that are missing. */
+  void extend(Consumer<QuorumExtend.Result> onResult) {
+    extend(onResult, this::restore);
+  }
+
+  private void extend(
+      Consumer<QuorumExtend.Result> onResult, BiConsumer<RedlockNode, ShardConnection> restore) {
+    long millis = validity.extensionMillis();
+    long startNanos = redlock.now();
+    new QuorumExtend(
+            redlock,
+            serial,
+            lockName,
+            unverified::get,
+            restore,
+            result -> {
+              if (result instanceof QuorumExtend.Result.Extended) {
+                validity.recordWriteIfNewer(startNanos, millis);
+              }
+              onResult.accept(result);
+            })
+        .start(commands, millis);
+  }
+
+  /** Replaces the minimum hold, by an extension that carries it. */
+  void holdAtLeast(Duration minimum, Consumer<QuorumExtend.Result> onResult) {
+    KeyCommands proposed = commands.withMinimumHold(minimum, validity.ttlMillis());
+    commands = proposed;
+    if (minimum.isZero()) {
+      // If this rollback fails, the release completes it.
+      confirmed = proposed;
+    }
+    if (!isLive()) {
+      onResult.accept(new QuorumExtend.Result.Lost());
+      return;
+    }
+    extend(
+        result -> {
+          if (!released
+              && result instanceof QuorumExtend.Result.Extended
+              && proposed.edition() > confirmed.edition()) {
+            confirmed = proposed;
+          }
+          onResult.accept(released ? new QuorumExtend.Result.Lost() : result);
+        });
+  }
+
+  /** Adds the nodes that rivals had, so that a bare majority does not last until a renewal. */
+  void scheduleRepair() {
+    if (redlock.nodes().size() > redlock.quorum()) {
+      repairTimer.set(
+          REPAIR_DELAY,
+          () -> {
+            if (round.wasContested() && isLive()) {
+              // The next renewal reports a loss.
+              extend(result -> {});
+            }
+          });
+    }
+  }
+
+  private boolean isLive() {
+    return !released && validity.isValid() && !validity.isLeaseTimeOver();
+  }
+
+  private void restore(RedlockNode node, ShardConnection connection) {
+    int index = node.index();
+    if (!isLive() || restoring.get(index)) {
+      return;
+    }
+    mayHaveKey.set(index);
+    unverified.set(index);
+    restoring.set(index);
+    node.track(commands.extend(connection, validity.extensionMillis(), /* restore= */ true))
+        .whenComplete((reply, failure) -> serial.run(() -> verify(index, failure == null)));
+  }
+
+  /** If this fails, the next successful renewal starts over. */
+  private void verify(int index, boolean replied) {
+    if (released) {
+      // The release may have overtaken the restoration.
+      var unused = deletions.delete(redlock.nodes().get(index), round, commands::release);
+    }
+    if (!replied || !isLive()) {
+      restoring.clear(index);
+      return;
+    }
+    extend(
+        result -> {
+          restoring.clear(index);
+          if (result instanceof QuorumExtend.Result.Extended) {
+            unverified.clear(index);
+          }
+        },
+        (node, connection) -> {});
+  }
+
+  /** Frees all, and waits for nothing. */
+  void releaseInBackground() {
+    released = true;
+    for (RedlockNode node : redlock.nodes()) {
+      if (mayHaveKey.get(node.index())) {
+        var unused = deletions.delete(node, round, commands::release);
+      }
+    }
+  }
+
+  /** Frees all; completes as {@link QuorumRelease} does. */
+  CompletableFuture<ReleaseAnswer> release() {
+    released = true;
+    repairTimer.cancel();
+    commands = commands.revertedTo(confirmed);
+    return new QuorumRelease(redlock, serial, lockName, unverified::get)
+        .start(mayHaveKey, node -> deletions.delete(node, round, commands::release));
+  }
+}

@@ -1,0 +1,77 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.redis.script.TakePlain;
+import dev.holdfast.spi.Serial;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Tracks the deletions that a claim has in flight, over all its rounds, so that "not acquired" is
+ * reported only after partial grants are released.
+ *
+ * <p>Confined to the serial of its claim.
+ */
+final class PendingDeletions {
+
+  private final RedlockContext redlock;
+  private final Serial serial;
+  private final List<Runnable> waiting = new ArrayList<>();
+  private int inFlight;
+
+  PendingDeletions(RedlockContext redlock, Serial serial) {
+    this.redlock = redlock;
+    this.serial = serial;
+  }
+
+  /** Deletes the key on a node if it has the value of a round. */
+  CompletionStage<FreePlain.Answer> delete(
+      RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
+    inFlight++;
+    CompletionStage<FreePlain.Answer> deleted = deleteAfterRequest(node, round, release);
+    deleted.whenComplete((reply, failure) -> serial.run(this::onReply));
+    return deleted;
+  }
+
+  /**
+   * A deletion can overtake the request that it undoes: an unknown script is sent again, and Netty
+   * writes a command from its own thread ahead of those that other threads have queued.
+   */
+  private CompletionStage<FreePlain.Answer> deleteAfterRequest(
+      RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
+    String value = round.value();
+    CompletionStage<TakePlain.Answer> request = round.inFlight(node);
+    CompletionStage<FreePlain.Answer> first = node.release(release, value);
+    if (request == null) {
+      return first;
+    }
+    return request
+        .handle((reply, failure) -> reply instanceof TakePlain.Answer.Held)
+        .thenCombine(first, (refused, reply) -> refused || reply == FreePlain.Answer.FREED)
+        .thenCompose(gone -> gone ? first : node.release(release, value));
+  }
+
+  private void onReply() {
+    if (--inFlight == 0) {
+      runWaiting();
+    }
+  }
+
+  /** Runs a task once no deletion is in flight, at the latest after {@code nodeTimeout}. */
+  void whenDone(Runnable task) {
+    if (inFlight == 0) {
+      task.run();
+      return;
+    }
+    NodeTimeouts.Timeout timeout = redlock.nodeTimeouts().start(serial, this::runWaiting);
+    waiting.add(timeout::cancel);
+    waiting.add(task);
+  }
+
+  private void runWaiting() {
+    List<Runnable> tasks = List.copyOf(waiting);
+    waiting.clear();
+    tasks.forEach(Runnable::run);
+  }
+}

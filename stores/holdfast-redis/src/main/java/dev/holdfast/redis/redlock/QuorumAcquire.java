@@ -1,0 +1,314 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.script.RaisePlain;
+import dev.holdfast.redis.script.TakePlain;
+import dev.holdfast.spi.Serial;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt to take a lock: asks all nodes at once, each for as long as a node may take, and ends
+ * as soon as the answers so far decide. Later answers change nothing; what they may mean is freed
+ * behind them, over the same connection.
+ *
+ * <p>Confined to the serial of its claim.
+ */
+final class QuorumAcquire {
+
+  /** How it ended. */
+  sealed interface Result {
+
+    /** The lock is ours. */
+    record Won() implements Result {}
+
+    /**
+     * Others have it, or want it at the same time.
+     *
+     * @param millisLeft when enough of the nodes that somebody holds will be free, as they say
+     * @param published whether those tell of their releases
+     * @param split whether nobody is seen to have a quorum, so that nobody may have won
+     */
+    record Contended(long millisLeft, boolean published, boolean split) implements Result {}
+
+    /**
+     * Too few nodes have answered.
+     *
+     * @param cause what the others did
+     */
+    record NoQuorum(HoldfastException cause) implements Result {}
+  }
+
+  private final RedlockContext redlock;
+  private final Serial serial;
+  private final String lockName;
+  private final String key;
+  private final String value;
+  private final long millis;
+  private final long startNanos;
+  private final Consumer<Result> onResult;
+  private final QuorumVotes votes;
+  private final List<TakePlain.Answer.Held> refusals = new ArrayList<>();
+  private final List<HoldfastException> failures = new ArrayList<>();
+  private final Map<RedlockNode, CompletionStage<TakePlain.Answer>> inFlight = new HashMap<>();
+  private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+  private @Nullable ShardConnection[] connections;
+  private NodeTimeouts.Timeout timeout;
+  private boolean ended;
+  private boolean contested;
+
+  QuorumAcquire(
+      RedlockContext redlock,
+      Serial serial,
+      String lockName,
+      String value,
+      long millis,
+      Consumer<Result> onResult) {
+    this.redlock = redlock;
+    this.serial = serial;
+    this.timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+    this.lockName = lockName;
+    this.key = redlock.key(lockName);
+    this.value = value;
+    this.millis = millis;
+    this.onResult = onResult;
+    this.startNanos = redlock.now();
+    this.votes = new QuorumVotes(redlock.nodes().size());
+    this.connections = new @Nullable ShardConnection[redlock.nodes().size()];
+  }
+
+  String value() {
+    return value;
+  }
+
+  /** The highest number that was granted. */
+  long sequence() {
+    return votes.sequence();
+  }
+
+  /** When it began: what it sets on any node lasts from then at least. */
+  long startNanos() {
+    return startNanos;
+  }
+
+  /** For how long. */
+  long millis() {
+    return millis;
+  }
+
+  void start() {
+    int voting = 0;
+    for (RedlockNode node : redlock.nodes()) {
+      voting += canVote(node) ? 1 : 0;
+    }
+    if (voting < redlock.quorum()) {
+      // Nothing is sent that could only be freed again.
+      finish(new Result.NoQuorum(redlock.noQuorum(voting, failures, lockName)));
+      return;
+    }
+    for (RedlockNode node : redlock.nodes()) {
+      ShardConnection connection = connections[node.index()];
+      if (connection != null) {
+        votes.onSent(node.index(), node.hasVote(connection));
+        CompletionStage<TakePlain.Answer> request =
+            node.track(TakePlain.call(connection, key, redlock.counterKey(key), value, millis));
+        inFlight.put(node, request);
+        request.whenComplete((reply, failure) -> serial.run(() -> onReply(node, reply, failure)));
+      }
+    }
+    decide();
+  }
+
+  private boolean canVote(RedlockNode node) {
+    try {
+      ShardConnection connection = node.connectionWithCapacity();
+      connections[node.index()] = connection;
+      if (node.hasVote(connection)) {
+        return true;
+      }
+      failures.add(redlock.unavailable(node.noVoteReason(connection)));
+    } catch (HoldfastException unavailable) {
+      failures.add(unavailable);
+    }
+    return false;
+  }
+
+  private void onReply(
+      RedlockNode node, TakePlain.@Nullable Answer reply, @Nullable Throwable failure) {
+    inFlight.remove(node);
+    contested |= reply instanceof TakePlain.Answer.Held;
+    if (ended) {
+      return;
+    }
+    if (reply instanceof TakePlain.Answer.Granted granted) {
+      votes.onGranted(node.index(), granted.number());
+    } else if (reply instanceof TakePlain.Answer.Held held) {
+      refusals.add(held);
+      votes.onHeldByOther(node.index());
+    } else {
+      votes.onFailed(node.index());
+      failures.add(
+          failure == null
+              ? redlock.errors().forServer(node.index()).sequenceExhausted(lockName)
+              : redlock.nodeFailure(node, failure, lockName));
+    }
+    decide();
+  }
+
+  private void decide() {
+    if (ended) {
+      return;
+    }
+    switch (votes.verdict()) {
+      case WON -> {
+        // One that has lost its data learns the number as well, and nobody waits for that.
+        sendRaises();
+        finish(new Result.Won());
+      }
+      case LOST -> {
+        // Who has won, if anybody has, decides what to do next.
+        if (votes.isComplete() || otherHolderHasQuorum() || votes.reachable() < redlock.quorum()) {
+          finish(failureResult());
+        }
+      }
+      case RAISE -> raise();
+      case UNDECIDED -> {}
+    }
+  }
+
+  private void raise() {
+    sendRaises();
+    timeout.cancel();
+    timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+    decide();
+  }
+
+  private void sendRaises() {
+    for (int index : votes.startRaise()) {
+      RedlockNode node = redlock.nodes().get(index);
+      ShardConnection connection = connections[index];
+      if (connection == null) {
+        throw new IllegalStateException("Node " + node + " was never asked");
+      }
+      long sequence = votes.sequence();
+      node.track(RaisePlain.call(connection, key, redlock.counterKey(key), value, sequence))
+          .whenComplete(
+              (reply, failure) -> serial.run(() -> onRaiseReply(node, sequence, reply, failure)));
+    }
+  }
+
+  private void onRaiseReply(
+      RedlockNode node,
+      long sequence,
+      RaisePlain.@Nullable Answer reply,
+      @Nullable Throwable failure) {
+    if (ended) {
+      return;
+    }
+    if (reply == RaisePlain.Answer.RAISED) {
+      votes.onRaised(node.index(), sequence);
+    } else {
+      votes.onFailed(node.index());
+      if (failure != null) {
+        failures.add(redlock.nodeFailure(node, failure, lockName));
+      }
+    }
+    decide();
+  }
+
+  private void onTimeout() {
+    if (ended) {
+      return;
+    }
+    if (isWaitingForBacklog()) {
+      timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+      return;
+    }
+    for (int index : votes.timeOutPending()) {
+      failures.add(
+          redlock.unavailable(redlock.nodes().get(index).name() + " did not answer in time"));
+    }
+    decide();
+    if (!ended) {
+      // Nothing is on its way that could change it.
+      finish(failureResult());
+    }
+  }
+
+  /** Whether a quorum is missing only because nodes are replying to earlier commands first. */
+  private boolean isWaitingForBacklog() {
+    QuorumVotes ifTimedOut = votes.copy();
+    int queued =
+        redlock.countResponsive(ifTimedOut.timeOutPending().stream().mapToInt(Integer::intValue));
+    return ifTimedOut.reachable() < redlock.quorum()
+        && ifTimedOut.reachable() + queued >= redlock.quorum()
+        && redlock.now() - startNanos < TimeUnit.MILLISECONDS.toNanos(millis);
+  }
+
+  private Result failureResult() {
+    if (votes.reachable() < redlock.quorum()) {
+      return new Result.NoQuorum(redlock.noQuorum(votes.reachable(), failures, lockName));
+    }
+    List<Long> expiries =
+        refusals.stream()
+            .map(held -> held.millisLeft() < 0 ? Long.MAX_VALUE : held.millisLeft())
+            .sorted()
+            .toList();
+    int needed = Math.max(1, redlock.quorum() - votes.grants());
+    long wait = expiries.isEmpty() ? 0 : expiries.get(Math.min(needed, expiries.size()) - 1);
+    long published = refusals.stream().filter(TakePlain.Answer.Held::published).count();
+    return new Result.Contended(wait, 2 * published > refusals.size(), !otherHolderHasQuorum());
+  }
+
+  private boolean otherHolderHasQuorum() {
+    return refusals.stream().anyMatch(held -> countNodesHeldBy(held.value()) >= redlock.quorum());
+  }
+
+  private long countNodesHeldBy(String holder) {
+    return refusals.stream().filter(held -> held.value().equals(holder)).count();
+  }
+
+  private void finish(Result result) {
+    stop();
+    onResult.accept(result);
+  }
+
+  private void stop() {
+    ended = true;
+    timeout.cancel();
+    stopped.complete(true);
+  }
+
+  /** Completes when it has ended or was abandoned. */
+  CompletionStage<Boolean> stopped() {
+    return stopped;
+  }
+
+  /** Gives up; the end is not told. */
+  void abandon() {
+    stop();
+  }
+
+  /** Whether a node had another's key, counting late replies, or has not replied yet. */
+  boolean wasContested() {
+    return contested || !inFlight.isEmpty();
+  }
+
+  /** The request to a node, if it is still in flight. */
+  @Nullable CompletionStage<TakePlain.Answer> inFlight(RedlockNode node) {
+    return inFlight.get(node);
+  }
+
+  /** Whether its value may be set on a node, or may be set yet by a command on its way. */
+  boolean mayHaveKey(int node) {
+    return votes.mayHaveKey(node);
+  }
+}

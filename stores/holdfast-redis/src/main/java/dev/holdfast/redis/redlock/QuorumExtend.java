@@ -1,0 +1,184 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.script.ExtendPlain;
+import dev.holdfast.spi.Serial;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Extends a lease on the nodes that still have its key. Ends as soon as a quorum has confirmed, or
+ * no longer can.
+ *
+ * <p>Confined to the serial of its claim.
+ */
+final class QuorumExtend {
+
+  /** How it ended. */
+  sealed interface Result {
+
+    /** A quorum holds the lease for its whole time from the start of this on. */
+    record Extended() implements Result {}
+
+    /** Too few nodes still have the key: another holder may have come and gone. */
+    record Lost() implements Result {}
+
+    /**
+     * Neither.
+     *
+     * @param cause what the nodes did
+     * @param quorumReplied whether a quorum answered at all
+     */
+    record Failed(HoldfastException cause, boolean quorumReplied) implements Result {}
+  }
+
+  /** As in every store, a renewal gives up after a sixth of the TTL without a reply. */
+  private static final int TIMEOUTS_PER_TTL = 6;
+
+  private final RedlockContext redlock;
+  private final Serial serial;
+  private final String lockName;
+  private final IntPredicate unverified;
+  private final BiConsumer<RedlockNode, ShardConnection> restore;
+  private final Consumer<Result> onResult;
+  private final CompletableFuture<Void> succeeded = new CompletableFuture<>();
+  private final List<HoldfastException> failures = new ArrayList<>();
+  private int confirmed;
+  private int denied;
+  private final BitSet pending = new BitSet();
+  private NodeTimeouts.Timeout timeout;
+  private long stallDeadlineNanos;
+  private boolean ended;
+
+  /**
+   * Starts the node timeout.
+   *
+   * @param unverified the nodes whose key does not count
+   * @param restore called after success for each node whose key is missing or does not count, also
+   *     if its reply is late
+   */
+  QuorumExtend(
+      RedlockContext redlock,
+      Serial serial,
+      String lockName,
+      IntPredicate unverified,
+      BiConsumer<RedlockNode, ShardConnection> restore,
+      Consumer<Result> onResult) {
+    this.redlock = redlock;
+    this.serial = serial;
+    this.timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+    this.lockName = lockName;
+    this.unverified = unverified;
+    this.restore = restore;
+    this.onResult = onResult;
+  }
+
+  /** Asks all nodes. */
+  void start(KeyCommands commands, long millis) {
+    stallDeadlineNanos = redlock.now() + TimeUnit.MILLISECONDS.toNanos(millis) / TIMEOUTS_PER_TTL;
+    for (RedlockNode node : redlock.nodes()) {
+      try {
+        ShardConnection connection = node.connectionForExtension();
+        pending.set(node.index());
+        node.track(commands.extend(connection, millis, /* restore= */ false))
+            .whenComplete(
+                (reply, failure) -> serial.run(() -> onReply(node, connection, reply, failure)));
+      } catch (HoldfastException unavailable) {
+        failures.add(unavailable);
+      }
+    }
+    decide();
+  }
+
+  private void onReply(
+      RedlockNode node,
+      ShardConnection connection,
+      ExtendPlain.@Nullable Answer reply,
+      @Nullable Throwable failure) {
+    boolean missing = isMissing(node, reply);
+    if (missing) {
+      var unused =
+          succeeded.thenRun(
+              () -> {
+                // The key may have been verified in the meantime.
+                if (isMissing(node, reply)) {
+                  restore.accept(node, connection);
+                }
+              });
+    }
+    if (ended) {
+      return;
+    }
+    pending.clear(node.index());
+    if (reply == null) {
+      failures.add(
+          failure == null
+              ? redlock.unavailable(node.name() + " did not answer")
+              : redlock.nodeFailure(node, failure, lockName));
+    } else if (missing || reply == ExtendPlain.Answer.OTHER) {
+      denied++;
+    } else if (node.hasVote(connection)) {
+      confirmed++;
+    } else {
+      failures.add(redlock.unavailable(node.noVoteReason(connection)));
+    }
+    decide();
+  }
+
+  private boolean isMissing(RedlockNode node, ExtendPlain.@Nullable Answer reply) {
+    return reply == ExtendPlain.Answer.NONE
+        || (reply == ExtendPlain.Answer.EXTENDED && unverified.test(node.index()));
+  }
+
+  private void onTimeout() {
+    if (ended) {
+      return;
+    }
+    // A failure fails the renewal of every lease, so neither a backlog nor a short stall causes
+    // one.
+    boolean queued = confirmed + redlock.countResponsive(pending.stream()) >= redlock.quorum();
+    boolean stalled =
+        confirmed + denied < redlock.quorum() && redlock.now() - stallDeadlineNanos < 0;
+    if (queued || stalled) {
+      timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+      return;
+    }
+    pending.clear();
+    failures.add(redlock.unavailable("Some nodes did not answer in time"));
+    decide();
+  }
+
+  private void decide() {
+    int quorum = redlock.quorum();
+    if (ended) {
+      return;
+    }
+    int replies = confirmed + denied;
+    if (confirmed >= quorum) {
+      finish(new Result.Extended());
+      succeeded.complete(null);
+    } else if (redlock.nodes().size() - denied < quorum) {
+      finish(new Result.Lost());
+    } else if (confirmed + pending.cardinality() < quorum
+        && (replies >= quorum || replies + pending.cardinality() < quorum)) {
+      // Whether a quorum answers decides if this lease is lost alone or with its session.
+      finish(
+          new Result.Failed(
+              redlock.noQuorum(replies, failures, lockName), replies >= redlock.quorum()));
+    }
+  }
+
+  private void finish(Result result) {
+    ended = true;
+    timeout.cancel();
+    onResult.accept(result);
+  }
+}

@@ -1,0 +1,174 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.LockView;
+import dev.holdfast.redis.script.LookPlain;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.spi.Token;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Looks who holds a lock: whoever has the same value on a quorum of the nodes. */
+final class QuorumInspect {
+
+  /** The holder, with the value and number of its lease. */
+  record HeldLock(
+      LockView.Holder holder, String value, long sequence, boolean hasHold, boolean leaseEnded) {}
+
+  private final RedlockContext redlock;
+  private final String lockName;
+  private final String key;
+  private final Serial serial = new Serial();
+  private final NodeTimeouts.Timeout timeout;
+  private final CompletableFuture<Optional<HeldLock>> done = new CompletableFuture<>();
+  private final Map<String, List<LookPlain.Holder>> holders = new HashMap<>();
+  private final List<HoldfastException> failures = new ArrayList<>();
+  private int replies;
+  private int pending;
+  private boolean timedOut;
+
+  QuorumInspect(RedlockContext redlock, String lockName) {
+    this.redlock = redlock;
+    this.timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+    this.lockName = lockName;
+    this.key = redlock.key(lockName);
+  }
+
+  CompletableFuture<Optional<HeldLock>> start() {
+    serial.run(
+        () -> {
+          for (RedlockNode node : redlock.nodes()) {
+            try {
+              pending++;
+              node.track(
+                      LookPlain.call(
+                          node.connectionWithCapacity(),
+                          key,
+                          redlock.counterKey(key),
+                          redlock.holdStateKey(key)))
+                  .whenComplete(
+                      (found, failure) -> serial.run(() -> onReply(node, found, failure)));
+            } catch (HoldfastException unavailable) {
+              pending--;
+              failures.add(unavailable);
+            }
+          }
+          decide();
+        });
+    return done;
+  }
+
+  CompletableFuture<LockView> view() {
+    return start()
+        .thenApply(
+            found ->
+                new LockView(lockName, found.map(HeldLock::holder).stream().toList(), List.of()));
+  }
+
+  private void onReply(
+      RedlockNode node, Optional<LookPlain.Holder> found, @Nullable Throwable failure) {
+    pending--;
+    if (failure != null) {
+      failures.add(redlock.nodeFailure(node, failure, lockName));
+    } else {
+      replies++;
+      found.ifPresent(
+          holder ->
+              holders
+                  .computeIfAbsent(holder.leaseValue(), matching -> new ArrayList<>())
+                  .add(holder));
+    }
+    decide();
+  }
+
+  /** A quorum is enough then. Nobody waits for a lock here, so that fewer are still waited for. */
+  private void onTimeout() {
+    timedOut = true;
+    decide();
+  }
+
+  private void decide() {
+    Optional<List<LookPlain.Holder>> majority =
+        holders.values().stream().filter(matching -> matching.size() >= redlock.quorum()).findAny();
+    boolean certain = majority.filter(this::isUnanimous).isPresent();
+    boolean enough = timedOut && replies >= redlock.quorum();
+    if (done.isDone() || (pending > 0 && !certain && !enough)) {
+      return;
+    }
+    timeout.cancel();
+    if (replies < redlock.quorum()) {
+      done.completeExceptionally(redlock.noQuorum(replies, failures, lockName));
+    } else {
+      done.complete(majority.map(this::describe));
+    }
+  }
+
+  /** False while a minimum hold or a release has reached only some of these nodes. */
+  private boolean isUnanimous(List<LookPlain.Holder> matching) {
+    LookPlain.Holder first = matching.get(0);
+    return matching.stream()
+        .allMatch(
+            entry ->
+                entry.value().equals(first.value()) && entry.leaseEnded() == first.leaseEnded());
+  }
+
+  private HeldLock describe(List<LookPlain.Holder> matching) {
+    String value = matching.get(0).leaseValue();
+    Duration hold = onQuorum(matching, LookPlain.Holder::holdMillis);
+    // A hold stores the lease's own number; a node's counter may be higher.
+    long sequence =
+        matching.stream()
+            .filter(entry -> hold.isZero() || entry.holdMillis() > 0)
+            .mapToLong(LookPlain.Holder::number)
+            .max()
+            .orElse(0);
+    // A node without the key proves nothing: it may have lost the key of a live lease.
+    long endedOn = matching.stream().filter(LookPlain.Holder::leaseEnded).count();
+    boolean ended = redlock.nodes().size() - endedOn < redlock.quorum();
+    Duration remaining =
+        onQuorum(
+            matching,
+            entry -> entry.millisLeft() < 0 ? Long.MAX_VALUE / 1_000_000 : entry.millisLeft());
+    LockView.Holder holder = holder(value, sequence, remaining);
+    if (!hold.isZero()) {
+      holder =
+          holder.withMinimumHold(
+              Instant.ofEpochMilli(redlock.context().time().wallMillis()), hold, ended);
+    }
+    return new HeldLock(holder, value, sequence, !hold.isZero(), ended);
+  }
+
+  private Duration onQuorum(
+      List<LookPlain.Holder> matching, ToLongFunction<LookPlain.Holder> millis) {
+    return Duration.ofMillis(
+        matching.stream().mapToLong(millis).sorted().toArray()[matching.size() - redlock.quorum()]);
+  }
+
+  private LockView.Holder holder(String value, long sequence, Duration remaining) {
+    boolean hasSequence = value.startsWith("hf:") && sequence > 0 && sequence <= Token.SEQUENCE_MAX;
+    long token = hasSequence ? Token.of(sequence, 0) : 0;
+    RedlockRequest own = redlock.holder(value);
+    if (own == null) {
+      return new LockView.Holder(LockView.Party.UNKNOWN, Instant.EPOCH, remaining, token);
+    }
+    Request request = own.request();
+    LockView.Party party =
+        new LockView.Party(
+            redlock.context().clientName(),
+            redlock.context().host(),
+            redlock.context().pid(),
+            request.thread(),
+            request.note());
+    return new LockView.Holder(
+        party, Instant.ofEpochMilli(own.acquiredWallMillis()), remaining, token);
+  }
+}

@@ -1,0 +1,116 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.Serial;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Frees a value on every node that may have it. It is confirmed when a quorum surely has it no
+ * more, so that whoever is told of it finds the lock free. Where fewer can answer, it is enough
+ * that the others are too few to be in anybody's way; they are left to {@link RedlockNode}.
+ *
+ * <p>Confined to the serial of its claim.
+ */
+final class QuorumRelease {
+
+  private final RedlockContext redlock;
+  private final Serial serial;
+  private final String lockName;
+  private final IntPredicate unverified;
+  private final CompletableFuture<ReleaseAnswer> done = new CompletableFuture<>();
+  private final List<HoldfastException> failures = new ArrayList<>();
+  private int sent;
+  private int deleted;
+  private int heldByOther;
+  private int missing;
+  private final BitSet pending = new BitSet();
+  private NodeTimeouts.Timeout timeout;
+
+  QuorumRelease(RedlockContext redlock, Serial serial, String lockName, IntPredicate unverified) {
+    this.redlock = redlock;
+    this.serial = serial;
+    this.timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+    this.lockName = lockName;
+    this.unverified = unverified;
+  }
+
+  /** Begins; completes when it is confirmed, or exceptionally when it can't be in time. */
+  CompletableFuture<ReleaseAnswer> start(
+      BitSet nodes, Function<RedlockNode, CompletionStage<FreePlain.Answer>> release) {
+    for (RedlockNode node : redlock.nodes()) {
+      if (nodes.get(node.index())) {
+        sent++;
+        pending.set(node.index());
+        release
+            .apply(node)
+            .whenComplete((reply, failure) -> serial.run(() -> onReply(node, reply, failure)));
+      }
+    }
+    decide(false);
+    return done;
+  }
+
+  private void onReply(
+      RedlockNode node, FreePlain.@Nullable Answer reply, @Nullable Throwable failure) {
+    pending.clear(node.index());
+    if (reply == FreePlain.Answer.FREED && !unverified.test(node.index())) {
+      deleted++;
+    } else if (reply == FreePlain.Answer.OTHER) {
+      heldByOther++;
+    } else if (reply != null) {
+      missing++;
+    } else if (failure != null) {
+      failures.add(redlock.nodeFailure(node, failure, lockName));
+    }
+    decide(false);
+  }
+
+  private int confirmedAbsent() {
+    return deleted + heldByOther + missing;
+  }
+
+  private void decide(boolean timedOut) {
+    int nodes = redlock.nodes().size();
+    boolean finished = timedOut || confirmedAbsent() + failures.size() == sent;
+    if (confirmedAbsent() >= redlock.quorum()
+        || (finished && nodes - sent + confirmedAbsent() >= redlock.quorum())) {
+      // Had it not been on a quorum, somebody else could have got one.
+      boolean lost = sent - heldByOther - missing < redlock.quorum();
+      if (!lost && deleted < redlock.quorum() && !finished) {
+        // The remaining replies decide whether the lease was lost.
+        return;
+      }
+      timeout.cancel();
+      done.complete(
+          lost
+              ? new ReleaseAnswer(ReleaseAnswer.Outcome.NOT_HOLDING, heldByOther > 0)
+              : new ReleaseAnswer(ReleaseAnswer.Outcome.RELEASED, false));
+    } else if (finished || nodes - failures.size() < redlock.quorum()) {
+      timeout.cancel();
+      done.completeExceptionally(redlock.noQuorum(confirmedAbsent(), failures, lockName));
+    }
+  }
+
+  private void onTimeout() {
+    if (done.isDone()) {
+      return;
+    }
+    int missingReplies = redlock.quorum() - (redlock.nodes().size() - sent + confirmedAbsent());
+    if (missingReplies > 0 && redlock.countResponsive(pending.stream()) >= missingReplies) {
+      // The engine would repeat a failed release, which only lengthens the nodes' backlog.
+      timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+      return;
+    }
+    failures.add(redlock.unavailable("Some nodes did not answer in time"));
+    decide(true);
+  }
+}

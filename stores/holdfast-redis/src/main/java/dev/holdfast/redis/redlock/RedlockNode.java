@@ -1,0 +1,283 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.connection.ShardReconnector;
+import dev.holdfast.redis.flow.Window;
+import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.spi.DurationText;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One of the servers: its link, its vote, and what is to be freed there once it is back.
+ *
+ * <p>A server that was restarted may have forgotten what it granted. It has no vote until it has
+ * run for longer than any lock can last.
+ */
+final class RedlockNode implements ShardReconnector.Listener {
+
+  /** Two roundings of a second: when it started, and when it was asked. */
+  private static final Duration UPTIME_ROUNDING = Duration.ofSeconds(1);
+
+  /** What can't be freed expires by itself; this bounds memory while a server is away for long. */
+  private static final int DEFERRED_RELEASES_MAX = 10_000;
+
+  private static final int RETRIES_IN_FLIGHT_MAX = 32;
+
+  /** A quorum sets the pace, so the commands for a slower node would pile up without a limit. */
+  private static final int BACKLOG_MAX = 2048;
+
+  /** Higher, so that acquisitions cannot crowd out extensions. */
+  private static final int EXTENSION_BACKLOG_MAX = 2 * BACKLOG_MAX;
+
+  /** A server process, and the latest moment at which it can have started. */
+  private record ServerProcess(String process, String runId, long startedNanos) {}
+
+  /** A command that releases one value; idempotent, and may be sent by any thread. */
+  interface Release {
+    CompletionStage<FreePlain.Answer> send(ShardConnection connection);
+  }
+
+  private final int index;
+  private final String name;
+  private final RedlockContext redlock;
+  private final Subscriptions subscriptions;
+  private final AtomicInteger backlog = new AtomicInteger();
+  private final Window<String> releaseRetries = new Window<>(RETRIES_IN_FLIGHT_MAX);
+
+  /** The values that may still be set on this node, each with its release. */
+  private final Map<String, Release> deferredReleases = new ConcurrentHashMap<>();
+
+  /** The releases that are on their way. */
+  private final Set<CompletionStage<FreePlain.Answer>> releasesInFlight =
+      ConcurrentHashMap.newKeySet();
+
+  // Written once before anything is connected.
+  private volatile @Nullable ShardReconnector reconnector;
+  // Written by onUp, which the keeper calls for one link after the other.
+  private volatile @Nullable ServerProcess server;
+  private volatile long lastReplyNanos;
+
+  RedlockNode(int index, String name, RedlockContext redlock) {
+    this.index = index;
+    this.name = name;
+    this.redlock = redlock;
+    this.subscriptions = new Subscriptions(redlock, this);
+  }
+
+  void setReconnector(ShardReconnector current) {
+    reconnector = current;
+  }
+
+  int index() {
+    return index;
+  }
+
+  String name() {
+    return name;
+  }
+
+  private ShardReconnector reconnector() {
+    ShardReconnector current = reconnector;
+    if (current == null) {
+      throw new IllegalStateException("Node " + name + " was not added to the network");
+    }
+    return current;
+  }
+
+  CompletionStage<Void> connect() {
+    return reconnector().connect();
+  }
+
+  /**
+   * The present link.
+   *
+   * @throws HoldfastException if there is none, with the reason
+   */
+  ShardConnection connection() {
+    return reconnector().connection();
+  }
+
+  /**
+   * The present link, for a command that other nodes can decide without this one.
+   *
+   * @throws HoldfastException if there is none, or if the node is too far behind
+   */
+  ShardConnection connectionWithCapacity() {
+    return connectionIfBacklogBelow(BACKLOG_MAX);
+  }
+
+  /** As {@link #connectionWithCapacity}, with the limit for extensions. */
+  ShardConnection connectionForExtension() {
+    return connectionIfBacklogBelow(EXTENSION_BACKLOG_MAX);
+  }
+
+  private ShardConnection connectionIfBacklogBelow(int limit) {
+    if (backlog.get() >= limit) {
+      throw redlock.unavailable(name + " is too slow: " + limit + " commands await its reply");
+    }
+    return connection();
+  }
+
+  /** Counts a command that was sent, until its reply. */
+  <T> CompletionStage<T> track(CompletionStage<T> reply) {
+    backlog.incrementAndGet();
+    return reply.whenComplete(
+        (value, failure) -> {
+          backlog.decrementAndGet();
+          if (failure == null) {
+            lastReplyNanos = redlock.now();
+          }
+        });
+  }
+
+  /** Whether it has replied within the node timeout, so that a pending command is only queued. */
+  boolean isResponsive() {
+    return redlock.now() - lastReplyNanos < redlock.options().nodeTimeout().toNanos();
+  }
+
+  Subscriptions subscriptions() {
+    return subscriptions;
+  }
+
+  /** Tells the server process from others; empty before the first connection. */
+  String runId() {
+    ServerProcess current = server;
+    return current == null ? "" : current.runId();
+  }
+
+  /** Whether what it says over a link counts. */
+  boolean hasVote(ShardConnection connection) {
+    return quarantineNanos(connection) <= 0;
+  }
+
+  /** Why its answer does not count. */
+  String noVoteReason(ShardConnection connection) {
+    if (redlock.isDuplicate(this)) {
+      return name + " is the same server as another node, and has no vote";
+    }
+    return "%s %s restarted less than longestTtl=%s ago and may have forgotten locks; it has no vote for %s more"
+        .formatted(
+            name,
+            connection.isIdentified() ? "was" : "may have been",
+            DurationText.of(redlock.options().longestTtl()),
+            DurationText.of(Duration.ofNanos(quarantineNanos(connection))));
+  }
+
+  private long quarantineNanos(ShardConnection connection) {
+    ServerProcess current = server;
+    if (current == null
+        || !current.process().equals(connection.serverIdentity())
+        || redlock.isDuplicate(this)) {
+      return Long.MAX_VALUE;
+    }
+    if (redlock.options().longestTtl().isZero()) {
+      return 0;
+    }
+    Duration needed = redlock.options().longestTtl().plus(UPTIME_ROUNDING);
+    return needed.toNanos() - (redlock.now() - current.startedNanos());
+  }
+
+  @Override
+  public void onConnected(ShardConnection connection) {
+    ServerProcess before = server;
+    long started = connection.startedNanos();
+    if (before != null && !connection.isIdentified()) {
+      // The uptime may be a proxy's, and the server behind it may just have restarted.
+      started = redlock.now();
+    } else if (before != null) {
+      // The server's clock may have been stepped meanwhile; what we have seen ourselves has not.
+      boolean same = before.process().equals(connection.serverIdentity());
+      long known = same ? before.startedNanos() : lastReplyNanos;
+      started = same == known - started < 0 ? known : started;
+    }
+    server = new ServerProcess(connection.serverIdentity(), connection.run(), started);
+    if (!connection.run().isEmpty()) {
+      redlock.warnIfDuplicate(this);
+    }
+    lastReplyNanos = redlock.now();
+    subscriptions.restore();
+    deferredReleases
+        .keySet()
+        .forEach(value -> releaseRetries.submit(value, () -> retryRelease(value)));
+  }
+
+  @Override
+  public void onDown(ShardConnection connection) {
+    // The next link pays what this one could not.
+  }
+
+  @Override
+  public void onMessage(String channel, String message) {
+    redlock.onReleased(channel, index);
+  }
+
+  /** Frees a lock here if the value holds it; later, if the node is away. */
+  CompletionStage<FreePlain.Answer> release(Release release, String value) {
+    ShardConnection connection;
+    try {
+      connection = connection();
+    } catch (HoldfastException unavailable) {
+      deferRelease(release, value, null);
+      return CompletableFuture.failedFuture(unavailable);
+    }
+    return release(connection, release, value);
+  }
+
+  private CompletionStage<FreePlain.Answer> release(
+      ShardConnection connection, Release release, String value) {
+    CompletionStage<FreePlain.Answer> released =
+        track(release.send(connection))
+            .whenComplete(
+                (reply, failure) -> {
+                  if (failure != null) {
+                    deferRelease(release, value, connection);
+                  } else {
+                    deferredReleases.remove(value);
+                  }
+                });
+    releasesInFlight.add(released);
+    return released.whenComplete((reply, failure) -> releasesInFlight.remove(released));
+  }
+
+  /** Completes when the node has answered to the releases that were sent, or can't any more. */
+  CompletableFuture<Void> awaitReleases() {
+    return CompletableFuture.allOf(
+            releasesInFlight.stream()
+                .map(CompletionStage::toCompletableFuture)
+                .toArray(CompletableFuture<?>[]::new))
+        .exceptionally(failure -> null);
+  }
+
+  private void deferRelease(Release release, String value, @Nullable ShardConnection failed) {
+    if (deferredReleases.size() >= DEFERRED_RELEASES_MAX) {
+      return;
+    }
+    deferredReleases.put(value, release);
+    try {
+      ShardConnection current = connection();
+      if (current != failed && deferredReleases.remove(value) != null) {
+        CompletionStage<FreePlain.Answer> unused = release(current, release, value);
+      }
+    } catch (HoldfastException unavailable) {
+      // The next link pays it.
+    }
+  }
+
+  private CompletionStage<?> retryRelease(String value) {
+    Release release = deferredReleases.remove(value);
+    return release == null ? CompletableFuture.completedFuture(true) : release(release, value);
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

@@ -1,0 +1,452 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.flow.KeyRenewals;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.Serial;
+import dev.holdfast.spi.SettleAnswer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request of a session, from the first asking to its release.
+ *
+ * <pre>
+ *   IDLE --asked--> TRYING --won--> HELD --released--> RELEASING --confirmed--> ENDED
+ *    ^                | ^ '--won, but a renewal was sent since--> SETTLING --extended--> HELD
+ *    |--no quorum-----' |                                            '--failed--> as if lost
+ *    |          contended| message, timer
+ *    '                  v |
+ *                      WAITING --released--> ENDED
+ * </pre>
+ *
+ * <p>While nodes can't be reached the engine asks again; while others have the lock this does.
+ *
+ * <p>Everything is confined to the serial, except where noted.
+ */
+final class RedlockRequest {
+
+  enum Phase {
+    IDLE,
+    ACQUIRING,
+    EXTENDING,
+    WAITING,
+    HELD,
+    RELEASING,
+    ENDED
+  }
+
+  /** Of a renewal. */
+  enum RenewResult {
+    /** The keys last for a TTL from the renewal or until the lease time ends, or none are held. */
+    DONE,
+    /** The lease is lost. */
+    LOST
+  }
+
+  /** A quorum granted, but what it granted is over. */
+  private static final QuorumAcquire.Result.Contended GRANT_EXPIRED =
+      new QuorumAcquire.Result.Contended(0, false, true);
+
+  private final RedlockContext redlock;
+  private final RedlockSession session;
+  private final Request request;
+  private final Serial serial = new Serial();
+  private final RetryScheduler retryScheduler;
+  private final PendingDeletions deletions;
+  private final List<CompletableFuture<RequestAnswer>> pendingCalls = new ArrayList<>();
+  private Phase phase = Phase.IDLE;
+  private @Nullable QuorumAcquire round;
+  // Replaced with each round, so that no bound outlives the keys that it was set for.
+  private LeaseValidity validity;
+  // Of the last round that has ended.
+  private @Nullable LeaseKeys keys;
+  private boolean waited;
+  private boolean retryQueued;
+  // Written before the value is made known to others; read by who looks at the lock.
+  private volatile long acquiredWallMillis;
+
+  RedlockRequest(RedlockContext redlock, RedlockSession session, Request request) {
+    this.redlock = redlock;
+    this.session = session;
+    this.request = request;
+    String name = request.resource().name();
+    this.retryScheduler = new RetryScheduler(redlock, serial, redlock.key(name), this::retry);
+    this.validity = new LeaseValidity(redlock, session.ttl());
+    this.deletions = new PendingDeletions(redlock, serial);
+  }
+
+  Request request() {
+    return request;
+  }
+
+  long acquiredWallMillis() {
+    return acquiredWallMillis;
+  }
+
+  // ---- asking ----------------------------------------------------------------------------------
+
+  CompletableFuture<RequestAnswer> acquire() {
+    CompletableFuture<RequestAnswer> answer = new CompletableFuture<>();
+    serial.run(
+        () -> {
+          switch (phase) {
+            case HELD -> answer.complete(grantedAnswer());
+            case RELEASING, ENDED -> answer.complete(session.cancelledAnswer());
+            case ACQUIRING, EXTENDING -> pendingCalls.add(answer);
+            case IDLE, WAITING -> {
+              pendingCalls.add(answer);
+              attempt();
+            }
+          }
+        });
+    return answer;
+  }
+
+  private RequestAnswer grantedAnswer() {
+    // Programs that wait don't say so, and count as if they did.
+    return new RequestAnswer.Granted(new Grant(keys().sequence(), true));
+  }
+
+  /** It tries again by itself; to be asked too is only a safeguard. */
+  private RequestAnswer queuedAnswer() {
+    return new RequestAnswer.Queued(0, session.ttl().dividedBy(3));
+  }
+
+  private void retry() {
+    if (!pendingCalls.isEmpty()) {
+      // The engine's call is still in flight, and counts against its limit.
+      attempt();
+    } else if (!retryQueued) {
+      retryQueued = true;
+      redlock.retries().submit(this, this::retryNow);
+    }
+  }
+
+  /** Called by any thread; completes with the end of the round. */
+  private CompletionStage<Boolean> retryNow() {
+    return CompletableFuture.completedFuture(true)
+        .thenComposeAsync(
+            ignored -> {
+              if (!retryQueued) {
+                return CompletableFuture.completedFuture(false);
+              }
+              retryQueued = false;
+              attempt();
+              return phase == Phase.ACQUIRING
+                  ? round().stopped()
+                  : CompletableFuture.completedFuture(false);
+            },
+            serial::run);
+  }
+
+  private void cancelRetry() {
+    if (retryQueued) {
+      retryQueued = false;
+      redlock.retries().cancel(this);
+    }
+  }
+
+  private void attempt() {
+    cancelRetry();
+    if (session.isOverloaded()) {
+      onUnavailable(
+          KeyRenewals.overloadError(request.resource().name(), redlock.options().toString()));
+      return;
+    }
+    phase = Phase.ACQUIRING;
+    retryScheduler.onAttemptStart();
+    validity = new LeaseValidity(redlock, session.ttl());
+    long millis = validity.initialMillis(waited ? Optional.empty() : request.leaseTime());
+    QuorumAcquire newRound =
+        new QuorumAcquire(
+            redlock,
+            serial,
+            request.resource().name(),
+            redlock.nextValue(session.ttl()),
+            millis,
+            this::onRoundEnded);
+    round = newRound;
+    newRound.start();
+  }
+
+  private void onRoundEnded(QuorumAcquire.Result result) {
+    QuorumAcquire finishedRound = round();
+    if (phase != Phase.ACQUIRING) {
+      return;
+    }
+    trackKeys(finishedRound);
+    if (result instanceof QuorumAcquire.Result.Won
+        && validity.isUnexpired(finishedRound.startNanos(), finishedRound.millis())) {
+      onWon(finishedRound);
+      return;
+    }
+    keys().releaseInBackground();
+    if (result instanceof QuorumAcquire.Result.NoQuorum noQuorum) {
+      onUnavailable(noQuorum.cause());
+    } else {
+      onContended(
+          result instanceof QuorumAcquire.Result.Contended contended ? contended : GRANT_EXPIRED);
+    }
+  }
+
+  private QuorumAcquire round() {
+    QuorumAcquire current = round;
+    if (current == null) {
+      throw new IllegalStateException("No round in " + phase);
+    }
+    return current;
+  }
+
+  private void trackKeys(QuorumAcquire finishedRound) {
+    keys =
+        new LeaseKeys(
+            redlock, serial, request.resource().name(), validity, deletions, finishedRound);
+  }
+
+  private LeaseKeys keys() {
+    return Objects.requireNonNull(keys, "No round has ended");
+  }
+
+  private void onWon(QuorumAcquire finishedRound) {
+    validity.recordWrite(finishedRound.startNanos(), finishedRound.millis());
+    if (!waited) {
+      request
+          .leaseTime()
+          .ifPresent(time -> validity.setLeaseTime(finishedRound.startNanos(), time));
+    }
+    settle();
+  }
+
+  /**
+   * A renewal of the session speaks for every lease: one that was won by a round which began before
+   * the renewal was sent is extended first.
+   */
+  private void settle() {
+    if (validity.wasWrittenSince(session.renewalSentNanos()) || validity.coversLeaseTime()) {
+      markHeld();
+      return;
+    }
+    phase = Phase.EXTENDING;
+    keys()
+        .extend(
+            result -> {
+              if (phase != Phase.EXTENDING) {
+                return;
+              }
+              if (result instanceof QuorumExtend.Result.Extended) {
+                settle();
+              } else {
+                keys().releaseInBackground();
+                onContended(GRANT_EXPIRED);
+              }
+            });
+  }
+
+  private void markHeld() {
+    phase = Phase.HELD;
+    acquiredWallMillis = redlock.context().time().wallMillis();
+    redlock.registerHolder(keys().value(), this);
+    session.onHeld(this);
+    keys().scheduleRepair();
+    retryScheduler.stop();
+    if (pendingCalls.isEmpty()) {
+      session.notifyGranted(request, new Grant(keys().sequence(), true));
+    } else {
+      completeCalls(grantedAnswer());
+    }
+  }
+
+  private void completeCalls(RequestAnswer answer) {
+    drainPendingCalls().forEach(call -> call.complete(answer));
+  }
+
+  private List<CompletableFuture<RequestAnswer>> drainPendingCalls() {
+    List<CompletableFuture<RequestAnswer>> calls = List.copyOf(pendingCalls);
+    pendingCalls.clear();
+    return calls;
+  }
+
+  /** The engine asks again after a pause, as it does of any store. */
+  private void onUnavailable(HoldfastException cause) {
+    phase = Phase.IDLE;
+    retryScheduler.stop();
+    if (pendingCalls.isEmpty()) {
+      session.requestRetry(request.id());
+      return;
+    }
+    drainPendingCalls().forEach(call -> call.completeExceptionally(cause));
+  }
+
+  private void onContended(QuorumAcquire.Result.Contended cause) {
+    if (!request.mayWait() && cause.split() && retryScheduler.mayRetrySplitVote()) {
+      // Several may have asked at once and none have won; somebody should.
+      phase = Phase.WAITING;
+      retryScheduler.scheduleAfter(cause);
+      return;
+    }
+    if (!request.mayWait()) {
+      phase = Phase.ENDED;
+      deletions.whenDone(
+          () -> {
+            session.forget(this);
+            completeCalls(new RequestAnswer.Refused());
+          });
+      return;
+    }
+    phase = Phase.WAITING;
+    waited = true;
+    retryScheduler.scheduleAfter(cause);
+    retryScheduler.subscribe();
+    completeCalls(queuedAnswer());
+  }
+
+  // ---- extending -------------------------------------------------------------------------------
+
+  /** Extends the lease, if there is one. */
+  CompletableFuture<RenewResult> renew() {
+    CompletableFuture<RenewResult> renewed = new CompletableFuture<>();
+    serial.run(
+        () -> {
+          if (phase != Phase.HELD) {
+            renewed.complete(RenewResult.DONE);
+          } else if (validity.isLeaseTimeOver() || !validity.isValid()) {
+            // The keys may have expired, and others may have held the lock since.
+            renewed.complete(RenewResult.LOST);
+          } else {
+            keys().extend(result -> onExtensionResult(result, renewed));
+          }
+        });
+    return renewed;
+  }
+
+  private void onExtensionResult(
+      QuorumExtend.Result result, CompletableFuture<RenewResult> renewed) {
+    if (phase != Phase.HELD || result instanceof QuorumExtend.Result.Extended) {
+      renewed.complete(RenewResult.DONE);
+    } else if (result instanceof QuorumExtend.Result.Failed failed
+        && !(validity.isHalfExpired() && failed.quorumReplied())) {
+      renewed.completeExceptionally(failed.cause());
+    } else {
+      renewed.complete(RenewResult.LOST);
+    }
+  }
+
+  /** Bounds the lease of a request that had to wait, and stores the bound as the keys' expiry. */
+  CompletableFuture<SettleAnswer> settle(Duration leaseTime) {
+    CompletableFuture<RenewResult> stored = new CompletableFuture<>();
+    serial.run(
+        () -> {
+          if (phase != Phase.HELD) {
+            stored.complete(RenewResult.LOST);
+            return;
+          }
+          boolean first = !validity.hasLeaseTime();
+          if (first) {
+            validity.setLeaseTime(redlock.now(), leaseTime);
+          }
+          if (first && leaseTime.compareTo(session.ttl()) < 0) {
+            keys().extend(result -> onExtensionResult(result, stored));
+            var unused = stored.thenAccept(this::releaseIfLost);
+          } else {
+            stored.complete(RenewResult.DONE);
+          }
+        });
+    return stored.thenApply(
+        result -> result == RenewResult.LOST ? SettleAnswer.NOT_HOLDING : SettleAnswer.SETTLED);
+  }
+
+  /** After {@link SettleAnswer#NOT_HOLDING}, the engine forgets the request without a release. */
+  private void releaseIfLost(RenewResult result) {
+    if (result == RenewResult.LOST) {
+      redlock.unregisterHolder(keys().value());
+      phase = Phase.ENDED;
+      session.forget(this);
+      keys().releaseInBackground();
+    }
+  }
+
+  CompletableFuture<HoldAnswer> holdAtLeast(Duration minimum) {
+    CompletableFuture<QuorumExtend.Result> stored = new CompletableFuture<>();
+    serial.run(
+        () -> {
+          if (phase == Phase.HELD) {
+            keys().holdAtLeast(minimum, stored::complete);
+          } else {
+            stored.complete(new QuorumExtend.Result.Lost());
+          }
+        });
+    return stored.thenApply(
+        result -> {
+          if (result instanceof QuorumExtend.Result.Failed failed) {
+            throw failed.cause();
+          }
+          return result instanceof QuorumExtend.Result.Extended
+              ? HoldAnswer.STORED
+              : HoldAnswer.NOT_HOLDING;
+        });
+  }
+
+  // ---- releasing -------------------------------------------------------------------------------
+
+  CompletableFuture<ReleaseAnswer> release() {
+    CompletableFuture<ReleaseAnswer> released = new CompletableFuture<>();
+    serial.run(
+        () -> {
+          Phase before = phase;
+          cancelRetry();
+          retryScheduler.stop();
+          if (before == Phase.HELD) {
+            redlock.unregisterHolder(keys().value());
+          }
+          if (before == Phase.ACQUIRING) {
+            round().abandon();
+            trackKeys(round());
+          }
+          completeCalls(session.cancelledAnswer());
+          boolean hasNoKeys =
+              before == Phase.IDLE || before == Phase.WAITING || before == Phase.ENDED;
+          phase = hasNoKeys ? Phase.ENDED : Phase.RELEASING;
+          if (hasNoKeys) {
+            session.forget(this);
+            Outcome outcome = before == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
+            deletions.whenDone(() -> released.complete(new ReleaseAnswer(outcome, false)));
+          } else {
+            releaseKeys(before == Phase.HELD || before == Phase.RELEASING, released);
+          }
+        });
+    return released;
+  }
+
+  private void releaseKeys(boolean held, CompletableFuture<ReleaseAnswer> released) {
+    var unused =
+        keys()
+            .release()
+            .whenComplete(
+                (answer, failure) -> {
+                  if (failure != null) {
+                    released.completeExceptionally(failure);
+                    return;
+                  }
+                  phase = Phase.ENDED;
+                  session.forget(this);
+                  if (held) {
+                    released.complete(answer);
+                  } else {
+                    deletions.whenDone(
+                        () -> released.complete(new ReleaseAnswer(Outcome.RELEASED, false)));
+                  }
+                });
+  }
+}

@@ -1,0 +1,168 @@
+package dev.holdfast.redis.replication;
+
+import dev.holdfast.redis.driver.DriverChannel;
+import dev.holdfast.redis.driver.ScriptCall;
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.script.MarkWrite;
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.redis.script.ScriptRunner;
+import dev.holdfast.redis.server.ServerInfo;
+import dev.holdfast.spi.StoreContext;
+import io.lettuce.core.RedisChannelHandler;
+import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.async.RedisAsyncCommands;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** A connection on which nothing but the replicas is waited for. It never connects again. */
+public final class ReplicaWaitConnection {
+
+  /**
+   * The key to write before {@code WAIT}.
+   *
+   * @param asking whether it has migrated to this server ahead of its slot
+   */
+  public record Marker(String key, boolean asking) {}
+
+  private final StatefulRedisConnection<String, String> connection;
+  private final RedisAsyncCommands<String, String> commands;
+  private final DriverChannel channel;
+  private final boolean sharded;
+  private final Consumer<Throwable> onServerChanged;
+
+  // Written once, before the line is handed out.
+  private volatile String replicationId = "";
+
+  /**
+   * Takes over a connection that has just been made.
+   *
+   * @param silenceLimit how long an answer may take, the waiting included
+   * @param sharded which form of the scripts the server has loaded
+   * @param onServerChanged told when what was written over other connections may be gone
+   */
+  public ReplicaWaitConnection(
+      StatefulRedisConnection<String, String> connection,
+      StoreContext context,
+      Duration silenceLimit,
+      boolean sharded,
+      Consumer<Throwable> onServerChanged) {
+    this.connection = connection;
+    this.commands = connection.async();
+    this.channel = new DriverChannel(connection, context, silenceLimit, this::fail);
+    this.sharded = sharded;
+    this.onServerChanged = onServerChanged;
+    connection.addListener(
+        new RedisConnectionStateListener() {
+          @Override
+          public void onRedisDisconnected(RedisChannelHandler<?, ?> ended) {
+            fail(new ConnectionDownException("the WAIT connection was closed"));
+          }
+        });
+    if (!connection.isOpen()) {
+      fail(new ConnectionDownException("the WAIT connection was closed"));
+    }
+  }
+
+  /** Sees that the process answers to which the locks are written. */
+  public CompletionStage<ReplicaWaitConnection> verifyIdentity(String serverIdentity) {
+    return channel
+        .send(() -> commands.info())
+        .thenApply(
+            info -> {
+              ServerInfo server = ServerInfo.parse(info);
+              if (!server.identity().equals(serverIdentity)) {
+                throw serverChanged();
+              }
+              replicationId = server.replicationId();
+              return this;
+            });
+  }
+
+  private ConnectionDownException serverChanged() {
+    ConnectionDownException cause =
+        new ConnectionDownException("the server's run id or replication id changed");
+    onServerChanged.accept(cause);
+    return cause;
+  }
+
+  /** Writes something; whoever has it has everything that was written before. */
+  CompletableFuture<MarkWrite.Answer> writeMarker(Marker marker) {
+    return MarkWrite.call(new MarkerRunner(marker.asking()), marker.key()).toCompletableFuture();
+  }
+
+  /**
+   * What the server tells of its replicas.
+   *
+   * @return exceptionally if it is no primary any more, or has other data now
+   */
+  CompletableFuture<ServerInfo> replicationInfo() {
+    return channel
+        .send(() -> commands.info("replication"))
+        .thenApply(
+            info -> {
+              ServerInfo server = ServerInfo.parse(info);
+              if (server.replica() || !server.replicationId().equals(replicationId)) {
+                throw serverChanged();
+              }
+              return server;
+            });
+  }
+
+  /** Waits until so many replicas have what was written; tells how many have. */
+  CompletableFuture<Long> waitForReplicas(int replicas, long millis) {
+    return channel.send(() -> commands.waitForReplication(replicas, millis));
+  }
+
+  boolean isDown() {
+    return channel.isDown();
+  }
+
+  /** Ends the line. Only the first call counts. */
+  public void fail(Throwable cause) {
+    CompletableFuture<Void> unused = channel.close(cause);
+  }
+
+  private final class MarkerRunner implements ScriptRunner {
+
+    private final boolean asking;
+
+    private MarkerRunner(boolean asking) {
+      this.asking = asking;
+    }
+
+    @Override
+    public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
+      ScriptCall<String> call = ScriptCall.returningString(script, keys, arguments);
+      CompletableFuture<String> reply = new CompletableFuture<>();
+      DriverChannel.ReplyHandler<String> handler =
+          (value, failure) -> {
+            if (failure instanceof RedisCommandExecutionException) {
+              reply.completeExceptionally(call.toException(failure));
+            } else {
+              DriverChannel.ReplyHandler.completing(reply).accept(value, failure);
+            }
+          };
+      channel.send(
+          handler,
+          () ->
+              asking
+                  ? call.sendAskingByDigest(connection, sharded)
+                  : call.sendByDigest(connection, sharded),
+          () ->
+              asking
+                  ? call.sendAskingByText(connection, sharded)
+                  : call.sendByText(connection, sharded));
+      return reply;
+    }
+
+    @Override
+    public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
+      throw new UnsupportedOperationException("The WAIT connection only runs mark-write");
+    }
+  }
+}

@@ -1,0 +1,133 @@
+package dev.holdfast.redis.server;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Topology;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreCheck;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Looks whether a server can hold locks, and is one of those that the address is about. */
+public final class ServerCheck {
+
+  private final RedisOptions options;
+  private final RedisErrors errors;
+
+  public ServerCheck(RedisOptions options, RedisErrors errors) {
+    this.options = options;
+    this.errors = errors;
+  }
+
+  /** The same check, whose messages name the server that is looked at. */
+  public ServerCheck forServer(Endpoint server) {
+    return new ServerCheck(options, errors.forServer(server));
+  }
+
+  /**
+   * Throws what is wrong with a server.
+   *
+   * @param singleChannel whether commands and messages share one connection
+   * @return warnings about settings that are tolerated but unsafe
+   */
+  public List<String> check(ServerInfo info, boolean singleChannel) {
+    if (!info.isAtLeast(6, 2)) {
+      throw errors.refused(
+          "it is version " + info.version() + "; Redis 6.2 or later is needed, or Valkey",
+          "",
+          null);
+    }
+    checkMode(info.mode());
+    if (info.replica()) {
+      throw errors.unavailable(
+          options.topology() == Topology.INDEPENDENT
+              ? "is a replica and cannot vote; use independent primaries"
+              : "is a replica now, and locks require a primary",
+          "",
+          null);
+    }
+    if (info.usesShardedPubSub() && !singleChannel) {
+      throw errors.refused(
+          "Cluster notifications need RESP3 on Redis 7 and later: remove"
+              + " protocol=resp2, and allow the user to run HELLO",
+          "",
+          null);
+    }
+    List<String> warnings = new ArrayList<>();
+    checkEviction(info).ifPresent(warnings::add);
+    if (options.isRedlock() && !info.isIdentified()) {
+      warnings.add(
+          "does not report run_id and master_replid, so a restart just before this client started"
+              + " may go unnoticed; use Redlock nodes that are not behind a proxy");
+    }
+    return warnings.stream().map(text -> "Redis at " + errors.hostAndPort() + " " + text).toList();
+  }
+
+  /**
+   * Whether held locks can be evicted, regardless of the address's {@code evictionFinding} option.
+   */
+  public StoreFinding evictionFinding(ServerInfo info) {
+    StoreCheck check = new StoreCheck("eviction", errors.hostAndPort());
+    String policy = info.evictionPolicy();
+    if (!(locksHaveTtl() ? info.mayEvict() : info.mayEvictPersistentKeys())) {
+      return check.ok(
+          "maxmemory-policy " + policy + (info.unlimitedMemory() ? ", no memory limit" : ""));
+    }
+    return check.problem(
+        policy.isEmpty() ? Status.UNKNOWN : Status.UNSAFE,
+        policy.isEmpty()
+            ? "it does not report its maxmemory-policy"
+            : "its maxmemory-policy is " + policy,
+        "When memory is full, Redis may evict held locks, which allows two holders.",
+        "Set maxmemory-policy to " + safePolicies() + ".");
+  }
+
+  /** A lock that expires by its key's TTL is exposed to the volatile-* policies too. */
+  private boolean locksHaveTtl() {
+    return options.topology() == Topology.INDEPENDENT || options.redissonLayout();
+  }
+
+  private String safePolicies() {
+    return locksHaveTtl() ? "noeviction" : "noeviction or a volatile-* policy";
+  }
+
+  private Optional<String> checkEviction(ServerInfo info) {
+    StoreFinding finding = evictionFinding(info);
+    if (finding.status() == Status.OK) {
+      return Optional.empty();
+    }
+    String risk =
+        "may evict held locks, which allows two holders: "
+            + finding.detail()
+            + ". Use "
+            + safePolicies();
+    return switch (options.eviction()) {
+      case WARN -> Optional.of(risk + "; eviction=ignore in the address silences this warning");
+      case REFUSE ->
+          throw errors.refused("the address has eviction=refuse, and the server " + risk, "", null);
+      case IGNORE -> Optional.empty();
+    };
+  }
+
+  private void checkMode(String mode) {
+    String required = options.topology() == Topology.CLUSTER ? "cluster" : "standalone";
+    if (mode.equals(required)) {
+      return;
+    }
+    if (options.topology() == Topology.INDEPENDENT) {
+      // No other scheme shares locks with programs that use the plain format.
+      throw errors.refused(
+          "it runs as a " + mode + "; plain locks and Redlock need standalone servers", "", null);
+    }
+    String scheme =
+        switch (mode) {
+          case "cluster" -> "redis-cluster://";
+          case "sentinel" -> "redis-sentinel://HOSTS/MASTER";
+          default -> "redis://";
+        };
+    throw errors.refused("it runs as a " + mode + "; connect to it with " + scheme, "", null);
+  }
+}

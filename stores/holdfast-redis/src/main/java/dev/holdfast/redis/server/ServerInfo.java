@@ -1,0 +1,138 @@
+package dev.holdfast.redis.server;
+
+import dev.holdfast.spi.Endpoint;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a server tells of itself.
+ *
+ * @param version as it calls itself
+ * @param identity tells server processes and their data sets apart: another value after a restart,
+ *     or after the server has taken its data from another one
+ * @param runId tells server processes apart
+ * @param replicationId tells data sets apart
+ * @param uptimeSeconds how long it runs, by its own clock
+ * @param mode {@code standalone}, {@code cluster} or {@code sentinel}
+ * @param replica whether it only follows another server
+ * @param replicas how many servers follow it, have its data, and take what is added
+ * @param unlimitedMemory whether it reports that it has no memory limit
+ * @param evictionPolicy what it does at the limit; empty if it does not report that
+ * @param fields all that it reports
+ */
+public record ServerInfo(
+    String version,
+    String identity,
+    String runId,
+    String replicationId,
+    long uptimeSeconds,
+    String mode,
+    boolean replica,
+    int replicas,
+    boolean unlimitedMemory,
+    String evictionPolicy,
+    Map<String, String> fields) {
+
+  private static final Pattern REPLICA = Pattern.compile("ip=([^,]+),port=([1-9]\\d{0,4}),");
+  private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
+
+  /** Reads the answer to {@code INFO}, or a part of it. */
+  public static ServerInfo parse(String info) {
+    Map<String, String> fields = new HashMap<>();
+    info.lines()
+        .filter(line -> !line.startsWith("#"))
+        .forEach(
+            line -> {
+              int colon = line.indexOf(':');
+              if (colon > 0) {
+                fields.put(line.substring(0, colon), line.substring(colon + 1).strip());
+              }
+            });
+    String runId = fields.getOrDefault("run_id", "");
+    String replicationId = fields.getOrDefault("master_replid", "");
+    return new ServerInfo(
+        fields.getOrDefault("redis_version", ""),
+        runId + " " + replicationId,
+        runId,
+        replicationId,
+        parseNumber(fields.getOrDefault("uptime_in_seconds", "0")),
+        mode(fields),
+        fields.getOrDefault("role", "master").equals("slave"),
+        (int) fields.entrySet().stream().filter(ServerInfo::isOnlineReplica).count(),
+        fields.getOrDefault("maxmemory", "").equals("0"),
+        fields.getOrDefault("maxmemory_policy", ""),
+        Map.copyOf(fields));
+  }
+
+  /** Empty if it is not reported. */
+  public String field(String name) {
+    return fields.getOrDefault(name, "");
+  }
+
+  /** Valkey also reports the Redis version that it is compatible with. */
+  public String product() {
+    String valkey = field("valkey_version");
+    return valkey.isEmpty() ? "Redis " + version : "Valkey " + valkey;
+  }
+
+  public List<Endpoint> replicaAddresses() {
+    return fields.entrySet().stream()
+        .filter(ServerInfo::isOnlineReplica)
+        .map(Map.Entry::getValue)
+        .sorted()
+        .map(REPLICA::matcher)
+        .filter(Matcher::lookingAt)
+        .map(found -> new Endpoint(found.group(1), Integer.parseInt(found.group(2))))
+        .toList();
+  }
+
+  /** Valkey 8 renamed the field, and a proxy may omit it. */
+  private static String mode(Map<String, String> fields) {
+    String implied =
+        fields.getOrDefault("cluster_enabled", "0").equals("1") ? "cluster" : "standalone";
+    return fields.getOrDefault("redis_mode", fields.getOrDefault("server_mode", implied));
+  }
+
+  /** Such as {@code slave0:ip=10.0.0.7,port=6379,state=online,offset=4711,lag=0}. */
+  private static boolean isOnlineReplica(Map.Entry<String, String> field) {
+    return field.getKey().matches("slave\\d+") && field.getValue().contains(",state=online,");
+  }
+
+  private static long parseNumber(String text) {
+    return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
+  }
+
+  /** Whether the version is at least the given one. */
+  boolean isAtLeast(int major, int minor) {
+    Matcher matcher = VERSION.matcher(version);
+    if (!matcher.matches()) {
+      return false;
+    }
+    int actualMajor = Integer.parseInt(matcher.group(1));
+    return actualMajor > major
+        || (actualMajor == major && Integer.parseInt(matcher.group(2)) >= minor);
+  }
+
+  /** Whether messages are to be kept within the shard: what a Cluster can from Redis 7 on. */
+  public boolean usesShardedPubSub() {
+    return mode.equals("cluster") && isAtLeast(7, 0);
+  }
+
+  /** Whether {@link #identity} can be trusted to change with the process and its data. */
+  public boolean isIdentified() {
+    return !runId.isEmpty() && !replicationId.isEmpty();
+  }
+
+  /** Whether it may evict keys that have a TTL. An unknown policy or limit counts as evicting. */
+  boolean mayEvict() {
+    return evictionPolicy.isEmpty() || !(unlimitedMemory || evictionPolicy.equals("noeviction"));
+  }
+
+  /** Whether it may also evict keys that have no TTL. */
+  boolean mayEvictPersistentKeys() {
+    return mayEvict() && !evictionPolicy.startsWith("volatile-");
+  }
+}

@@ -1,0 +1,135 @@
+package dev.holdfast.redis.session;
+
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.script.Caller;
+import dev.holdfast.redis.script.CloseSession;
+import dev.holdfast.redis.script.ReleaseLock;
+import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.Futures;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Cleans up after locks that were freed by closing their session instead of one by one.
+ *
+ * <p>A short-lived session releases them, because no other client may ever sweep their keys. That
+ * also serves requests that queued during the close. The time may not suffice for all locks, so
+ * those named by the latest notifications of waiters come first.
+ *
+ * <p>Runs on network threads; the ring and its position are atomic.
+ */
+public final class ClosedSessionCleanup {
+  private static final Logger LOGGER = System.getLogger(ClosedSessionCleanup.class.getName());
+
+  /** Less than a closing client waits for its sessions. */
+  private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
+
+  private static final int NOTIFICATIONS_KEPT = 1024;
+  private static final String WAIT_PREFIX = "wait ";
+
+  private final AtomicReferenceArray<@Nullable String> recentWaitMessages =
+      new AtomicReferenceArray<>(NOTIFICATIONS_KEPT);
+  private final AtomicInteger position = new AtomicInteger();
+
+  /** Sees every message of the shard, including those to a session that is closing. */
+  public void observe(String message) {
+    if (message.startsWith(WAIT_PREFIX)) {
+      recentWaitMessages.set(
+          Math.floorMod(position.getAndIncrement(), NOTIFICATIONS_KEPT), message);
+    }
+  }
+
+  /**
+   * To be called once the session is closed and its last message has arrived. Never fails: the
+   * locks are already free.
+   */
+  CompletionStage<Void> cleanUp(
+      ShardContext shard, ShardConnection connection, Iterable<Known> unreleased) {
+    long deadlineNanos = shard.context.time().nanos() + TIME_LIMIT.toNanos();
+    Iterator<Known> locks = contendedFirst(unreleased);
+    if (!locks.hasNext()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    Caller caller = connection.caller(shard.sessionIds.next());
+    Releases releases = new Releases(shard, connection, caller, deadlineNanos);
+    return SessionOpener.open(shard, connection, caller.session(), Duration.ofSeconds(30))
+        .thenCompose(opened -> releases.releaseInChunks(locks))
+        .thenCompose(released -> CloseSession.call(connection, shard.keys, caller))
+        .handle(
+            (closed, failure) -> {
+              if (failure != null) {
+                LOGGER.log(
+                    Level.DEBUG, "Leaving the keys of a closed session to the sweep", failure);
+              }
+              return null;
+            });
+  }
+
+  /** One chunk is in flight at a time, so only one thread uses the iterator. */
+  private record Releases(
+      ShardContext shard, ShardConnection connection, Caller caller, long deadlineNanos) {
+    CompletionStage<Void> releaseInChunks(Iterator<Known> locks) {
+      List<Known> chunk = new ArrayList<>();
+      while (chunk.size() < NOTIFICATIONS_KEPT && locks.hasNext()) {
+        chunk.add(locks.next());
+      }
+      return Futures.forEach(chunk, this::release)
+          .thenCompose(
+              released ->
+                  locks.hasNext() && hasTimeLeft()
+                      ? releaseInChunks(locks)
+                      : CompletableFuture.completedFuture(null));
+    }
+
+    private CompletionStage<Void> release(Known held) {
+      return ReleaseLock.call(
+              connection, shard.keys.lock(held.resource()), caller, held.id().value())
+          .thenCompose(
+              reply ->
+                  reply instanceof ReleaseLock.Answer.Done done
+                          && done.after() == ReleaseLock.After.MORE
+                          && hasTimeLeft()
+                      ? release(held)
+                      : CompletableFuture.completedFuture(null));
+    }
+
+    private boolean hasTimeLeft() {
+      return shard.context.time().nanos() - deadlineNanos < 0;
+    }
+  }
+
+  private Iterator<Known> contendedFirst(Iterable<Known> unreleased) {
+    Set<String> notified = new HashSet<>();
+    for (int i = 0; i < NOTIFICATIONS_KEPT; i++) {
+      String message = recentWaitMessages.get(i);
+      if (message != null) {
+        notified.addAll(List.of(message.substring(WAIT_PREFIX.length()).split(" ", -1)));
+      }
+    }
+    if (notified.isEmpty()) {
+      return unreleased.iterator();
+    }
+    Deque<Known> ordered = new ArrayDeque<>();
+    for (Known held : unreleased) {
+      if (notified.contains(held.id().value())) {
+        ordered.addFirst(held);
+      } else {
+        ordered.addLast(held);
+      }
+    }
+    return ordered.iterator();
+  }
+}

@@ -1,0 +1,151 @@
+package dev.holdfast.redis.session;
+
+import dev.holdfast.redis.layout.RevocationText;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.LatchEnd;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.Revocation;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.Token;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Parses the messages that scripts publish to a session and passes them to its listener. */
+public final class PushMessages {
+
+  private static final Logger LOGGER = System.getLogger(PushMessages.class.getName());
+
+  private final SessionListener listener;
+  private final ShardKeys keys;
+
+  PushMessages(SessionListener listener, ShardKeys keys) {
+    this.listener = listener;
+    this.keys = keys;
+  }
+
+  /** Reports pending revocations. A malformed one is logged and left to expire. */
+  public void reportRevocations(List<String> notes) {
+    for (String note : notes) {
+      Optional<Revocation> revocation = RevocationText.parse(keys, note);
+      if (revocation.isPresent()) {
+        listener.onRevoked(revocation.get());
+      } else {
+        LOGGER.log(Level.WARNING, "Ignoring a malformed revocation from Redis: {0}", note);
+      }
+    }
+  }
+
+  /**
+   * Parses a message: {@code grant REQUEST SEQUENCE alone|others RECORD}, {@code grants COUNT
+   * alone|others REQUEST SEQUENCE … RECORD}, {@code wait REQUEST …}, {@code refused REQUEST …},
+   * {@code latch REQUEST ROUND counted|deleted} or {@code revoke REQUEST TOKEN RECORD BY}.
+   *
+   * @return the highest sequence of the grants, or the number of the round
+   */
+  public Optional<Long> deliver(String text) {
+    String[] parts = text.split(" ", 2);
+    String rest = parts.length == 2 ? parts[1] : "";
+    return switch (parts[0]) {
+      case "grant" -> parseGrant(text, rest);
+      case "grants" -> parseGrants(text, rest);
+      case "wait" -> reportEach(rest, listener::onOthersWait);
+      case "refused" -> reportEach(rest, listener::onRefused);
+      case "latch" -> parseLatchEnd(text, rest);
+      case "revoke" -> reportRevocations(rest);
+      default -> ignoreUnknown(text);
+    };
+  }
+
+  private Optional<Long> reportRevocations(String note) {
+    reportRevocations(List.of(note));
+    return Optional.empty();
+  }
+
+  private Optional<Long> reportEach(String requests, Consumer<RequestId> event) {
+    for (String request : requests.split(" ", -1)) {
+      event.accept(new RequestId(request));
+    }
+    return Optional.empty();
+  }
+
+  private Optional<Long> parseGrant(String text, String rest) {
+    String[] parts = rest.split(" ", 4);
+    return parts.length == 4
+        ? reportGrants(text, List.of(parts[0], parts[1]), parts[2], parts[3])
+        : ignoreUnknown(text);
+  }
+
+  private Optional<Long> parseGrants(String text, String rest) {
+    String[] parts = rest.split(" ", 3);
+    if (parts.length < 3 || !parts[0].matches("\\d{1,4}")) {
+      return ignoreUnknown(text);
+    }
+    int fields = 2 * Integer.parseInt(parts[0]);
+    List<String> found = List.of(parts[2].split(" ", fields + 1));
+    return found.size() > fields
+        ? reportGrants(text, found.subList(0, fields), parts[1], found.get(fields))
+        : ignoreUnknown(text);
+  }
+
+  /** Reports grants, given as pairs of request id and sequence. */
+  private Optional<Long> reportGrants(
+      String text, List<String> grants, String others, String record) {
+    Optional<ResourceId> resource = keys.resourceOf(record);
+    if (resource.isEmpty() || grants.isEmpty()) {
+      return ignoreUnknown(text);
+    }
+    for (int i = 1; i < grants.size(); i += 2) {
+      if (!isSequence(grants.get(i))) {
+        return ignoreUnknown(text);
+      }
+    }
+    long highest = 0;
+    for (int i = 0; i < grants.size(); i += 2) {
+      RequestId request = new RequestId(grants.get(i));
+      long sequence = Long.parseLong(grants.get(i + 1));
+      Grant grant = new Grant(sequence, !others.equals("alone"));
+      listener.onGrant(request, resource.get(), grant);
+      highest = Math.max(highest, sequence);
+    }
+    return Optional.of(highest);
+  }
+
+  private Optional<Long> parseLatchEnd(String text, String rest) {
+    String[] parts = rest.split(" ", -1);
+    Optional<LatchEnd> end = parts.length == 3 ? toLatchEnd(parts[2]) : Optional.empty();
+    if (end.isEmpty() || !isSequence(parts[1])) {
+      return ignoreUnknown(text);
+    }
+    long round = Long.parseLong(parts[1]);
+    listener.onLatchEnded(new RequestId(parts[0]), round, end.get());
+    return Optional.of(round);
+  }
+
+  private static boolean isSequence(String field) {
+    for (int i = 0; i < field.length(); i++) {
+      if (field.charAt(i) < '0' || field.charAt(i) > '9') {
+        return false;
+      }
+    }
+    long number = field.length() == 16 ? Long.parseLong(field) : 0;
+    return number > 0 && number <= Token.SEQUENCE_MAX;
+  }
+
+  private static Optional<LatchEnd> toLatchEnd(String field) {
+    return switch (field) {
+      case "counted" -> Optional.of(LatchEnd.COUNTED_DOWN);
+      case "deleted" -> Optional.of(LatchEnd.DELETED);
+      default -> Optional.empty();
+    };
+  }
+
+  private static Optional<Long> ignoreUnknown(String text) {
+    LOGGER.log(Level.WARNING, "Ignoring an unrecognized message on a session channel: {0}", text);
+    return Optional.empty();
+  }
+}

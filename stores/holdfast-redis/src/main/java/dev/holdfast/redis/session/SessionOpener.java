@@ -1,0 +1,41 @@
+package dev.holdfast.redis.session;
+
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.OpenSession;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+
+/** Opens a session in the store under a fresh id. That also works when Redis is out of memory. */
+public final class SessionOpener {
+
+  private SessionOpener() {}
+
+  /** Completes when the store has opened it. When the outcome is unknown, the id is given up. */
+  public static CompletionStage<Void> open(
+      ShardContext shard, ShardConnection connection, String id, Duration ttl) {
+    long sentNanos = shard.context.time().nanos();
+    return OpenSession.call(
+            connection,
+            shard.keys,
+            connection.caller(id),
+            shard.highestSequence(),
+            ttl.toMillis(),
+            shard.clientDescription())
+        .thenAccept(
+            reply -> {
+              if (reply instanceof OpenSession.Answer.Opened opened) {
+                shard.clockStepDetector.observe(
+                    connection, opened.serverMillis(), sentNanos, shard.context.time().nanos());
+                if (opened.sweepDue()) {
+                  shard.sweeper.start(connection);
+                }
+              } else if (reply instanceof OpenSession.Answer.OtherLayout other) {
+                throw shard.errors.layoutMismatch(
+                    shard.keys.layout(), other.version(), ShardKeys.LAYOUT_VERSION);
+              } else {
+                throw new IllegalStateException("The session id " + id + " is already in use");
+              }
+            });
+  }
+}

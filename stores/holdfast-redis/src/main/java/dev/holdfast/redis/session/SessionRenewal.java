@@ -1,0 +1,96 @@
+package dev.holdfast.redis.session;
+
+import static java.util.stream.Collectors.toSet;
+
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.script.ExtendSession;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.SessionListener.Known;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** The renewals of a session. */
+final class SessionRenewal {
+
+  private static final int SILENCE_LIMITS_PER_TTL = 6;
+
+  private final ShardContext shard;
+  private final RedisSession session;
+  private final ReplicaConfirmation replicaConfirmation;
+
+  SessionRenewal(
+      ShardContext shard, RedisSession session, ReplicaConfirmation replicaConfirmation) {
+    this.shard = shard;
+    this.session = session;
+    this.replicaConfirmation = replicaConfirmation;
+  }
+
+  CompletionStage<RenewAnswer> renew(List<Known> held) {
+    return session.call(
+        "",
+        RenewAnswer.GONE,
+        state -> {
+          ShardConnection connection = state.connection();
+          long sentNanos = shard.context.time().nanos();
+          connection.checkMessageChannel();
+          CompletableFuture<ExtendSession.Answer> reply =
+              ExtendSession.call(connection, shard.keys, state.caller(), held)
+                  .toCompletableFuture();
+          failConnectionIfSilent(connection, reply);
+          return reply
+              .thenApply(result -> toRenewAnswer(state, result, sentNanos, held))
+              .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result));
+        });
+  }
+
+  /** With a short TTL, a silent connection is replaced before the command timeout. */
+  private void failConnectionIfSilent(ShardConnection connection, CompletableFuture<?> reply) {
+    Duration limit = session.ttl().dividedBy(SILENCE_LIMITS_PER_TTL);
+    if (limit.compareTo(shard.timeout) >= 0) {
+      return;
+    }
+    long replies = connection.replyCount();
+    Runnable check =
+        () -> {
+          if (reply.isDone()) {
+            return;
+          }
+          if (connection.replyCount() == replies) {
+            connection.failNodeConnections(
+                new ConnectionDownException("a renewal timed out after " + DurationText.of(limit)));
+          } else {
+            failConnectionIfSilent(connection, reply);
+          }
+        };
+    Scheduler.Timer timer = shard.context.scheduler().schedule(check, limit.toNanos());
+    var unused = reply.whenComplete((result, failure) -> timer.cancel());
+  }
+
+  private RenewAnswer toRenewAnswer(
+      SessionState state, ExtendSession.Answer result, long sentNanos, List<Known> held) {
+    if (result instanceof ExtendSession.Answer.Extended extended) {
+      shard.clockStepDetector.observe(
+          state.connection(), extended.serverMillis(), sentNanos, shard.context.time().nanos());
+      // First, because a lease that was taken away by force is missing, too.
+      session.messages().reportRevocations(extended.notes());
+      if (!extended.missing().isEmpty()) {
+        session
+            .events()
+            .onMissing(
+                extended.missing().stream().map(index -> held.get(index).id()).collect(toSet()));
+      }
+      shard.sweeper.startIfDue(state.connection());
+      return RenewAnswer.RENEWED;
+    }
+    if (result == ExtendSession.Answer.Plain.GONE) {
+      session.markGone(state);
+      return RenewAnswer.GONE;
+    }
+    throw session.staleConnectionError("");
+  }
+}

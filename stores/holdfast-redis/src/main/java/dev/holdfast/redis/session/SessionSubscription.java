@@ -1,0 +1,70 @@
+package dev.holdfast.redis.session;
+
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.RequestAnswer;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Subscribes a session to its channel, and compensates while a full server refuses that: waiters
+ * poll more often, and holders assume that others wait, which limits local handoff.
+ *
+ * <p>Has no mutable state; runs on any thread.
+ */
+public final class SessionSubscription {
+
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  private final ShardContext shard;
+  private final RedisSession session;
+
+  SessionSubscription(ShardContext shard, RedisSession session) {
+    this.shard = shard;
+    this.session = session;
+  }
+
+  /** To be called before the session is opened or attached under this id. */
+  public CompletionStage<Void> subscribe(ShardConnection connection, String id) {
+    long beforeAttachNanos = shard.context.time().nanos();
+    return connection.subscribeOrDefer(
+        shard.keys.channel(id), () -> reportMissedMessages(connection, id, beforeAttachNanos));
+  }
+
+  /** Adapts an answer of the server if the session may miss messages. */
+  RequestAnswer compensateIfUnsubscribed(ShardConnection connection, RequestAnswer answer) {
+    if (!connection.hasDeferredSubscriptions()) {
+      return answer;
+    }
+    if (answer instanceof RequestAnswer.Granted granted) {
+      return new RequestAnswer.Granted(
+          new Grant(granted.grant().sequence(), true), granted.units());
+    }
+    if (answer instanceof RequestAnswer.Queued queued
+        && queued.checkAgainIn().compareTo(POLL_INTERVAL) > 0) {
+      return new RequestAnswer.Queued(queued.place(), POLL_INTERVAL);
+    }
+    return answer;
+  }
+
+  /**
+   * Reports the gap in the messages as a reconnect, so that the engine repeats all waiting
+   * requests. An attachment that is still in progress will do that itself.
+   */
+  private void reportMissedMessages(ShardConnection connection, String id, long beforeAttachNanos) {
+    long renewedNanos = session.replicaConfirmation().validityStartNanos(beforeAttachNanos);
+    session
+        .events()
+        .forward(
+            engine -> {
+              SessionState current = session.state();
+              if (current.phase() == SessionState.Phase.ATTACHED
+                  && current.connection() == connection
+                  && current.id().equals(id)) {
+                engine.onDetached();
+                engine.onAttached(renewedNanos, false, Set.of());
+              }
+            });
+  }
+}

@@ -1,0 +1,156 @@
+package dev.holdfast.redis.session;
+
+import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.redis.admin.InspectOperation;
+import dev.holdfast.redis.admin.ListOperation;
+import dev.holdfast.redis.admin.RevokeOperation;
+import dev.holdfast.redis.admin.ShardSweeper;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.layout.PartyText;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.ReadPermits;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.spi.StoreContext;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/** What the sessions of a shard share. */
+public final class ShardContext {
+
+  public final ShardKeys keys;
+  public final RedisErrors errors;
+  public final StoreContext context;
+  final Duration timeout;
+
+  /** Whether grants and renewals count only when replicas have them. */
+  final boolean requiresReplicas;
+
+  final ClockStepDetector clockStepDetector;
+  public final ShardSweeper sweeper;
+  final OutOfMemoryRetry outOfMemoryRetry;
+  public final ClosedSessionCleanup closedSessionCleanup = new ClosedSessionCleanup();
+  public final SessionIds sessionIds = new SessionIds();
+
+  /** Who is to be told of what comes over a channel: every session that has not ended. */
+  public final Map<String, RedisSession> sessionsByChannel = new ConcurrentHashMap<>();
+
+  private final Supplier<CompletionStage<ShardConnection>> currentConnection;
+  private final AtomicLong highestSequence = new AtomicLong();
+
+  public ShardContext(
+      ShardKeys keys,
+      RedisErrors errors,
+      StoreContext context,
+      Duration timeout,
+      boolean requiresReplicas,
+      ClockStepDetector clockStepDetector,
+      OutOfMemoryRetry outOfMemoryRetry,
+      Supplier<CompletionStage<ShardConnection>> currentConnection) {
+    this.keys = keys;
+    this.errors = errors;
+    this.context = context;
+    this.timeout = timeout;
+    this.requiresReplicas = requiresReplicas;
+    this.clockStepDetector = clockStepDetector;
+    this.sweeper = new ShardSweeper(keys, errors, context);
+    this.outOfMemoryRetry = outOfMemoryRetry;
+    this.currentConnection = currentConnection;
+  }
+
+  /** The highest sequence that was seen. */
+  long highestSequence() {
+    return highestSequence.get();
+  }
+
+  /** A sequence was seen. */
+  public void observeSequence(long sequence) {
+    if (sequence > highestSequence.get()) {
+      highestSequence.accumulateAndGet(sequence, Math::max);
+    }
+  }
+
+  /** Looks at a lock, semaphore or latch over the present link. */
+  public CompletionStage<LockView> inspect(ResourceId resource) {
+    return currentConnection
+        .get()
+        .thenCompose(connection -> new InspectOperation(this, connection, resource).readAll());
+  }
+
+  /** Reads the head of a queue over the present link. */
+  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return currentConnection
+        .get()
+        .thenCompose(connection -> new InspectOperation(this, connection, resource).readHead());
+  }
+
+  /** Why a call could not be sent for a session that is attached to no link. */
+  StoreUnavailableException detachedError(String lockName) {
+    StoreUnavailableException notVerified =
+        errors.unavailable(
+            "can't be reached: the session is still being verified after a reconnect",
+            lockName,
+            null);
+    return currentConnection
+        .get()
+        .handle(
+            (connection, failure) ->
+                failure == null
+                    ? notVerified
+                    : errors.notSent(lockName, errors.translate(failure, "")))
+        .toCompletableFuture()
+        .getNow(notVerified);
+  }
+
+  /** Looks at the permits of a semaphore over the present link. */
+  public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
+    return currentConnection
+        .get()
+        .thenCompose(
+            connection ->
+                ReadPermits.call(connection, keys.lock(semaphore))
+                    .handle(
+                        (found, failure) -> {
+                          if (failure != null) {
+                            throw new CompletionException(
+                                errors.forServer(connection).translate(failure, semaphore.name()));
+                          }
+                          return found.map(counts -> new Permits(counts.permits(), counts.free()));
+                        }));
+  }
+
+  /** Lists locks over the present link. */
+  public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
+    return currentConnection
+        .get()
+        .thenCompose(connection -> new ListOperation(this, connection, pattern).readPage(cursor));
+  }
+
+  /** Has the holder of a lock give its lease up, over the present link. */
+  public CompletionStage<RevokeAnswer> revoke(
+      ResourceId resource, long sequence, OptionalLong token, boolean force) {
+    return currentConnection
+        .get()
+        .thenCompose(
+            connection ->
+                new RevokeOperation(this, connection, resource).run(sequence, token, force));
+  }
+
+  /** This client, for people. */
+  public String clientDescription() {
+    return PartyText.ofClient(context.pid(), context.host(), context.clientName());
+  }
+}

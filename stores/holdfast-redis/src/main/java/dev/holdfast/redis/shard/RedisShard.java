@@ -1,0 +1,184 @@
+package dev.holdfast.redis.shard;
+
+import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import dev.holdfast.redis.connection.ConnectionManager;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.connection.ShardReconnector;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Topology;
+import dev.holdfast.redis.session.ClockStepDetector;
+import dev.holdfast.redis.session.OutOfMemoryRetry;
+import dev.holdfast.redis.session.RedisSession;
+import dev.holdfast.redis.session.ReplicaConfirmation;
+import dev.holdfast.redis.session.SessionOpener;
+import dev.holdfast.redis.session.SessionState;
+import dev.holdfast.redis.session.SessionState.Phase;
+import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.SessionEventDispatcher;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * One part of the store, with sessions, a counter and a link of its own: what happens to the server
+ * that keeps it concerns no other part. A single server has one; a Cluster has many, so that its
+ * servers share the locks.
+ */
+public final class RedisShard {
+
+  private final ShardContext shardContext;
+  private final ShardReconnector reconnector;
+
+  public RedisShard(
+      int number,
+      RedisOptions options,
+      StoreContext context,
+      RedisErrors errors,
+      ConnectionManager connections,
+      OutOfMemoryRetry outOfMemoryRetry) {
+    this.shardContext =
+        new ShardContext(
+            options.topology() == Topology.CLUSTER
+                ? ShardKeys.inCluster(options.prefix(), number)
+                : new ShardKeys(options.prefix(), number),
+            errors,
+            context,
+            options.timeout(),
+            options.minReplicas() > 0,
+            new ClockStepDetector(),
+            outOfMemoryRetry,
+            this::connection);
+    this.reconnector =
+        connections.addShard(
+            number,
+            shardContext.keys.slot(),
+            shardContext.keys.layout(),
+            ShardKeys.LAYOUT_VERSION,
+            new ConnectionListener());
+  }
+
+  private CompletionStage<ShardConnection> connection() {
+    return reconnector.awaitConnection();
+  }
+
+  /** Sees that there is a link. */
+  public CompletionStage<Void> connect() {
+    return reconnector.connect();
+  }
+
+  /** Removes the keys of dead sessions if the named server has this shard. */
+  public CompletionStage<Void> reclaimMemory(String server) {
+    return connection()
+        .thenCompose(
+            connection ->
+                connection.serverName().equals(server)
+                    ? shardContext.sweeper.reclaimMemory(connection)
+                    : CompletableFuture.completedFuture(null));
+  }
+
+  public CompletionStage<LockView> inspect(ResourceId resource) {
+    return shardContext.inspect(resource);
+  }
+
+  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
+    return shardContext.inspectHead(resource);
+  }
+
+  public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
+    return shardContext.permits(semaphore);
+  }
+
+  public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
+    return shardContext.list(pattern, cursor);
+  }
+
+  public CompletionStage<RevokeAnswer> revoke(
+      ResourceId resource, long sequence, OptionalLong token, boolean force) {
+    return shardContext.revoke(resource, sequence, token, force);
+  }
+
+  public CompletionStage<StoreSession> openSession(Duration ttl, SessionListener listener) {
+    // A part of a millisecond counts as a whole one: the session lives at least as long as asked.
+    Duration roundedTtl = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
+    return connection().thenCompose(connection -> openSession(connection, roundedTtl, listener));
+  }
+
+  private CompletionStage<StoreSession> openSession(
+      ShardConnection connection, Duration ttl, SessionListener listener) {
+    String id = shardContext.sessionIds.next();
+    String channel = shardContext.keys.channel(id);
+    SessionState opening =
+        new SessionState(Phase.OPENING, id, connection, connection.serverIdentity(), List.of());
+    ReplicaConfirmation replicaConfirmation = new ReplicaConfirmation(shardContext);
+    var events =
+        new SessionEventDispatcher(replicaConfirmation.withholdingUnconfirmedGrants(listener));
+    RedisSession session =
+        new RedisSession(shardContext, ttl, events, replicaConfirmation, opening);
+    shardContext.sessionsByChannel.put(channel, session);
+    return session
+        .subscription()
+        .subscribe(connection, id)
+        .thenCompose(subscribed -> SessionOpener.open(shardContext, connection, id, ttl))
+        .handle(
+            (opened, failure) -> {
+              if (failure == null
+                  && session.compareAndSetState(opening, opening.withPhase(Phase.ATTACHED))) {
+                return session;
+              }
+              shardContext.sessionsByChannel.remove(channel);
+              connection.unsubscribe(channel);
+              throw new CompletionException(
+                  failure == null
+                      ? shardContext
+                          .errors
+                          .forServer(connection)
+                          .unavailable("disconnected while a session was being opened", "", null)
+                      : shardContext.errors.forServer(connection).translate(failure, ""));
+            });
+  }
+
+  /** The store is closed. */
+  public void clearSessions() {
+    shardContext.sessionsByChannel.clear();
+  }
+
+  private final class ConnectionListener implements ShardReconnector.Listener {
+
+    @Override
+    public void onConnected(ShardConnection connection) {
+      shardContext.sessionsByChannel.values().forEach(session -> session.onConnected(connection));
+    }
+
+    @Override
+    public void onDown(ShardConnection connection) {
+      shardContext
+          .sessionsByChannel
+          .values()
+          .forEach(session -> session.onDisconnected(connection));
+    }
+
+    @Override
+    public void onMessage(String channel, String message) {
+      shardContext.closedSessionCleanup.observe(message);
+      RedisSession session = shardContext.sessionsByChannel.get(channel);
+      if (session != null) {
+        session.messages().deliver(message).ifPresent(shardContext::observeSequence);
+      }
+    }
+  }
+}

@@ -1,0 +1,139 @@
+package dev.holdfast.redis.topology;
+
+import dev.holdfast.redis.driver.LettuceDriver;
+import dev.holdfast.spi.Scheduler;
+import io.lettuce.core.RedisChannelHandler;
+import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.pubsub.RedisPubSubAdapter;
+import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Listens to one sentinel for the news that another server has become the primary. A connection to
+ * the former one may live on, when it was only cut off from the sentinels, so that nothing else
+ * would tell.
+ *
+ * <p>Connects again whenever the connection has ended. What was missed meanwhile is asked for.
+ */
+final class SentinelFailoverListener {
+
+  private static final Logger LOGGER = System.getLogger(SentinelFailoverListener.class.getName());
+  private static final String CHANNEL = "+switch-master";
+  private static final Duration RECONNECT_DELAY = Duration.ofSeconds(2);
+
+  private final Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> connector;
+  private final String master;
+  private final Scheduler scheduler;
+  private final Runnable onPossibleFailover;
+  private final AtomicBoolean started = new AtomicBoolean();
+  private final AtomicReference<@Nullable StatefulRedisPubSubConnection<String, String>> current =
+      new AtomicReference<>();
+  private volatile boolean closed;
+
+  /**
+   * Does not connect yet.
+   *
+   * @param connector opens a connection
+   * @param onPossibleFailover called when the primary may be another one by now
+   */
+  SentinelFailoverListener(
+      Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> connector,
+      String master,
+      Scheduler scheduler,
+      Runnable onPossibleFailover) {
+    this.connector = connector;
+    this.master = master;
+    this.scheduler = scheduler;
+    this.onPossibleFailover = onPossibleFailover;
+  }
+
+  /** Listens from now on. Only the first call counts. */
+  void start() {
+    if (started.compareAndSet(false, true)) {
+      connect();
+    }
+  }
+
+  private void connect() {
+    if (closed) {
+      return;
+    }
+    connector
+        .get()
+        .whenComplete(
+            (connection, failure) -> {
+              if (failure != null) {
+                LOGGER.log(Level.DEBUG, "Subscribing to a sentinel failed", failure);
+                connectLater();
+              } else {
+                subscribe(connection);
+              }
+            });
+  }
+
+  private void connectLater() {
+    if (!closed) {
+      Scheduler.Timer unused = scheduler.schedule(this::connect, RECONNECT_DELAY.toNanos());
+    }
+  }
+
+  private void subscribe(StatefulRedisPubSubConnection<String, String> connection) {
+    AtomicBoolean disconnected = new AtomicBoolean();
+    Runnable reconnect =
+        () -> {
+          if (disconnected.compareAndSet(false, true)) {
+            CompletableFuture<Void> unused = LettuceDriver.close(connection);
+            connectLater();
+          }
+        };
+    connection.addListener(
+        new RedisPubSubAdapter<>() {
+          @Override
+          public void message(String channel, String message) {
+            if (message.startsWith(master + " ")) {
+              onPossibleFailover.run();
+            }
+          }
+        });
+    connection.addListener(
+        new RedisConnectionStateListener() {
+          @Override
+          public void onRedisDisconnected(RedisChannelHandler<?, ?> ended) {
+            reconnect.run();
+          }
+        });
+    current.set(connection);
+    if (closed || !connection.isOpen()) {
+      reconnect.run();
+      return;
+    }
+    connection
+        .async()
+        .subscribe(CHANNEL)
+        .whenComplete(
+            (subscribed, failure) -> {
+              if (failure != null) {
+                reconnect.run();
+              } else {
+                onPossibleFailover.run();
+              }
+            });
+  }
+
+  /** Listens no more. */
+  void close() {
+    closed = true;
+    StatefulRedisPubSubConnection<String, String> connection = current.get();
+    if (connection != null) {
+      CompletableFuture<Void> unused = LettuceDriver.close(connection);
+    }
+  }
+}

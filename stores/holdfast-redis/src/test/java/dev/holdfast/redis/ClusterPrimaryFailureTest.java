@@ -1,0 +1,271 @@
+package dev.holdfast.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisErrorException;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What happens to one primary of a Cluster concerns the locks of its shards, and no others. */
+// What a failed test still holds is given back when its client is closed.
+@Tag("slow")
+@SuppressWarnings("LockNotBeforeTry")
+class ClusterPrimaryFailureTest {
+
+  private static final Duration TTL = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int SHARDS = ShardKeys.count(true);
+
+  private static RedisCluster cluster;
+
+  private LockClient client;
+
+  /** No replicas, and nobody is taken for dead: whoever is away stays missing. */
+  @BeforeAll
+  static void start() {
+    RedisVersion.DISTRIBUTION.assumeAvailable();
+    cluster = RedisCluster.builder().replicas(0).nodeTimeout(Duration.ofMinutes(2)).start();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  @BeforeEach
+  void connect() {
+    client = LockClient.builder(cluster.uri() + "?connectTimeout=5s").sessionTtl(TTL).connect();
+  }
+
+  @AfterEach
+  void close() {
+    client.close();
+  }
+
+  private static String sessionTable(int shard) {
+    return ShardKeys.inCluster("hf", shard).sessions();
+  }
+
+  private static String name(String prefix, int shard) {
+    for (int i = 0; ; i++) {
+      String name = prefix + "-" + shard + "-" + i;
+      if (ShardKeys.of(name, SHARDS) == shard) {
+        return name;
+      }
+    }
+  }
+
+  private static RedisServer primaryOf(int shard) {
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> cluster.primaryOf(sessionTable(shard)), Optional::isPresent)
+        .orElseThrow();
+  }
+
+  /** One lock in each shard; true for those that the server of shard 0 keeps. */
+  private Map<Boolean, List<Lease>> holdInEachShard(String prefix, RedisServer server)
+      throws Exception {
+    List<Lease> onServer = new ArrayList<>();
+    List<Lease> others = new ArrayList<>();
+    for (int shard = 0; shard < SHARDS; shard++) {
+      boolean same = primaryOf(shard) == server;
+      (same ? onServer : others).add(client.lock(name(prefix, shard)).acquire(TIMEOUT));
+    }
+    assertThat(onServer).isNotEmpty();
+    assertThat(others).hasSizeGreaterThan(onServer.size());
+    return Map.of(true, onServer, false, others);
+  }
+
+  private static boolean allHeld(List<Lease> leases) {
+    return leases.stream().allMatch(Lease::isHeld);
+  }
+
+  private static boolean noneHeld(List<Lease> leases) {
+    return leases.stream().noneMatch(Lease::isHeld);
+  }
+
+  private static void closeHeldAndLost(List<Lease> held, List<Lease> lost) {
+    held.forEach(Lease::close);
+    lost.forEach(lease -> assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class));
+  }
+
+  /** As long as it takes to be sure that each session was renewed meanwhile. */
+  private static void assertStayHeld(List<Lease> leases) {
+    await().during(TTL).atMost(TIMEOUT).until(() -> allHeld(leases));
+  }
+
+  @Test
+  void frozenPrimary_doesNotAffectLocksOnOtherPrimaries() throws Exception {
+    RedisServer frozen = primaryOf(0);
+    Map<Boolean, List<Lease>> leases = holdInEachShard("frozen", frozen);
+    frozen.pause();
+    try {
+      await().atMost(TIMEOUT).until(() -> noneHeld(leases.get(true)));
+      assertStayHeld(leases.get(false));
+      assertThatThrownBy(() -> client.lock(name("while-frozen", 0)).tryLock(Duration.ofSeconds(1)))
+          .isInstanceOf(StoreUnavailableException.class);
+      int otherShard = ShardKeys.of(leases.get(false).get(0).name(), SHARDS);
+      client.lock(name("meanwhile", otherShard)).acquire(TIMEOUT).close();
+    } finally {
+      frozen.resume();
+    }
+    closeHeldAndLost(leases.get(false), leases.get(true));
+    Lease lost = leases.get(true).get(0);
+    try (Lease reacquired = acquireAfterRecovery(lost.name())) {
+      assertThat(reacquired.fencingToken()).isGreaterThan(lost.fencingToken());
+    }
+  }
+
+  private Lease acquireAfterRecovery(String name) {
+    return await()
+        .atMost(TIMEOUT)
+        .ignoreException(StoreUnavailableException.class)
+        .until(() -> client.lock(name).tryAcquire(Duration.ofSeconds(2)), Optional::isPresent)
+        .orElseThrow();
+  }
+
+  /** How a primary loses all that it knows. */
+  enum DataLoss {
+    FLUSHED,
+    RESTARTED
+  }
+
+  @ParameterizedTest
+  @EnumSource(DataLoss.class)
+  void primaryLosesData_onlyItsLocksAreLost_andTokensKeepIncreasing(DataLoss dataLoss)
+      throws Exception {
+    RedisServer primary = primaryOf(0);
+    Map<Boolean, List<Lease>> leases = holdInEachShard(dataLoss.name(), primary);
+    switch (dataLoss) {
+      case FLUSHED -> {
+        try (RawRedis raw = primary.raw()) {
+          raw.command("FLUSHALL");
+        }
+      }
+      case RESTARTED -> {
+        primary.kill();
+        primary.restartWithData(); // There is none on its disk but what it knows of the others.
+      }
+    }
+    await().atMost(TIMEOUT).until(() -> noneHeld(leases.get(true)));
+    assertStayHeld(leases.get(false));
+    closeHeldAndLost(leases.get(false), leases.get(true));
+    for (Lease lost : leases.get(true)) {
+      try (Lease reacquired = acquireAfterRecovery(lost.name())) {
+        assertThat(reacquired.fencingToken()).isGreaterThan(lost.fencingToken());
+      }
+    }
+  }
+
+  @Test
+  void unassignedSlot_isReportedAsUnavailable_notAsLocked() throws Exception {
+    RedisServer primary = primaryOf(3);
+    DistributedLock lock = client.lock(name("unassigned", 3));
+    lock.acquire(TIMEOUT).close();
+    try (RawRedis raw = primary.raw()) {
+      String slot = String.valueOf(raw.command("CLUSTER", "KEYSLOT", sessionTable(3)));
+      raw.command("CLUSTER", "DELSLOTS", slot);
+      try {
+        // The server says so, or the client has seen it before in the map of the slots.
+        assertThatThrownBy(lock::tryLock)
+            .isInstanceOf(StoreUnavailableException.class)
+            .message()
+            .containsAnyOf("CLUSTERDOWN", "no longer serves the shard");
+        assertThatThrownBy(() -> lock.tryLock(Duration.ofMillis(300)))
+            .isInstanceOf(StoreUnavailableException.class);
+      } finally {
+        raw.command("CLUSTER", "ADDSLOTS", slot);
+      }
+    }
+    acquireAfterRecovery(lock.name()).close();
+  }
+
+  @Test
+  void primaryOutOfMemory_refusesAcquires_andAllowsReleases() throws Exception {
+    RedisServer primary = primaryOf(0);
+    Map<Boolean, List<Lease>> leases = holdInEachShard("full", primary);
+    try (RawRedis raw = primary.raw()) {
+      raw.command("CONFIG", "SET", "maxmemory", "1");
+      try {
+        assertThatThrownBy(() -> client.lock(name("out-of-memory", 0)).tryLock())
+            .isInstanceOf(StoreRefusedException.class)
+            .hasMessageContaining("OOM");
+        assertStayHeld(leases.values().stream().flatMap(List::stream).collect(Collectors.toList()));
+        leases.get(true).forEach(Lease::close);
+      } finally {
+        raw.command("CONFIG", "SET", "maxmemory", "0");
+      }
+    }
+    leases.get(false).forEach(Lease::close);
+  }
+
+  @Test
+  void flushedScripts_areSentAgain() throws Exception {
+    DistributedLock lock = client.lock(name("scripts", 0));
+    lock.acquire(TIMEOUT).close();
+    for (RedisServer server : cluster.servers()) {
+      try (RawRedis raw = server.raw()) {
+        raw.command("SCRIPT", "FLUSH");
+      }
+    }
+    lock.acquire(TIMEOUT).close();
+  }
+
+  private static boolean isBusy(RedisServer server) {
+    try (RawRedis raw = server.raw()) {
+      raw.command("PING");
+      return false;
+    } catch (RedisErrorException busy) {
+      return true;
+    }
+  }
+
+  @Test
+  void serverBusyWithAScript_isReportedAsUnavailable_notAsLocked() throws Exception {
+    RedisServer primary = primaryOf(0);
+    try (RawRedis raw = primary.raw();
+        RawRedis looping = primary.raw();
+        Lease held = client.lock(name("long-script", 0)).acquire(TIMEOUT)) {
+      raw.command("CONFIG", "SET", "lua-time-limit", "50");
+      looping.send("EVAL", "while true do end", "0");
+      await().atMost(TIMEOUT).until(() -> isBusy(primary));
+      try {
+        assertThatThrownBy(() -> client.lock(name("while-it-runs", 0)).tryLock())
+            .isInstanceOf(StoreUnavailableException.class)
+            .hasMessageContaining("BUSY Redis is busy running a script");
+      } finally {
+        raw.command("SCRIPT", "KILL");
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> raw.command("PING") != null);
+        raw.command("CONFIG", "SET", "lua-time-limit", "5000");
+      }
+      assertThat(held.isHeld()).isTrue();
+    }
+  }
+}

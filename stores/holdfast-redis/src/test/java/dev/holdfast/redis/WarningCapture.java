@@ -1,0 +1,46 @@
+package dev.holdfast.redis;
+
+import java.text.MessageFormat;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+
+/** Warnings that are logged while it is open. */
+public final class WarningCapture extends Handler implements AutoCloseable {
+
+  private final Logger logger;
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
+
+  private WarningCapture(Logger logger) {
+    this.logger = logger;
+  }
+
+  /** Listens to a logger and all below it. */
+  public static WarningCapture of(String logger) {
+    WarningCapture capture = new WarningCapture(Logger.getLogger(logger));
+    capture.logger.addHandler(capture);
+    return capture;
+  }
+
+  public List<String> warnings() {
+    return warnings;
+  }
+
+  @Override
+  public void publish(LogRecord entry) {
+    if (entry.getLevel().intValue() >= Level.WARNING.intValue()) {
+      warnings.add(MessageFormat.format(entry.getMessage(), entry.getParameters()));
+    }
+  }
+
+  @Override
+  public void flush() {}
+
+  @Override
+  public void close() {
+    logger.removeHandler(this);
+  }
+}

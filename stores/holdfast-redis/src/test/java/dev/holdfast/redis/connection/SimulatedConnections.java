@@ -1,0 +1,90 @@
+package dev.holdfast.redis.connection;
+
+import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.replication.ReplicaWaitConnection;
+import dev.holdfast.redis.replication.ReplicationWaiter;
+import dev.holdfast.redis.server.ServerInfo;
+import dev.holdfast.redis.simulation.PrivateFields;
+import dev.holdfast.redis.simulation.Route;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.StoreContext;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Replaces a store's sockets and handshake with simulated routes. Everything above is real. */
+public final class SimulatedConnections
+    implements ShardReconnector.ConnectionSource, ShardConnection.RedirectHandler {
+
+  private final RedisOptions options;
+  private final StoreContext context;
+  private final Endpoint server;
+  private final Route route;
+
+  private SimulatedConnections(
+      RedisOptions options, StoreContext context, Endpoint server, Route route) {
+    this.options = options;
+    this.context = context;
+    this.server = server;
+    this.route = route;
+  }
+
+  /** Call before the store connects, with a route for each server of its address. */
+  public static void install(LockStore store, StoreContext context, List<Route> routes, long seed) {
+    RedisOptions options = (RedisOptions) PrivateFields.get(store, "network", "options");
+    List<?> reconnectors = (List<?>) PrivateFields.get(store, "network", "reconnectors");
+    for (int i = 0; i < reconnectors.size(); i++) {
+      Endpoint server = options.servers().get(i);
+      PrivateFields.set(
+          reconnectors.get(i),
+          "source",
+          new SimulatedConnections(options, context, server, routes.get(i)));
+      ((Random) PrivateFields.get(reconnectors.get(i), "random")).setSeed(seed + i);
+    }
+  }
+
+  @Override
+  public CompletionStage<ShardConnection> connection(
+      long epoch, ShardConnection.Listener listener) {
+    return route
+        .connect()
+        .thenApply(
+            connection -> {
+              NodeConnection node =
+                  new NodeConnection(server, connection, connection, context, options.timeout());
+              node.markVerified(ServerInfo.parse(route.info()), List.of(), context.time().nanos());
+              if (options.minReplicas() > 0) {
+                node.setReplicationWaiter(
+                    new ReplicationWaiter(
+                        options, context.time(), () -> openReplicaWaitConnection(node)));
+              }
+              node.start();
+              return Objects.requireNonNull(ShardConnection.attach(node, epoch, listener, this));
+            });
+  }
+
+  private CompletionStage<ReplicaWaitConnection> openReplicaWaitConnection(NodeConnection node) {
+    var silenceLimit = options.timeout().plus(options.minReplicasTimeout());
+    return route
+        .connect()
+        .thenCompose(
+            connection ->
+                new ReplicaWaitConnection(connection, context, silenceLimit, false, node::fail)
+                    .verifyIdentity(node.serverIdentity()));
+  }
+
+  @Override
+  public void onMoved(Endpoint other) {
+    throw new UnsupportedOperationException("Cluster is not simulated");
+  }
+
+  @Override
+  public CompletionStage<NodeConnection> attachToNode(
+      Endpoint other, ShardConnection shardConnection) {
+    return CompletableFuture.failedFuture(
+        new UnsupportedOperationException("Cluster is not simulated"));
+  }
+}

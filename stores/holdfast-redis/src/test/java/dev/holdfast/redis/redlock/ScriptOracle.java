@@ -1,0 +1,140 @@
+package dev.holdfast.redis.redlock;
+
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the real scripts do to a node, in numbers small enough to search all of them: a script's
+ * answer depends on nothing but who holds the lock and the number there, so that each combination
+ * is carried out once by a real server.
+ *
+ * <p>Numbers lie ahead of the server's clock. Without one, as after a loss of data, the clock
+ * decides; it counts as 1, the worst that there can be.
+ */
+final class ScriptOracle implements AutoCloseable {
+
+  private static final long BASE = 8_000_000_000_000_000L;
+  private static final String KEY = "n";
+  private static final String COUNTER = "c";
+
+  /** Changes the number whoever holds the lock: the obvious rule, read literally. */
+  private static final String RAISE_ANYWHERE =
+      "if tonumber(redis.call('GET', KEYS[2]) or 0) < tonumber(ARGV[2]) then"
+          + " redis.call('SET', KEYS[2], ARGV[2]) end return 'raised'";
+
+  /** Extends and takes again, and leaves the number as it is. */
+  private static final String EXTEND_WITHOUT_SEQUENCE =
+      "local held = redis.call('GET', KEYS[1])"
+          + " if held and held ~= ARGV[1] then return 'other' end"
+          + " redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])"
+          + " return held and 'extended' or 'restored'";
+
+  /** A command to a node. */
+  enum Kind {
+    ACQUIRE,
+    RAISE,
+    RAISE_ANYWHERE,
+    EXTEND,
+    RESTORE,
+    EXTEND_WITHOUT_SEQUENCE,
+    RELEASE
+  }
+
+  /** A node: the value that is set, empty for none, and its number, 0 for none. */
+  record State(String holder, int sequence) {
+    /** Part of the search's keys, for which the generated method is too slow. */
+    @Override
+    public String toString() {
+      return holder + "/" + sequence;
+    }
+  }
+
+  /** A command with its arguments. */
+  record Command(Kind kind, String value, int sequence) {
+    @Override
+    public String toString() {
+      return kind + " " + value + "/" + sequence;
+    }
+  }
+
+  /** What came of it: the first word of the answer, the number in it, and the node. */
+  record Step(String reply, int sequence, State after) {}
+
+  private record Case(State before, Command command) {}
+
+  private final RedisServer server = RedisServer.start();
+  private final RawRedis redis = server.raw();
+  private final Map<Case, Step> cache = new HashMap<>();
+
+  Step run(State before, Command command) {
+    return cache.computeIfAbsent(new Case(before, command), this::execute);
+  }
+
+  private Step execute(Case input) {
+    redis.command("DEL", KEY, COUNTER);
+    if (!input.before().holder().isEmpty()) {
+      redis.command("SET", KEY, input.before().holder(), "PX", "100000");
+    }
+    if (input.before().sequence() > 0) {
+      redis.command("SET", COUNTER, toServerSequence(input.before().sequence()));
+    }
+    String[] reply = eval(input.command()).split(" ", -1);
+    Object holder = redis.command("GET", KEY);
+    Object sequence = redis.command("GET", COUNTER);
+    State after =
+        new State(
+            holder == null ? "" : holder.toString(),
+            sequence == null ? 0 : toModelSequence(sequence.toString()));
+    int granted = reply[0].equals("granted") ? toModelSequence(reply[1]) : 0;
+    return new Step(reply[0], granted, after);
+  }
+
+  private String eval(Command command) {
+    String sequence = toServerSequence(command.sequence());
+    return switch (command.kind()) {
+      case ACQUIRE -> eval(script("take-plain"), 2, command.value(), "100000");
+      case RAISE -> eval(script("raise-plain"), 2, command.value(), sequence);
+      case RAISE_ANYWHERE -> eval(RAISE_ANYWHERE, 2, command.value(), sequence);
+      case EXTEND -> eval(script("extend-plain"), 2, command.value(), "100000", sequence, "0");
+      case RESTORE -> eval(script("extend-plain"), 2, command.value(), "100000", sequence, "1");
+      case EXTEND_WITHOUT_SEQUENCE -> eval(EXTEND_WITHOUT_SEQUENCE, 2, command.value(), "100000");
+      case RELEASE -> eval(script("free-plain"), 1, command.value());
+    };
+  }
+
+  private String eval(String text, int keys, String... arguments) {
+    List<String> parts = new ArrayList<>(List.of("EVAL", text, Integer.toString(keys), KEY));
+    if (keys == 2) {
+      parts.add(COUNTER);
+    }
+    parts.addAll(List.of(arguments));
+    return String.valueOf(redis.command(parts.toArray(String[]::new)));
+  }
+
+  private static String script(String name) {
+    return Script.PLAIN.stream()
+        .filter(script -> script.toString().contains(name))
+        .findFirst()
+        .orElseThrow()
+        .text();
+  }
+
+  private static String toServerSequence(int sequence) {
+    return Long.toString(BASE + sequence);
+  }
+
+  private static int toModelSequence(String sequence) {
+    return (int) Math.max(1, Long.parseLong(sequence) - BASE);
+  }
+
+  @Override
+  public void close() {
+    redis.close();
+    server.close();
+  }
+}

@@ -1,0 +1,62 @@
+package dev.holdfast.redis.script;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.testing.server.RedisVersion;
+import java.util.List;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The key {@code n} as the hash of a Redisson lock, on each server version. */
+@ParameterizedClass
+@EnumSource(RedisVersion.class)
+abstract class HashScriptTestBase {
+
+  static final String CLIENT = "0f8fad5b-d9cb-469f-a165-70867728950e";
+  static final String OWN_FIELD = "holdfast hf r1";
+  static final String[] KEY = {"n"};
+
+  @Parameter RedisVersion version;
+  @AutoClose ScriptFixture fixture;
+
+  @BeforeEach
+  void open() {
+    fixture = ScriptFixture.on(version.assumeAvailable());
+  }
+
+  void writeHash(String field, String value) {
+    writeWithTtl("HSET", "n", field, value);
+  }
+
+  private void writeWithTtl(String... write) {
+    fixture.redis().command("DEL", "n");
+    fixture.redis().command(write);
+    fixture.redis().command("PEXPIRE", "n", "900000");
+  }
+
+  /** Asserts a script's answer for each kind of application data, and that the data is intact. */
+  void assertOnApplicationData(Supplier<Object> script, String reply) {
+    for (String write :
+        List.of(
+            "SET n 1",
+            "RPUSH n 1",
+            "HSET n user:7 1",
+            "HSET n C:7 1st",
+            "HSET n C:7 1 C:8 1",
+            "HSET n mode read C:7 1")) {
+      writeWithTtl(write.replace("C", CLIENT).split(" "));
+      Object before = fixture.redis().command("DUMP", "n");
+      assertThat(script.get()).as(write).isEqualTo(reply);
+      assertThat(fixture.redis().command("DUMP", "n")).isEqualTo(before);
+      assertThat(fixture.millisLeft("n")).isGreaterThan(600_000);
+    }
+    writeHash(CLIENT + ":7", "1");
+    fixture.redis().command("PERSIST", "n");
+    assertThat(script.get()).isEqualTo(reply);
+    assertThat(fixture.millisLeft("n")).isEqualTo(-1);
+  }
+}

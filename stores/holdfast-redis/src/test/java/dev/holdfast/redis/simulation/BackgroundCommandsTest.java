@@ -1,0 +1,286 @@
+package dev.holdfast.redis.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.ClientOverloadedException;
+import dev.holdfast.Lease;
+import dev.holdfast.redis.simulation.RedisSimulation.Client;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.testing.server.RedisServer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The commands that a store sends by itself are bounded and cost no lease. Runs in virtual time,
+ * with the default timeouts.
+ */
+@Tag("slow")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+class BackgroundCommandsTest {
+
+  private static final Duration TTL = Duration.ofSeconds(30);
+  private static final int NAMES = 2000;
+
+  /** About 200 commands per second. */
+  private static final int SLOW_LINK = 40_000;
+
+  enum Format {
+    PLAIN,
+    REDLOCK,
+    REDISSON
+  }
+
+  @AutoClose private final RedisServer redis = RedisServer.start();
+  private final List<Lease> leases = new ArrayList<>();
+  private RedisSimulation sim;
+  private Client client;
+
+  @AfterEach
+  void close() {
+    client.routes().forEach(Route::heal);
+    sim.close();
+    assertThat(sim.loggedErrors).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void manyHeldLocks_surviveASlowLinkAndAReconnect(Format format) {
+    connect(format);
+    hold(NAMES);
+    slowDown(2 * SLOW_LINK);
+    sim.time.advance(TTL);
+    client.routes().forEach(route -> route.cut(Duration.ofSeconds(1)));
+    sim.time.advance(TTL.multipliedBy(2));
+    assertAllHeld();
+    assertQuorumHadInFlightAtMost(400);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void manyWaitingNames_loseNoLease_andAreGranted(Format format) {
+    connect(format);
+    hold(1);
+    List<CompletableFuture<Lease>> waiters = waitForForeignLocks();
+    slowDown(SLOW_LINK);
+    sim.time.advance(TTL);
+    client.routes().forEach(route -> route.cut(Duration.ofSeconds(1)));
+    sim.time.advance(TTL);
+    assertAllHeld();
+    assertQuorumHadInFlightAtMost(NAMES / 2);
+    client.routes().forEach(Route::heal);
+    IntStream.range(0, NAMES).forEach(i -> setForeignLock("foreign-" + i, 1));
+    sim.time.advance(TTL.dividedBy(2));
+    assertThat(waiters.stream().filter(waiter -> !waiter.isDone()).count()).isZero();
+    assertThat(waiters.stream().filter(CompletableFuture::isCompletedExceptionally).count())
+        .isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REDLOCK"})
+  void manyCancellations_unsubscribeGradually(Format format) {
+    connect(format);
+    List<CompletableFuture<Lease>> waiters = waitForForeignLocks();
+    assertThat(sim.servers).allMatch(server -> server.channels() == NAMES);
+    slowDown(SLOW_LINK);
+    waiters.forEach(waiter -> waiter.cancel(false));
+    sim.time.advance(TTL);
+    assertInFlightAtMost(NAMES / 2);
+    assertThat(sim.servers).allMatch(server -> server.channels() == 0);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void whileRenewalsBarelyKeepUp_acquisitionsAreRefused(Format format) {
+    connect(format);
+    hold(NAMES);
+    // A pass over all keys takes about a third of the TTL.
+    slowDown(format == Format.REDISSON ? SLOW_LINK * 5 / 4 : SLOW_LINK);
+    sim.time.advance(TTL);
+    CompletableFuture<Lease> more = client.locks().lock("more").acquireAsync(Duration.ZERO);
+    sim.time.advance(TTL.dividedBy(2));
+    assertThat(more)
+        .failsWithin(Duration.ZERO)
+        .withThrowableThat()
+        .havingCause()
+        .isInstanceOf(ClientOverloadedException.class)
+        .withMessageContaining("renewing its locks");
+    assertAllHeld();
+    var released = releaseAll();
+    assertThat(sim.time.runUntil(released::isDone, TTL.multipliedBy(10))).isTrue();
+    client.routes().forEach(Route::heal);
+    sim.time.advance(TTL);
+    hold(1);
+  }
+
+  @Test
+  void burst_isAdmittedOnlyAsFarAsItCanBeRenewed() {
+    Duration ttl = Duration.ofSeconds(6);
+    sim = RedisSimulation.plain(1, 1);
+    client = sim.connect("redis-plain", "ttl=6s", ttl);
+    hold(1);
+    client.routes().get(0).latency = Duration.ofMillis(55);
+    List<CompletableFuture<Lease>> burst =
+        IntStream.range(0, 16_000)
+            .mapToObj(i -> client.locks().lock("burst-" + i).acquireAsync(ttl))
+            .toList();
+
+    sim.time.advance(ttl.multipliedBy(3));
+
+    assertAllHeld();
+    burst.stream()
+        .filter(call -> !call.isCompletedExceptionally())
+        .forEach(call -> leases.add(call.getNow(null)));
+    assertThat(leases).hasSizeBetween(2_000, 8_000);
+    assertAllHeld();
+  }
+
+  @Test
+  void slowMinorityNode_getsABoundedBacklog() {
+    connect(Format.REDLOCK);
+    hold(NAMES);
+    client.routes().get(2).bytesPerSecond = 2_000;
+    sim.time.advance(TTL.multipliedBy(2));
+    assertAllHeld();
+    assertInFlightAtMost(4096);
+  }
+
+  @Test
+  void releasesThatANodeMissed_areKeptUpToALimit() {
+    connect(Format.REDLOCK);
+    hold(10_100);
+    Route disconnected = client.routes().get(2);
+    disconnected.cut(Duration.ofSeconds(2));
+    var unused = releaseAll();
+    sim.time.advance(Duration.ofSeconds(1));
+    long before = disconnected.commands;
+    sim.time.advance(Duration.ofSeconds(8));
+    assertThat(disconnected.commands - before).isEqualTo(10_000);
+  }
+
+  @Test
+  void releasesThatANodeMissed_areRepeatedGradually() {
+    connect(Format.REDLOCK);
+    hold(NAMES);
+    Route disconnected = client.routes().get(2);
+    disconnected.cut(Duration.ofSeconds(2));
+    var unused = releaseAll();
+    sim.time.advance(Duration.ofSeconds(1));
+    disconnected.inFlightMax = 0;
+    long before = disconnected.commands;
+    sim.time.advance(Duration.ofSeconds(8));
+    assertThat(disconnected.commands - before).isEqualTo(NAMES);
+    assertThat(disconnected.inFlightMax).isLessThanOrEqualTo(32);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void callsDuringAnOutage_leaveNoTimers(Format format) {
+    connect(format);
+    hold(1);
+    client.routes().forEach(route -> route.cut(Duration.ofSeconds(12)));
+    for (int i = 0; i < NAMES; i++) {
+      var unused = client.locks().lock("call-" + i).acquireAsync(Duration.ZERO);
+      sim.time.advance(Duration.ofMillis(2));
+    }
+    sim.time.advance(Duration.ofSeconds(7));
+    assertThat(sim.time.pending()).isLessThan(20);
+    sim.time.advance(TTL);
+    assertAllHeld();
+  }
+
+  @Test
+  void manyGrantMessages_areConfirmedGradually() {
+    sim = new RedisSimulation(1, time -> List.of(new RealServer(redis)));
+    client = sim.connect("redis", "", TTL);
+    hold(600);
+    client = sim.connect("redis", "minReplicas=1", TTL);
+    List<CompletableFuture<Lease>> waiters =
+        leases.stream().map(lease -> client.locks().lock(lease.name()).acquireAsync(TTL)).toList();
+    sim.time.advance(Duration.ofSeconds(1));
+    slowDown(2 * SLOW_LINK);
+    var unused = releaseAll();
+    sim.time.advance(Duration.ofSeconds(6));
+    assertThat(waiters.stream().filter(CompletableFuture::isDone).map(CompletableFuture::join))
+        .hasSize(600);
+    assertInFlightAtMost(300);
+  }
+
+  private void connect(Format format) {
+    sim =
+        format == Format.REDISSON
+            ? new RedisSimulation(1, time -> List.of(new RealServer(redis)))
+            : RedisSimulation.plain(1, format == Format.PLAIN ? 1 : 3);
+    client =
+        switch (format) {
+          case PLAIN -> sim.connect("redis-plain", "ttl=30s", TTL);
+          case REDLOCK -> sim.connect("redlock", "ttl=30s", TTL);
+          case REDISSON -> sim.connect("redis", "layout=redisson", TTL);
+        };
+  }
+
+  private void hold(int count) {
+    for (int i = 0; i < count; i++) {
+      var call = client.locks().lock("held-" + i).acquireAsync(TTL);
+      assertThat(sim.time.runUntil(call::isDone, TTL)).isTrue();
+      leases.add(call.join());
+    }
+  }
+
+  private List<CompletableFuture<Lease>> waitForForeignLocks() {
+    IntStream.range(0, NAMES).forEach(i -> setForeignLock("foreign-" + i, 3_600_000));
+    List<CompletableFuture<Lease>> waiters =
+        IntStream.range(0, NAMES)
+            .mapToObj(i -> client.locks().lock("foreign-" + i).acquireAsync(Duration.ofHours(1)))
+            .toList();
+    sim.time.advance(Duration.ofMillis(500));
+    return waiters;
+  }
+
+  private void setForeignLock(String name, long millis) {
+    for (SimulatedServer server : sim.servers) {
+      if (server instanceof PlainServerModel plain) {
+        plain.set(name, "foreign", millis);
+      } else if (server instanceof RealServer real) {
+        real.command("HSET", name, "0f8fad5b-d9cb-469f-a165-70867728950e:7", "1");
+        real.command("PEXPIRE", name, "" + millis);
+      }
+    }
+  }
+
+  private CompletableFuture<Void> releaseAll() {
+    return Futures.forEach(leases, RedisSimulation::release);
+  }
+
+  private void slowDown(long bytesPerSecond) {
+    for (Route route : client.routes()) {
+      route.bytesPerSecond = bytesPerSecond;
+      route.inFlightMax = 0;
+    }
+  }
+
+  private void assertAllHeld() {
+    assertThat(leases.stream().filter(lease -> !lease.isHeld()).count()).as("lost").isZero();
+  }
+
+  /** A minority may fall behind, up to its backlog limit. */
+  private void assertQuorumHadInFlightAtMost(int commands) {
+    assertThat(client.routes().stream().filter(route -> route.inFlightMax > commands).count())
+        .isLessThanOrEqualTo(client.routes().size() / 2);
+    assertInFlightAtMost(4096);
+  }
+
+  private void assertInFlightAtMost(int commands) {
+    client.routes().forEach(route -> assertThat(route.inFlightMax).isLessThanOrEqualTo(commands));
+  }
+}

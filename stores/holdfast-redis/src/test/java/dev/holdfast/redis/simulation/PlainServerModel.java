@@ -1,0 +1,120 @@
+package dev.holdfast.redis.simulation;
+
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.tck.time.VirtualTime;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A model of the plain format's scripts, without minimum holds. Keys must expire in virtual time,
+ * which a real server cannot do. {@link PlainServerModelTest} compares it with one.
+ */
+final class PlainServerModel extends SimulatedServer {
+
+  private record Key(String value, long expiryMillis) {}
+
+  private final String name;
+  private final VirtualTime time;
+  private final Map<String, Key> keys = new HashMap<>();
+  private final Map<String, Long> counters = new HashMap<>();
+  private int restarts;
+  private long startedMillis = -3_600_000;
+
+  PlainServerModel(String name, VirtualTime time) {
+    this.name = name;
+    this.time = time;
+  }
+
+  @Override
+  Object evaluate(Script script, List<String> keyNames, List<String> arguments) {
+    String key = keyNames.get(0);
+    Key held = get(key);
+    if (script.file().startsWith("look")) {
+      return held == null
+          ? "free"
+          : "held " + millisLeft(held) + " " + counters.getOrDefault(key, 0L) + " " + held.value();
+    }
+    String value = arguments.get(0);
+    if (script.file().startsWith("take")) {
+      return acquire(key, held, value, Long.parseLong(arguments.get(1)));
+    }
+    if (held != null && !held.value().equals(value)) {
+      return "other";
+    }
+    if (held == null && !(script.file().startsWith("extend") && arguments.get(3).equals("1"))) {
+      return "none";
+    }
+    return switch (script.file()) {
+      case "raise-plain-2.lua" -> raise(key, arguments.get(1));
+      case "extend-plain-2.lua" -> extend(key, held, arguments);
+      case "free-plain-1.lua" -> release(key);
+      default -> throw new UnsupportedOperationException(script.file());
+    };
+  }
+
+  private String acquire(String key, @Nullable Key held, String value, long millis) {
+    if (held != null) {
+      String owner = held.value().startsWith("hf:") ? "ours" : "others";
+      return "held " + owner + " " + millisLeft(held) + " " + held.value();
+    }
+    long micros = time.wallMillis() * 1000;
+    long number = Math.max(counters.getOrDefault(key, 0L) + 1, micros - micros % 1_048_576);
+    counters.put(key, number);
+    set(key, value, millis);
+    return "granted " + number;
+  }
+
+  private String raise(String key, String number) {
+    counters.merge(key, Long.parseLong(number), Math::max);
+    return "raised";
+  }
+
+  private String extend(String key, @Nullable Key held, List<String> arguments) {
+    long millis = Long.parseLong(arguments.get(1));
+    raise(key, arguments.get(2));
+    set(key, arguments.get(0), millis);
+    if (held != null && millisLeft(held) - millis > 100) {
+      publish("holdfast:free:" + key, "");
+    }
+    return held == null ? "restored" : "extended";
+  }
+
+  private String release(String key) {
+    keys.remove(key);
+    publish("holdfast:free:" + key, "");
+    return "freed";
+  }
+
+  void set(String key, String value, long millis) {
+    keys.put(key, new Key(value, nowMillis() + millis));
+  }
+
+  private @Nullable Key get(String key) {
+    Key held = keys.get(key);
+    return held == null || millisLeft(held) < 0 ? null : held;
+  }
+
+  private long millisLeft(Key held) {
+    return held.expiryMillis() - nowMillis();
+  }
+
+  private long nowMillis() {
+    return time.elapsedNanos() / 1_000_000;
+  }
+
+  /** Loses all data. The caller closes the connections. */
+  void restart() {
+    keys.clear();
+    counters.clear();
+    restarts++;
+    startedMillis = nowMillis();
+  }
+
+  @Override
+  String info() {
+    return "run_id:%s-%d\nmaster_replid:data\nuptime_in_seconds:%d"
+        .formatted(name, restarts, (nowMillis() - startedMillis) / 1000);
+  }
+}

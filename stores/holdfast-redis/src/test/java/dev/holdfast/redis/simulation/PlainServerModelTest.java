@@ -1,0 +1,53 @@
+package dev.holdfast.redis.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.tck.time.VirtualTime;
+import dev.holdfast.testing.server.RedisServer;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** The model replies to random commands as the real scripts do, apart from remaining times. */
+class PlainServerModelTest {
+
+  private static final List<String> KEYS = List.of("lock", "counter");
+  private static final String MILLIS = "600000";
+
+  /** Ahead of both clocks, so that neither decides a number. */
+  private static final long NUMBER = 8_000_000_000_000_000L;
+
+  private final PlainServerModel model = new PlainServerModel("model", new VirtualTime());
+
+  @Test
+  void randomCommands_getTheSameReplies() {
+    Random random = new Random(1);
+    try (RedisServer redis = RedisServer.start();
+        RealServer real = new RealServer(redis)) {
+      compare(real, "extend", "hf:600000:0", MILLIS, "" + NUMBER, "1");
+      for (int i = 0; i < 500; i++) {
+        String value = "hf:600000:" + random.nextInt(2);
+        String number = "" + (NUMBER + random.nextInt(i + 1));
+        switch (random.nextInt(5)) {
+          case 0 -> compare(real, "take", value, MILLIS);
+          case 1 -> compare(real, "raise", value, number);
+          case 2 -> compare(real, "extend", value, MILLIS, number, "" + random.nextInt(2));
+          case 3 -> compare(real, "free", value);
+          default -> compare(real, "look");
+        }
+      }
+    }
+  }
+
+  private void compare(SimulatedServer real, String name, String... arguments) {
+    Script script =
+        Script.PLAIN.stream().filter(each -> each.file().startsWith(name)).findAny().orElseThrow();
+    assertThat(reply(model, script, arguments)).as(name).isEqualTo(reply(real, script, arguments));
+  }
+
+  private static String reply(SimulatedServer server, Script script, String... arguments) {
+    String reply = (String) server.evaluate(script, KEYS, List.of(arguments));
+    return reply.replaceFirst(" \\d{6} ", " MILLIS ");
+  }
+}

@@ -1,0 +1,168 @@
+package dev.holdfast.redis.simulation;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.redis.connection.SimulatedConnections;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.tck.Stores;
+import dev.holdfast.tck.time.SkewedTime;
+import dev.holdfast.tck.time.VirtualTime;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.logging.Handler;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Real clients and stores on simulated routes, all on one thread in virtual time. */
+final class RedisSimulation implements AutoCloseable {
+
+  /** A client with its route to each server. */
+  record Client(String name, LockClient locks, List<Route> routes) {}
+
+  final Random random;
+  final VirtualTime time;
+  final List<SimulatedServer> servers;
+  final List<Client> clients = new ArrayList<>();
+  final List<String> loggedErrors = new ArrayList<>();
+
+  private final Logger logger = Logger.getLogger("dev.holdfast");
+  private final Handler errorLog = new ErrorLog();
+
+  RedisSimulation(long seed, Function<VirtualTime, List<SimulatedServer>> servers) {
+    // Consecutive seeds start with almost the same number.
+    this.random = new Random(new Random(seed).nextLong());
+    this.time = new VirtualTime(seed);
+    this.servers = servers.apply(time);
+    logger.setUseParentHandlers(false);
+    logger.addHandler(errorLog);
+  }
+
+  static RedisSimulation plain(long seed, int nodes) {
+    return new RedisSimulation(
+        seed,
+        time ->
+            IntStream.range(0, nodes)
+                .<SimulatedServer>mapToObj(i -> new PlainServerModel("n" + i, time))
+                .toList());
+  }
+
+  /** Adds a client. Its address is never dialed. */
+  Client connect(String scheme, String options, Duration ttl) {
+    String name = "client-" + clients.size();
+    List<Route> routes = servers.stream().map(server -> new Route(time, random, server)).toList();
+    String uri =
+        IntStream.rangeClosed(1, servers.size())
+            .mapToObj(port -> "127.0.0.1:" + port)
+            .collect(Collectors.joining(",", scheme + "://", "?" + options));
+    SkewedTime clock = new SkewedTime(time, random.nextInt(9) - 4, Duration.ZERO);
+    LockClient locks =
+        SimulatedStoreProvider.connect(
+            context -> store(uri, context, routes),
+            builder ->
+                builder
+                    .clientName(name)
+                    .sessionTtl(ttl)
+                    .time(clock, clock)
+                    .callbackExecutor(time)
+                    .shutdownHook(false)
+                    .lazyConnect(true));
+    // Request ids decide the order of hash maps.
+    PrivateFields.set(PrivateFields.get(locks, "requestIds"), "prefix", name + ".");
+    Client client = new Client(name, locks, routes);
+    clients.add(client);
+    time.advance(Duration.ofMillis(10));
+    return client;
+  }
+
+  private LockStore store(String uri, StoreContext context, List<Route> routes) {
+    LockStore store = Stores.create(uri, context);
+    SimulatedConnections.install(store, context, routes, random.nextLong());
+    if (!store.keepsOrder()) {
+      ((Random) PrivateFields.get(store, "parts", "random")).setSeed(random.nextLong());
+      PrivateFields.set(PrivateFields.get(store, "parts"), "secrets", new SeededSecrets(random));
+    }
+    return store;
+  }
+
+  /** {@link Lease#close} would block the only thread. */
+  static CompletableFuture<?> release(Lease lease) {
+    EngineLease inner = (EngineLease) PrivateFields.get(lease, "lease");
+    return inner.queue().release(inner);
+  }
+
+  void schedule(Duration delay, Runnable task) {
+    var unused = time.schedule(task, delay.toNanos());
+  }
+
+  boolean withProbability(double probability) {
+    return random.nextDouble() < probability;
+  }
+
+  /** A time up to a bound; short ones are more likely. */
+  Duration randomDuration(Duration bound) {
+    double fraction = random.nextDouble();
+    return Duration.ofNanos((long) (bound.toNanos() * fraction * fraction));
+  }
+
+  <T> T randomElement(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  @Override
+  public void close() {
+    // Closing blocks, so it gets threads of its own.
+    List<Thread> closing = clients.stream().map(each -> new Thread(each.locks()::close)).toList();
+    closing.forEach(Thread::start);
+    while (closing.stream().anyMatch(Thread::isAlive)) {
+      synchronized (time) {
+        time.advance(Duration.ofMillis(50));
+      }
+      LockSupport.parkNanos(100_000);
+    }
+    servers.forEach(SimulatedServer::close);
+    logger.removeHandler(errorLog);
+    logger.setUseParentHandlers(true);
+  }
+
+  /** Key values decide the order of hash maps too. */
+  private static final class SeededSecrets extends SecureRandom {
+    private static final long serialVersionUID = 1L;
+
+    private final Random source;
+
+    SeededSecrets(Random source) {
+      this.source = source;
+    }
+
+    @Override
+    public void nextBytes(byte[] bytes) {
+      source.nextBytes(bytes);
+    }
+  }
+
+  private final class ErrorLog extends Handler {
+    @Override
+    public void publish(LogRecord entry) {
+      if (entry.getLevel().intValue() >= Level.SEVERE.intValue()) {
+        loggedErrors.add(entry.getMessage() + ": " + entry.getThrown());
+      }
+    }
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {}
+  }
+}

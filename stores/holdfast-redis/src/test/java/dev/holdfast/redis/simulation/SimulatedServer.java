@@ -1,0 +1,52 @@
+package dev.holdfast.redis.simulation;
+
+import dev.holdfast.redis.script.Script;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** One Redis server of a simulation. A command takes no virtual time. */
+abstract class SimulatedServer implements AutoCloseable {
+
+  private final Map<String, Set<SimulatedConnection>> subscribers = new LinkedHashMap<>();
+
+  abstract Object evaluate(Script script, List<String> keys, List<String> arguments);
+
+  abstract String info();
+
+  /** Called for a channel's first subscriber, and after its last. */
+  void onSubscribed(String channel, boolean subscribed) {}
+
+  final void subscribe(String channel, SimulatedConnection connection) {
+    if (!subscribers.containsKey(channel)) {
+      subscribers.put(channel, new LinkedHashSet<>());
+      onSubscribed(channel, true);
+    }
+    subscribers.get(channel).add(connection);
+  }
+
+  final void unsubscribe(String channel, SimulatedConnection connection) {
+    Set<SimulatedConnection> all = subscribers.get(channel);
+    if (all != null && all.remove(connection) && all.isEmpty()) {
+      subscribers.remove(channel);
+      onSubscribed(channel, false);
+    }
+  }
+
+  final void disconnect(SimulatedConnection connection) {
+    List.copyOf(subscribers.keySet()).forEach(channel -> unsubscribe(channel, connection));
+  }
+
+  final int channels() {
+    return subscribers.size();
+  }
+
+  final void publish(String channel, String message) {
+    subscribers.getOrDefault(channel, Set.of()).forEach(each -> each.push(channel, message));
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,273 @@
+package dev.holdfast.tck.fault;
+
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.Scheduler.Timer;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's way to its store: one {@link SimulatedSocket} after the other, the calls over them,
+ * and the sessions that are attached to the present one. Thread-safe.
+ */
+final class FaultyConnection {
+
+  private static final Duration RECONNECT_DELAY = Duration.ofMillis(10);
+
+  private final Faults faults;
+  private final StoreContext context;
+  private final String address;
+  private final ReentrantLock mutex = new ReentrantLock();
+
+  // Guarded by the guard.
+  private final List<FaultySession> sessions = new ArrayList<>();
+  private SimulatedSocket socket;
+  private boolean closed;
+
+  /**
+   * A connection that is up.
+   *
+   * @param address of the store, for messages
+   */
+  FaultyConnection(Faults faults, StoreContext context, String address) {
+    this.faults = faults;
+    this.context = context;
+    this.address = address;
+    this.socket = new SimulatedSocket(context);
+    socket.connect();
+  }
+
+  /** The wire in use; for messages, which come over whichever there is. */
+  SimulatedSocket socket() {
+    mutex.lock();
+    try {
+      return socket;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** Whether no call waits for its answer. */
+  boolean isIdle() {
+    mutex.lock();
+    try {
+      return socket.isIdle();
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  // ---- sessions ----------------------------------------------------------------------------
+
+  StoreSession register(FaultySession session, StoreSession opened) {
+    mutex.lock();
+    try {
+      session.opened(opened, socket.state() == SimulatedSocket.State.UP);
+      sessions.add(session);
+      return session;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  void unregister(FaultySession session) {
+    mutex.lock();
+    try {
+      sessions.remove(session);
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  List<StoreSession> sessions() {
+    mutex.lock();
+    try {
+      return List.copyOf(sessions);
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  // ---- breaks ------------------------------------------------------------------------------
+
+  void disconnect() {
+    mutex.lock();
+    try {
+      if (closed || socket.state() != SimulatedSocket.State.UP) {
+        return;
+      }
+      List<CompletableFuture<?>> aborted = socket.disconnect();
+      socket = new SimulatedSocket(context);
+      for (CompletableFuture<?> response : aborted) {
+        socket.notifyClient(
+            () -> response.completeExceptionally(unavailable("", "the connection broke")));
+      }
+      sessions.forEach(session -> session.detach(socket));
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  void reconnect() {
+    mutex.lock();
+    try {
+      if (closed || socket.state() != SimulatedSocket.State.DOWN) {
+        return;
+      }
+      socket.connect();
+      List.copyOf(sessions).forEach(session -> session.attach(socket));
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  void disconnect(Duration duration) {
+    disconnect();
+    context.scheduler().schedule(this::reconnect, duration.toNanos());
+  }
+
+  void loseData(double fraction) {
+    disconnect();
+    mutex.lock();
+    try {
+      sessions.forEach(session -> session.scheduleDataLoss(fraction));
+    } finally {
+      mutex.unlock();
+    }
+    context.scheduler().schedule(this::reconnect, RECONNECT_DELAY.toNanos());
+  }
+
+  /** Replaces a wire over which a renewal had no answer, unless that was done already. */
+  private void replace(SimulatedSocket unresponsive) {
+    mutex.lock();
+    try {
+      if (socket != unresponsive || unresponsive.state() != SimulatedSocket.State.UP) {
+        return;
+      }
+    } finally {
+      mutex.unlock();
+    }
+    disconnect(RECONNECT_DELAY);
+  }
+
+  void close() {
+    List<CompletableFuture<?>> aborted;
+    mutex.lock();
+    try {
+      closed = true;
+      aborted = socket.disconnect();
+      sessions.clear();
+    } finally {
+      mutex.unlock();
+    }
+    aborted.forEach(
+        response -> response.completeExceptionally(unavailable("", "the store was closed")));
+  }
+
+  // ---- calls -------------------------------------------------------------------------------
+
+  <T> CompletableFuture<T> call(
+      CallType type, String lockName, Duration timeout, Supplier<CompletionStage<T>> send) {
+    CompletableFuture<T> response = new CompletableFuture<>();
+    mutex.lock();
+    try {
+      if (closed) {
+        return CompletableFuture.failedFuture(unavailable(lockName, "the store was closed"));
+      }
+      SimulatedSocket current = socket;
+      if (current.state() != SimulatedSocket.State.UP) {
+        current.notifyClient(
+            () -> response.completeExceptionally(unavailable(lockName, "not connected")));
+        return response;
+      }
+      DeliveryFault fault = faults.forCall(type);
+      long callId = current.addCall(response);
+      boolean lost = !fault.requestArrives() || !fault.responseArrives();
+      Duration effectiveTimeout =
+          lost && timeout.compareTo(FaultyStore.LOST_CALL_TIMEOUT) > 0
+              ? FaultyStore.LOST_CALL_TIMEOUT
+              : timeout;
+      Timer timer =
+          context
+              .scheduler()
+              .schedule(
+                  () -> onTimeout(type, lockName, current, response), effectiveTimeout.toNanos());
+      var unused = response.whenComplete((result, failure) -> onCompleted(current, callId, timer));
+      if (fault.requestArrives()) {
+        current.sendToStore(() -> deliver(current, fault, response, send), fault.requestDelay());
+      }
+      return response;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  private void onTimeout(
+      CallType type, String lockName, SimulatedSocket current, CompletableFuture<?> response) {
+    if (response.completeExceptionally(unavailable(lockName, "no answer in time"))
+        && type == CallType.RENEW) {
+      replace(current);
+    }
+  }
+
+  private void onCompleted(SimulatedSocket current, long callId, Timer timer) {
+    timer.cancel();
+    mutex.lock();
+    try {
+      current.removeCall(callId);
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  private <T> void deliver(
+      SimulatedSocket current,
+      DeliveryFault fault,
+      CompletableFuture<T> response,
+      Supplier<CompletionStage<T>> send) {
+    if (current.state() == SimulatedSocket.State.BROKEN && !deliversAfterBreak()) {
+      return;
+    }
+    send.get()
+        .whenComplete(
+            (result, failure) -> {
+              if (fault.responseArrives()) {
+                current.sendToClient(
+                    () -> complete(response, result, failure), fault.responseDelay());
+              }
+            });
+  }
+
+  /** What a broken wire left behind may arrive until a newer one is there. */
+  private boolean deliversAfterBreak() {
+    mutex.lock();
+    try {
+      return !closed && socket.state() == SimulatedSocket.State.DOWN && faults.arrivesLate();
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  private static <T> void complete(
+      CompletableFuture<T> response, @Nullable T result, @Nullable Throwable failure) {
+    if (failure == null) {
+      response.complete(result);
+    } else {
+      boolean wrapped = failure instanceof CompletionException && failure.getCause() != null;
+      response.completeExceptionally(wrapped ? failure.getCause() : failure);
+    }
+  }
+
+  StoreUnavailableException unavailable(String lockName, String reason) {
+    return new StoreUnavailableException(
+        "The store " + address + " is out of reach: " + reason, lockName, address, null);
+  }
+}

@@ -1,0 +1,183 @@
+package dev.holdfast.tck.semaphore;
+
+import static dev.holdfast.tck.fixture.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.NotHeldException;
+import dev.holdfast.Permits;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Permits are given back: once, in parts, by any thread, or because their holder is gone. */
+@ExtendWith(ContractExtension.class)
+@Needs({Capability.UNITS, Capability.QUEUE})
+final class PermitsReleaseContract {
+
+  private static final Duration LONG = Duration.ofSeconds(20);
+
+  private final ContractFixture fixture;
+  private final DistributedSemaphore semaphore;
+  private final DistributedSemaphore other;
+
+  PermitsReleaseContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.semaphore = fixture.client().semaphore(fixture.name());
+    this.other = fixture.client().semaphore(fixture.name());
+    semaphore.trySetPermits(4);
+  }
+
+  @Test
+  void permits_canBeReleasedByAnyThread() throws Exception {
+    Permits two = semaphore.acquire(2);
+    fixture.thread().run(two::close);
+    assertThat(two.isHeld()).isFalse();
+    assertThat(two.count()).isZero();
+    assertThat(two.remaining()).isZero();
+    assertThat(other.availablePermits()).isEqualTo(4);
+  }
+
+  @Test
+  void partialRelease_keepsTheRest() throws Exception {
+    Permits all = semaphore.acquire(4);
+    CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(3, LONG));
+    await("the waiter").until(() -> semaphore.inspect().queue().size() == 1);
+    all.release(1);
+    assertThat(all.count()).isEqualTo(3);
+    assertThat(waiting.isDone()).isFalse();
+    all.release(2);
+    assertThat(all.count()).isEqualTo(1);
+    assertThat(all.isHeld()).isTrue();
+    try (Permits three = waiting.get(10, TimeUnit.SECONDS)) {
+      assertThat(three.count()).isEqualTo(3);
+      assertThat(semaphore.availablePermits()).isZero();
+      assertThatThrownBy(() -> all.release(2))
+          .isInstanceOf(NotHeldException.class)
+          .hasMessageContaining(fixture.name());
+      assertThat(all.count()).isEqualTo(1);
+      all.release(1);
+      assertThat(all.isHeld()).isFalse();
+      assertThat(semaphore.availablePermits()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void release_requiresAPositiveCount() throws Exception {
+    try (Permits two = semaphore.acquire(2)) {
+      assertThatThrownBy(() -> two.release(0)).isInstanceOf(IllegalArgumentException.class);
+      assertThatThrownBy(() -> two.release(-1)).isInstanceOf(IllegalArgumentException.class);
+      assertThat(two.count()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void concurrentPartialReleases_areAllCounted() throws Exception {
+    Permits all = semaphore.acquire(4);
+    List<CompletableFuture<Boolean>> threads = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      threads.add(fixture.thread().start(() -> all.release(1)));
+    }
+    for (CompletableFuture<Boolean> thread : threads) {
+      thread.get(10, TimeUnit.SECONDS);
+    }
+    assertThat(all.count()).isZero();
+    assertThatThrownBy(() -> all.release(1)).isInstanceOf(NotHeldException.class);
+    assertThat(other.availablePermits()).isEqualTo(4);
+  }
+
+  @Test
+  void expiredPermits_goToTheNextWaiter() throws Exception {
+    Permits bounded = semaphore.leaseTime(Duration.ofMillis(600)).acquire(3);
+    AtomicInteger notifications = new AtomicInteger();
+    bounded.onLost(notifications::incrementAndGet);
+    try (Permits next = other.acquire(4, LONG)) {
+      assertThat(bounded.isHeld()).isFalse();
+      assertThat(next.isHeld()).isTrue();
+      await("the loss to be told").until(() -> notifications.get() == 1);
+      assertThat(bounded.lossReason()).contains(LossReason.EXPIRED);
+      assertThatThrownBy(bounded::close)
+          .isInstanceOfSatisfying(
+              LockLostException.class,
+              lost -> assertThat(lost.reason()).isEqualTo(LossReason.EXPIRED))
+          .hasMessageContaining(fixture.name());
+      bounded.close();
+      assertThat(semaphore.availablePermits()).isZero();
+    }
+    assertThat(semaphore.availablePermits()).isEqualTo(4);
+  }
+
+  @Test
+  void requireRemaining_tooLittleLeft_throwsLockLostException() throws Exception {
+    try (Permits two = semaphore.leaseTime(LONG).acquire(2)) {
+      two.requireRemaining(Duration.ofMillis(10));
+      assertThatThrownBy(() -> two.requireRemaining(Duration.ofMinutes(1)))
+          .isInstanceOf(LockLostException.class)
+          .hasMessageContaining(fixture.name());
+      assertThat(two.isHeld()).isTrue();
+    }
+  }
+
+  @Test
+  @Needs(Capability.END_SESSION)
+  void endedSession_freesItsPermits_andNotifiesTheHolder() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedSemaphore failing = fixture.client(network).semaphore(fixture.name());
+    Permits lost = failing.acquire(3);
+    AtomicInteger notifications = new AtomicInteger();
+    lost.onLost(notifications::incrementAndGet);
+    fixture.endSessions(network);
+    try (Permits all = other.acquire(4, LONG)) {
+      await("the loss to be told").until(() -> notifications.get() == 1);
+      assertThat(lost.isHeld()).isFalse();
+      assertThatThrownBy(lost::release).isInstanceOf(LockLostException.class);
+      assertThatThrownBy(lost::release).isInstanceOf(NotHeldException.class);
+      assertThat(all.isHeld()).isTrue();
+      assertThat(other.availablePermits()).isZero();
+    }
+  }
+
+  @Test
+  void heldPermits_neverExceedTheCapacity() throws Exception {
+    AtomicInteger held = new AtomicInteger();
+    AtomicInteger maxHeld = new AtomicInteger();
+    List<CompletableFuture<Boolean>> threads = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      DistributedSemaphore target = i % 2 == 0 ? semaphore : other;
+      int permits = 1 + i % 3;
+      threads.add(
+          fixture
+              .thread()
+              .start(
+                  () -> {
+                    for (int round = 0; round < 20; round++) {
+                      Permits acquired = target.acquire(permits, LONG);
+                      maxHeld.accumulateAndGet(held.addAndGet(permits), Math::max);
+                      held.addAndGet(-permits);
+                      if (permits > 1) {
+                        acquired.release(1);
+                      }
+                      acquired.close();
+                    }
+                  }));
+    }
+    for (CompletableFuture<Boolean> thread : threads) {
+      thread.get(30, TimeUnit.SECONDS);
+    }
+    assertThat(maxHeld.get()).isBetween(1, 4);
+    assertThat(semaphore.availablePermits()).isEqualTo(4);
+  }
+}

@@ -1,0 +1,160 @@
+package dev.holdfast.tck.simulation;
+
+import dev.holdfast.LockView;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.Token;
+import dev.holdfast.tck.time.VirtualTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Judges a simulated world after every single event: while a lease says that it is held, the store
+ * says so too, nobody says it whom it excludes, and its token is higher than that of every such
+ * lease before it; and never more permits are held than a semaphore can have.
+ */
+final class InvariantChecker {
+
+  private static final long MAX_UNDELIVERED_NANOS =
+      SimulatedClient.TTL.dividedBy(3).plusMillis(200).toNanos();
+
+  private final SimulatedStore store;
+  private final VirtualTime time;
+  private final List<TrackedLease> leases = new ArrayList<>();
+  private final Map<ResourceId, Long> highest = new HashMap<>();
+  private final Map<ResourceId, Long> highestExclusive = new HashMap<>();
+
+  /** When by force the store took what it had granted with these sequences. */
+  private final Map<Long, Long> forcedLossNanos = new HashMap<>();
+
+  private final Set<Long> delivered = new HashSet<>();
+  private final Map<Long, Long> undeliveredSinceNanos = new HashMap<>();
+  private int validLeases;
+
+  InvariantChecker(SimulatedStore store, VirtualTime time) {
+    this.store = store;
+    this.time = time;
+  }
+
+  void add(TrackedLease lease) {
+    delivered.add(lease.sequence());
+    leases.add(lease);
+  }
+
+  void remove(TrackedLease lease) {
+    leases.remove(lease);
+  }
+
+  /** How many leases were seen valid in all. */
+  int validLeases() {
+    return validLeases;
+  }
+
+  /** A player's session was ended, or its store lost data: nothing is promised for what it has. */
+  void recordForcedLoss(SimulatedClient client) {
+    for (ResourceId resource : store.resources()) {
+      LockView view = store.inspect(resource);
+      for (LockView.Holder holder : view.holders()) {
+        if (holder.party().client().equals(client.toString())) {
+          forcedLossNanos.put(Token.sequence(holder.fencingToken()), time.elapsedNanos());
+        }
+      }
+    }
+    for (TrackedLease lease : leases) {
+      if (lease.client == client) {
+        forcedLossNanos.put(lease.sequence(), time.elapsedNanos());
+      }
+    }
+  }
+
+  void check() {
+    Map<ResourceId, List<TrackedLease>> holders = new HashMap<>();
+    for (TrackedLease lease : leases) {
+      if (!lease.isValid()) {
+        continue;
+      }
+      Long lostAt = forcedLossNanos.get(lease.sequence());
+      if (lostAt != null) {
+        checkForcedLoss(lease, time.elapsedNanos() - lostAt);
+        continue;
+      }
+      holders.computeIfAbsent(lease.resource(), resource -> new ArrayList<>()).add(lease);
+      checkToken(lease);
+      checkHeldInStore(lease);
+    }
+    holders.forEach(this::checkExclusion);
+  }
+
+  private void checkExclusion(ResourceId resource, List<TrackedLease> holders) {
+    if (holders.size() > 1 && holders.stream().anyMatch(TrackedLease::exclusive)) {
+      throw new AssertionError("One holds it alone beside another: " + holders);
+    }
+    long units = holders.stream().mapToLong(TrackedLease::units).sum();
+    if (resource.kind() == ResourceKind.SEMAPHORE && units > Simulation.PERMITS_MAX) {
+      throw new AssertionError("More permits are held than there can be: " + holders);
+    }
+  }
+
+  /**
+   * A grant whose message was lost is found by asking again: within a third of the time to live,
+   * and a little for the ways.
+   */
+  void checkGrantsDelivered() {
+    for (ResourceId resource : store.resources()) {
+      for (LockView.Holder holder : store.inspect(resource).holders()) {
+        long sequence = Token.sequence(holder.fencingToken());
+        if (delivered.contains(sequence)) {
+          continue;
+        }
+        long since = undeliveredSinceNanos.computeIfAbsent(sequence, s -> time.elapsedNanos());
+        if (time.elapsedNanos() - since > MAX_UNDELIVERED_NANOS) {
+          throw new AssertionError("Granted in the store, and its client has not heard: " + holder);
+        }
+      }
+    }
+  }
+
+  private void checkToken(TrackedLease lease) {
+    if (lease.seenValid) {
+      return;
+    }
+    lease.seenValid = true;
+    validLeases++;
+    long token = lease.token();
+    Map<ResourceId, Long> conflicting = lease.exclusive() ? highest : highestExclusive;
+    Long before = conflicting.get(lease.resource());
+    if (before != null && before >= token) {
+      throw new AssertionError("Token " + token + " came after " + before + ": " + lease);
+    }
+    highest.merge(lease.resource(), token, Math::max);
+    if (lease.exclusive()) {
+      highestExclusive.put(lease.resource(), token);
+    }
+  }
+
+  /** By force it may be taken unnoticed, but not for longer than a session can last unconfirmed. */
+  private void checkForcedLoss(TrackedLease lease, long sinceNanos) {
+    if (sinceNanos > SimulatedClient.TTL.toNanos() && !isHeldInStore(lease)) {
+      throw new AssertionError("Taken by force long ago, but it says that it is held: " + lease);
+    }
+  }
+
+  private void checkHeldInStore(TrackedLease lease) {
+    if (!isHeldInStore(lease)) {
+      throw new AssertionError(
+          "The store has given it away, but it says that it is held: " + lease);
+    }
+  }
+
+  private boolean isHeldInStore(TrackedLease lease) {
+    return store.inspect(lease.resource()).holders().stream()
+        .anyMatch(
+            holder ->
+                Token.sequence(holder.fencingToken()) == lease.sequence()
+                    && holder.units() >= lease.units());
+  }
+}

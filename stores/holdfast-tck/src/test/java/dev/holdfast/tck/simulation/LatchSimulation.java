@@ -1,0 +1,297 @@
+package dev.holdfast.tck.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.memory.MemorySpaceView;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.tck.fault.Faults;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.time.SkewedTime;
+import dev.holdfast.tck.time.VirtualTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Some clients that begin one round of a latch after the other, count it down exactly, and await
+ * it, over bad networks; all decided by a seed and all on one thread in virtual time. Faults first,
+ * then peace.
+ *
+ * <p>Judged is that nobody gets through before all count-downs of the round were begun, which a
+ * count-down that counts twice, or in the next round, would bring about; and that in peace all get
+ * through, which one that was dropped would prevent.
+ */
+final class LatchSimulation {
+
+  static final ResourceId LATCH = new ResourceId(ResourceKind.LATCH, "latch");
+
+  private static final Duration FAULT_PHASE = Duration.ofSeconds(60);
+  private static final Duration RECOVERY_PHASE = Duration.ofSeconds(60);
+
+  /** A round as it was begun, which need not have been confirmed to whoever begins it. */
+  private static final class Round {
+    private final int number;
+    private final int count;
+    private int countDownsStarted;
+
+    private Round(int number, int count) {
+      this.number = number;
+      this.count = count;
+    }
+  }
+
+  private final Random random;
+  private final VirtualTime time;
+  private final MemorySpaceView space;
+  private final List<SimulatedLatchClient> clients = new ArrayList<>();
+  private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
+  private final boolean verbose;
+  private @Nullable Round current;
+  private boolean recovering;
+  private int endedRounds;
+
+  LatchSimulation(long seed, boolean verbose) {
+    this.verbose = verbose;
+    random = new Random(seed);
+    time = new VirtualTime(seed);
+    String name = "latches-" + UUID.randomUUID();
+    space = MemorySpaceView.open(name, time);
+    int count = 2 + randomInt(3);
+    for (int i = 0; i < count; i++) {
+      FaultyNetwork network = FaultyNetwork.to("memory://" + name, new Faults(random.nextLong()));
+      SkewedTime clock =
+          new SkewedTime(time, randomInt(9) - 4, Duration.ofMinutes(randomInt(7) - 3));
+      clients.add(new SimulatedLatchClient(network, clock, time, i));
+    }
+    // Once all are connected, which is tried only once.
+    time.runDueTasks();
+    clients.forEach(client -> configureFaults(client.network().faults()));
+  }
+
+  private void configureFaults(Faults faults) {
+    if (withProbability(0.7)) {
+      faults.delay(randomDuration(Duration.ofMillis(withProbability(0.6) ? 20 : 900)));
+    }
+    if (withProbability(0.7)) {
+      faults.loseCalls(0.1, 0.1).loseOrDuplicateMessages(0.2, 0.1).arriveLate(0.5);
+    }
+  }
+
+  /** Plays to the end; returns how many rounds have ended. */
+  int run() {
+    startRound(1);
+    for (Duration at = Duration.ZERO;
+        at.compareTo(FAULT_PHASE) < 0;
+        at = at.plus(randomDuration(maxPause()))) {
+      SimulatedLatchClient client = randomClient();
+      schedule(at, withProbability(0.15) ? () -> injectFault(client) : () -> await(client));
+    }
+    time.advance(FAULT_PHASE);
+    recovering = true;
+    clients.forEach(SimulatedLatchClient::clearFaults);
+    time.advance(RECOVERY_PHASE);
+    checkFinalState();
+    return endedRounds;
+  }
+
+  private static Duration maxPause() {
+    return Duration.ofMillis(400);
+  }
+
+  private void startRound(int number) {
+    SimulatedLatchClient setter = randomClient();
+    Round round = new Round(number, 1 + randomInt(4));
+    trace(() -> setter + " begins round " + number + " of " + round.count);
+    track(
+        setter
+            .setCount(round.count)
+            .thenAccept(
+                outcome -> {
+                  assertThat(outcome.changed()).as("round %s begun", number).isTrue();
+                  current = round;
+                  for (int i = 0; i < round.count; i++) {
+                    schedule(randomDuration(Duration.ofSeconds(2)), () -> countDown(round));
+                  }
+                  awaitThenStartNextRound(setter, round);
+                }),
+        "round " + number);
+  }
+
+  private void countDown(Round round) {
+    SimulatedLatchClient client = randomClient();
+    round.countDownsStarted++;
+    trace(
+        () ->
+            client
+                + " counts down "
+                + round.number
+                + " for the "
+                + round.countDownsStarted
+                + ". time");
+    track(client.countDown(), "count-down in round " + round.number);
+  }
+
+  /** Whoever has begun a round awaits it, and sees to it that the next one is begun. */
+  private void awaitThenStartNextRound(SimulatedLatchClient setter, Round round) {
+    track(
+        setter
+            .await()
+            .handle(
+                (opened, failure) -> {
+                  if (failure != null) {
+                    checkFailure(failure);
+                    awaitThenStartNextRound(setter, round);
+                    return false;
+                  }
+                  checkRoundComplete(round);
+                  endedRounds++;
+                  if (!recovering) {
+                    schedule(
+                        randomDuration(Duration.ofMillis(200)), () -> startRound(round.number + 1));
+                  }
+                  return true;
+                }),
+        "round " + round.number + " awaited by its setter");
+  }
+
+  private void await(SimulatedLatchClient client) {
+    Round open = current;
+    trace(() -> client + " awaits" + (open == null ? "" : ", open is " + open.number));
+    if (withProbability(0.3)) {
+      Duration wait = randomDuration(Duration.ofSeconds(4));
+      track(
+          client
+              .await(wait)
+              .handle(
+                  (opened, failure) -> {
+                    if (failure != null) {
+                      checkFailure(failure);
+                    } else if (opened && open != null) {
+                      checkRoundComplete(open);
+                    }
+                    return true;
+                  }),
+          "await for " + wait);
+      return;
+    }
+    CompletableFuture<Void> awaited = client.await();
+    track(
+        awaited.thenRun(
+            () -> {
+              if (open != null) {
+                checkRoundComplete(open);
+              }
+            }),
+        "await without a limit");
+    if (withProbability(0.2)) {
+      schedule(randomDuration(Duration.ofSeconds(2)), () -> awaited.cancel(false));
+    }
+  }
+
+  private void checkRoundComplete(Round round) {
+    trace(() -> "through, round " + round.number);
+    if (round.countDownsStarted < round.count) {
+      throw new AssertionError(
+          "Through after "
+              + round.countDownsStarted
+              + " of "
+              + round.count
+              + " in round "
+              + round.number);
+    }
+  }
+
+  private static void checkFailure(Throwable failure) {
+    assertThat(failure).isInstanceOf(StoreUnavailableException.class);
+  }
+
+  private void injectFault(SimulatedLatchClient client) {
+    int kind = randomInt(4);
+    if (kind < 2) {
+      Duration outage = randomDuration(SimulatedLatchClient.TTL.multipliedBy(2));
+      trace(() -> client + " is cut off for " + outage);
+      client.network().store().disconnect(outage);
+    } else if (kind == 2) {
+      trace(() -> client + " loses its session");
+      client.network().store().sessions().forEach(session -> space.endSession(session.id()));
+    } else {
+      trace(() -> client + " finds another store process");
+      client.network().store().loseData(1);
+    }
+  }
+
+  private void checkFinalState() {
+    clients.forEach(each -> assertThat(each.network().store().violations()).isEmpty());
+    futures.forEach((future, action) -> assertThat(future).as(action).isDone());
+    assertThat(space.awaiting(LATCH)).as("awaiting in the store").isZero();
+    assertThat(space.resources()).as("open in the store").isEmpty();
+    List<Thread> closing = clients.stream().map(each -> new Thread(each.client()::close)).toList();
+    closing.forEach(Thread::start);
+    // Closing blocks, so it has threads of its own. Nothing takes time any more.
+    while (closing.stream().anyMatch(Thread::isAlive)) {
+      time.runDueTasks();
+      LockSupport.parkNanos(100_000);
+    }
+    time.advance(Duration.ofSeconds(1));
+    assertThat(space.sessions()).as("sessions left").isEmpty();
+    assertThat(time.pending()).as("timers left").isZero();
+  }
+
+  void close() {
+    clients.forEach(each -> each.network().close());
+    space.close();
+  }
+
+  private SimulatedLatchClient randomClient() {
+    return clients.get(randomInt(clients.size()));
+  }
+
+  private void track(CompletableFuture<?> future, String action) {
+    futures.put(future, action);
+    var unused =
+        future.whenComplete(
+            (done, failure) -> {
+              if (failure != null && failure.getCause() instanceof AssertionError violation) {
+                schedule(
+                    Duration.ZERO,
+                    () -> {
+                      throw violation;
+                    });
+              }
+            });
+  }
+
+  private void schedule(Duration delay, Runnable action) {
+    var unused = time.schedule(action, delay.toNanos());
+  }
+
+  private void trace(Supplier<String> event) {
+    if (verbose) {
+      System.out.printf("%12.6f %s%n", time.elapsedNanos() / 1e9, event.get());
+    }
+  }
+
+  private boolean withProbability(double probability) {
+    return random.nextDouble() < probability;
+  }
+
+  private int randomInt(int bound) {
+    return random.nextInt(bound);
+  }
+
+  /** A time up to a bound, short ones more likely. */
+  private Duration randomDuration(Duration bound) {
+    double fraction = random.nextDouble();
+    return Duration.ofNanos((long) (bound.toNanos() * fraction * fraction));
+  }
+}

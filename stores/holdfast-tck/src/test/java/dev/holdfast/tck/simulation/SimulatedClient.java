@@ -1,0 +1,239 @@
+package dev.holdfast.tck.simulation;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.time.SkewedTime;
+import java.lang.reflect.Field;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** One client of a simulated world: its network, its machine's clocks, what it does at random. */
+final class SimulatedClient {
+
+  static final Duration TTL = Duration.ofSeconds(3);
+
+  private final Simulation simulation;
+  private final String name;
+  private final FaultyNetwork network;
+  private final LockClient client;
+
+  SimulatedClient(Simulation simulation, String name, FaultyNetwork network, SkewedTime time) {
+    this.simulation = simulation;
+    this.name = name;
+    this.network = network;
+    this.client =
+        LockClient.builder(network.uri())
+            .clientName(name)
+            .sessionTtl(TTL)
+            .time(time, time)
+            .shutdownHook(false)
+            .callbackExecutor(simulation.time())
+            .lazyConnect(true)
+            .connect();
+    useDeterministicRequestIds(client, name);
+  }
+
+  /** Request ids are random, and so is what is sorted by them: not in a world that is replayed. */
+  static void useDeterministicRequestIds(LockClient client, String name) {
+    try {
+      Field ids = client.getClass().getDeclaredField("requestIds");
+      ids.setAccessible(true);
+      Field prefix = ids.getType().getDeclaredField("prefix");
+      prefix.setAccessible(true);
+      prefix.set(ids.get(client), name + ".");
+    } catch (ReflectiveOperationException changed) {
+      throw new LinkageError("Request ids are made differently now", changed);
+    }
+  }
+
+  /** Asks for something, keeps it for a while and gives it back; or changes its mind before. */
+  void acquireRandomly() {
+    if (simulation.hasSharedResources() && simulation.withProbability(0.4)) {
+      acquirePermits();
+    } else {
+      DistributedLock lock = randomLock();
+      acquireLock(lock);
+      if (simulation.hasSharedResources() && simulation.withProbability(0.3)) {
+        // Overlapping readers share a request or a grant.
+        acquireLock(lock);
+      }
+    }
+  }
+
+  private void acquireLock(DistributedLock lock) {
+    String description = lock.toString();
+    if (simulation.withProbability(0.2)) {
+      lock = lock.fair();
+      description += " fair";
+    }
+    if (simulation.withProbability(0.2)) {
+      Duration leaseTime = simulation.randomDuration(TTL.multipliedBy(2)).plusMillis(1);
+      lock = lock.leaseTime(leaseTime);
+      description += " for " + leaseTime;
+    }
+    Duration wait =
+        simulation.withProbability(0.2)
+            ? Duration.ZERO
+            : simulation.randomDuration(Duration.ofSeconds(8));
+    simulation.trace(() -> this + " asks, wait " + wait);
+    CompletableFuture<Lease> pending = lock.acquireAsync(wait);
+    String label = description;
+    simulation.track(pending, label + ", wait " + wait);
+    simulation.track(
+        pending.thenAccept(lease -> TrackedLease.of(this, lease, label).forEach(this::hold)),
+        "hold");
+    maybeCancel(pending);
+  }
+
+  private DistributedLock randomLock() {
+    String name = "lock-" + simulation.randomInt(simulation.lockCount());
+    if (simulation.hasSharedResources() && simulation.withProbability(0.6)) {
+      return client.readWriteLock(name).readLock();
+    }
+    return simulation.lockCount() > 1
+            && !simulation.hasNotificationFaultsOnly()
+            && simulation.withProbability(0.25)
+        ? client.multiLock(client.lock("lock-1"), client.lock("lock-0"))
+        : client.lock(name);
+  }
+
+  private void acquirePermits() {
+    DistributedSemaphore semaphore = client.semaphore(Simulation.SEMAPHORE.name());
+    if (simulation.withProbability(0.2)) {
+      semaphore = semaphore.leaseTime(simulation.randomDuration(TTL.multipliedBy(2)).plusMillis(1));
+    }
+    int permits = 1 + simulation.randomInt(3);
+    Duration wait =
+        simulation.withProbability(0.2)
+            ? Duration.ZERO
+            : simulation.randomDuration(Duration.ofSeconds(8));
+    simulation.trace(() -> this + " asks for " + permits + " permits, wait " + wait);
+    CompletableFuture<Permits> pending = semaphore.acquireAsync(permits, wait);
+    String label = permits + " permits";
+    simulation.track(pending, label + ", wait " + wait);
+    simulation.track(pending.thenAccept(held -> hold(TrackedLease.of(this, held, label))), "hold");
+    maybeCancel(pending);
+  }
+
+  private void maybeCancel(CompletableFuture<?> pending) {
+    if (simulation.withProbability(0.15)) {
+      simulation.schedule(
+          simulation.randomDuration(Duration.ofSeconds(2)), () -> pending.cancel(false));
+    }
+  }
+
+  private void hold(TrackedLease held) {
+    simulation.trace(() -> "got " + held);
+    simulation.checker().add(held);
+    Duration holdTime =
+        simulation.withProbability(0.7)
+            ? simulation.randomDuration(Duration.ofMillis(200))
+            : simulation.randomDuration(TTL.multipliedBy(2));
+    if (held.resource().kind() == ResourceKind.SEMAPHORE && held.units() > 1) {
+      simulation.schedule(simulation.randomDuration(holdTime), () -> releaseOne(held));
+    }
+    simulation.schedule(holdTime, () -> release(held));
+    if (simulation.withProbability(0.1)) {
+      SimulatedClient operator = simulation.randomClient();
+      simulation.schedule(simulation.randomDuration(holdTime), () -> operator.revoke(held));
+    }
+  }
+
+  /** As an operator does: the one lease, or whatever its holder has by now. */
+  private void revoke(TrackedLease held) {
+    long token = held.token();
+    OptionalLong lease =
+        simulation.withProbability(0.5) ? OptionalLong.of(token) : OptionalLong.empty();
+    simulation.trace(
+        () -> this + " takes away " + (lease.isPresent() ? "" : "what is now of ") + held);
+    simulation.track(
+        network
+            .store()
+            .revoke(held.resource(), held.sequence(), lease, false)
+            .handle((answer, failure) -> answer)
+            .toCompletableFuture(),
+        "revocation of " + held);
+  }
+
+  private void releaseOne(TrackedLease held) {
+    if (held.units() > 1) {
+      simulation.trace(() -> "gives one back of " + held);
+      simulation.track(held.releaseOne(), "partial release of " + held);
+    }
+  }
+
+  private void release(TrackedLease held) {
+    simulation.trace(() -> "gives back " + held);
+    simulation.track(
+        held.release()
+            .thenAccept(
+                outcome -> {
+                  simulation.trace(() -> outcome + " " + held);
+                  simulation.checker().remove(held);
+                }),
+        "release of " + held);
+  }
+
+  /** Something goes wrong. */
+  void injectFault() {
+    int kind = simulation.randomInt(10);
+    if (kind < 5) {
+      Duration outage =
+          simulation.randomDuration(
+              simulation.withProbability(0.5) ? TTL.dividedBy(3) : TTL.multipliedBy(3));
+      simulation.trace(() -> this + " is cut off for " + outage);
+      if (simulation.store() instanceof EntryServer server) {
+        server.partition(name, outage);
+      } else {
+        network.store().disconnect(outage);
+      }
+    } else if (kind < 7) {
+      simulation.trace(() -> this + " loses its session");
+      simulation.checker().recordForcedLoss(this);
+      for (StoreSession session : network.store().sessions()) {
+        simulation.store().endSession(session.id());
+      }
+    } else if (kind < 9 && simulation.store() instanceof SimulatedStore.Memory) {
+      double fraction = simulation.randomInt(3) / 2.0;
+      simulation.trace(() -> this + " finds another store process, lost " + fraction);
+      if (fraction > 0) {
+        simulation.checker().recordForcedLoss(this);
+      }
+      network.store().loseData(fraction);
+    } else {
+      Duration step = simulation.randomDuration(Duration.ofSeconds(2)).minusSeconds(1);
+      simulation.trace(() -> "wall clocks step by " + step);
+      simulation.time().stepWallClock(step);
+    }
+  }
+
+  void clearFaults() {
+    network.faults().clear();
+    network.store().reconnect();
+  }
+
+  List<String> violations() {
+    return network.store().violations();
+  }
+
+  LockClient client() {
+    return client;
+  }
+
+  void close() {
+    network.close();
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

@@ -1,0 +1,278 @@
+package dev.holdfast.tck.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.memory.MemorySpaceView;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.PermitsChange.Action;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.tck.VirtualSession;
+import dev.holdfast.tck.fault.Faults;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.time.SkewedTime;
+import dev.holdfast.tck.time.VirtualTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Some clients, some locks, bad networks and clocks that run apart, all decided by a seed and all
+ * on one thread in virtual time. Faults first, then peace: everything must come to its end in it.
+ */
+final class Simulation {
+
+  static final ResourceId SEMAPHORE = new ResourceId(ResourceKind.SEMAPHORE, "semaphore");
+  static final int PERMITS_MAX = 4;
+
+  private static final int BURSTS = 8;
+  private static final int BURST_SIZE = 100;
+  private static final Duration FAULT_PHASE = Duration.ofSeconds(40);
+  private static final Duration RECOVERY_PHASE = Duration.ofSeconds(60);
+
+  private final Random random;
+  private final VirtualTime time;
+  private final SimulatedStore store;
+  private final InvariantChecker checker;
+  private final List<SimulatedClient> clients = new ArrayList<>();
+  private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
+  private final int lockCount;
+  private final boolean verbose;
+
+  /** Nothing goes wrong but that messages get lost: then waits have close bounds. */
+  private final boolean notificationFaultsOnly;
+
+  /** There are readers and a semaphore beside those who want a lock alone. */
+  private final boolean sharedResources;
+
+  /** Changes the permits of the semaphore, past all faults; null if there is none. */
+  private final @Nullable VirtualSession operator;
+
+  private int permits = 2;
+  private int permitChanges;
+
+  Simulation(long seed, boolean ordered, boolean verbose) {
+    this.verbose = verbose;
+    random = new Random(seed);
+    time = new VirtualTime(seed);
+    String name = "simulation-" + UUID.randomUUID();
+    store =
+        ordered
+            ? new EntryServer(name, time, seed)
+            : new SimulatedStore.Memory("memory://" + name, MemorySpaceView.open(name, time));
+    checker = new InvariantChecker(store, time);
+    lockCount = 1 + randomInt(2);
+    notificationFaultsOnly = withProbability(0.2);
+    int count = 2 + randomInt(3);
+    for (int i = 0; i < count; i++) {
+      Faults faults = new Faults(random.nextLong());
+      if (!ordered && withProbability(0.7)) {
+        faults.delay(
+            randomDuration(
+                Duration.ofMillis(notificationFaultsOnly || withProbability(0.6) ? 20 : 900)));
+      }
+      if (notificationFaultsOnly) {
+        faults.loseOrDuplicateMessages(0.5, 0.2);
+      } else if (!ordered && withProbability(0.5)) {
+        faults.loseCalls(0.03, 0.03).loseOrDuplicateMessages(0.1, 0.1).arriveLate(0.5);
+      }
+      SkewedTime clock =
+          new SkewedTime(time, randomInt(9) - 4, Duration.ofMinutes(randomInt(7) - 3));
+      clients.add(
+          new SimulatedClient(this, "client-" + i, FaultyNetwork.to(store.uri(), faults), clock));
+    }
+    if (store instanceof EntryServer server) {
+      // These faults occur below the ordered layer, between the steps of its operations.
+      server.setFaults(
+          randomDuration(
+              Duration.ofMillis(notificationFaultsOnly || withProbability(0.5) ? 20 : 600)),
+          notificationFaultsOnly || withProbability(0.4) ? 0 : 0.03);
+    }
+    sharedResources = withProbability(0.5);
+    operator =
+        sharedResources
+            ? new VirtualSession(
+                time,
+                store.uri(),
+                "operator",
+                FAULT_PHASE.plus(RECOVERY_PHASE).plus(RECOVERY_PHASE))
+            : null;
+    changePermits(Action.SET, permits);
+  }
+
+  private void changePermits(Action action, int number) {
+    if (operator != null) {
+      RequestId id = new RequestId("operator-" + permitChanges++);
+      var unused = operator.session.changePermits(new PermitsChange(id, SEMAPHORE, action, number));
+    }
+  }
+
+  /** One permit more or less, within bounds. */
+  private void changePermits() {
+    int change = withProbability(0.5) ? 1 : -1;
+    if (permits + change >= 1 && permits + change <= PERMITS_MAX) {
+      permits += change;
+      trace(() -> "there are " + permits + " permits");
+      changePermits(Action.ADD, change);
+    }
+  }
+
+  void run() {
+    for (Duration at = Duration.ZERO;
+        at.compareTo(FAULT_PHASE) < 0;
+        at = at.plus(randomDuration(maxPause()))) {
+      SimulatedClient simulated = clients.get(randomInt(clients.size()));
+      boolean fails = !notificationFaultsOnly && withProbability(0.08);
+      schedule(at, fails ? simulated::injectFault : simulated::acquireRandomly);
+      if (sharedResources && withProbability(0.05)) {
+        schedule(at, this::changePermits);
+      }
+    }
+    advanceAndCheck(FAULT_PHASE);
+    clients.forEach(SimulatedClient::clearFaults);
+    if (store instanceof EntryServer server) {
+      server.setFaults(Duration.ZERO, 0);
+    }
+    advanceAndCheck(RECOVERY_PHASE);
+    checkFinalState();
+  }
+
+  /** Adds bursts that fill the call window, so that the other calls wait in its queue. */
+  void addBursts() {
+    for (int i = 0; i < BURSTS && !notificationFaultsOnly; i++) {
+      String prefix = "burst-" + i + "-";
+      schedule(
+          FAULT_PHASE.multipliedBy(i).dividedBy(BURSTS),
+          () -> burst(randomClient().client(), prefix));
+    }
+  }
+
+  private void burst(LockClient client, String prefix) {
+    for (int i = 0; i < BURST_SIZE; i++) {
+      // The lease time releases them, since closing would block the only thread.
+      CompletableFuture<?> call =
+          client
+              .lock(prefix + i)
+              .leaseTime(Duration.ofSeconds(1))
+              .acquireAsync(randomDuration(FAULT_PHASE));
+      track(call, prefix + i);
+      if (withProbability(0.3)) {
+        schedule(randomDuration(Duration.ofSeconds(2)), () -> call.cancel(false));
+      }
+    }
+  }
+
+  private Duration maxPause() {
+    return Duration.ofMillis(300);
+  }
+
+  private void advanceAndCheck(Duration duration) {
+    boolean unused =
+        time.runUntil(
+            () -> {
+              checker.check();
+              if (notificationFaultsOnly) {
+                checker.checkGrantsDelivered();
+              }
+              return false;
+            },
+            duration);
+  }
+
+  private void checkFinalState() {
+    clients.forEach(simulated -> assertThat(simulated.violations()).isEmpty());
+    futures.forEach((future, action) -> assertThat(future).as(action).isDone());
+    assertThat(store.resources()).as("left in the store").isEmpty();
+    if (store instanceof EntryServer server) {
+      assertThat(server.sessions.values()).noneMatch(session -> session.entries.isWatching());
+    }
+    List<Thread> closing =
+        clients.stream().map(simulated -> new Thread(simulated.client()::close)).toList();
+    closing.forEach(Thread::start);
+    // Closing blocks, so it has threads of its own. Nothing takes time any more.
+    while (closing.stream().anyMatch(Thread::isAlive)) {
+      time.runDueTasks();
+      LockSupport.parkNanos(100_000);
+    }
+    if (operator != null) {
+      operator.await(operator.session.close());
+      operator.await(operator.store.close());
+    }
+    time.advance(Duration.ofSeconds(1));
+    assertThat(store.sessions()).as("sessions left").isEmpty();
+    assertThat(time.pending()).as("timers left").isZero();
+  }
+
+  void close() {
+    clients.forEach(SimulatedClient::close);
+    store.close();
+  }
+
+  /** Remembers a future that must be done at the end. */
+  void track(CompletableFuture<?> future, String action) {
+    futures.put(future, action);
+  }
+
+  void schedule(Duration delay, Runnable action) {
+    var unused = time.schedule(action, delay.toNanos());
+  }
+
+  void trace(Supplier<String> event) {
+    if (verbose) {
+      System.out.printf("%12.6f %s%n", time.elapsedNanos() / 1e9, event.get());
+    }
+  }
+
+  boolean withProbability(double probability) {
+    return random.nextDouble() < probability;
+  }
+
+  int randomInt(int bound) {
+    return random.nextInt(bound);
+  }
+
+  /** A time up to a bound, short ones more likely. */
+  Duration randomDuration(Duration bound) {
+    double fraction = random.nextDouble();
+    return Duration.ofNanos((long) (bound.toNanos() * fraction * fraction));
+  }
+
+  /** Whether every grant is heard of by the application as soon as by its client. */
+  boolean hasNotificationFaultsOnly() {
+    return notificationFaultsOnly;
+  }
+
+  SimulatedClient randomClient() {
+    return clients.get(randomInt(clients.size()));
+  }
+
+  int lockCount() {
+    return lockCount;
+  }
+
+  boolean hasSharedResources() {
+    return sharedResources;
+  }
+
+  VirtualTime time() {
+    return time;
+  }
+
+  SimulatedStore store() {
+    return store;
+  }
+
+  InvariantChecker checker() {
+    return checker;
+  }
+}

@@ -1,0 +1,68 @@
+package dev.holdfast.benchmarks.report;
+
+import dev.holdfast.benchmarks.measure.CommandStats;
+import dev.holdfast.benchmarks.measure.ProcessUsage;
+import dev.holdfast.benchmarks.measure.Round;
+import dev.holdfast.benchmarks.run.ContestantResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+
+/** Where the time of one contestant goes, on the server and in its processes. */
+final class CpuBreakdown {
+
+  private CpuBreakdown() {}
+
+  static List<String> lines(ContestantResult result) {
+    Round total = result.total();
+    List<String> lines = new ArrayList<>();
+    lines.add("");
+    lines.add(result.kind().id() + ", on the server:");
+    lines.addAll(commands(result, total).lines());
+    lines.add("");
+    lines.add(result.kind().id() + ", in its processes:");
+    lines.addAll(threads(total).lines());
+    return lines;
+  }
+
+  /** What scripts call is part of the script's own time, so the times of a column do not add up. */
+  private static Table commands(ContestantResult result, Round total) {
+    double cycles = total.clients().cycles();
+    Table table = new Table();
+    table.add(List.of("", "sent/cycle", "run/cycle", "us/call", "us/cycle"));
+    Map<String, CommandStats> commands = total.server().commands();
+    for (String name : new TreeSet<>(commands.keySet())) {
+      CommandStats usage = commands.getOrDefault(name, new CommandStats(0, 0));
+      table.add(
+          List.of(
+              "  " + name,
+              Numbers.text(result.sentPerCycle().getOrDefault(name, 0.0)),
+              Numbers.text(usage.calls() / cycles),
+              Numbers.text((double) usage.micros() / usage.calls()),
+              Numbers.text(usage.micros() / cycles)));
+    }
+    table.add(List.of("  CPU", "", "", "", Numbers.text(total.serverMicrosPerCycle())));
+    return table;
+  }
+
+  private static Table threads(Round total) {
+    double cycles = total.clients().cycles();
+    ProcessUsage usage = total.clients().usage();
+    Table table = new Table();
+    table.add(List.of("", "CPU us/cycle"));
+    long javaThreadNanos = 0;
+    for (String name : new TreeSet<>(usage.cpuNanosByGroup().keySet())) {
+      long nanos = usage.cpuNanosByGroup().getOrDefault(name, 0L);
+      javaThreadNanos += nanos;
+      table.add(List.of("  " + name, Numbers.micros(nanos / cycles)));
+    }
+    table.add(
+        List.of(
+            "  compiler, collector",
+            Numbers.micros((usage.cpuNanos() - javaThreadNanos) / cycles)));
+    table.add(List.of("  all", Numbers.micros(usage.cpuNanos() / cycles)));
+    table.add(List.of("  allocated bytes/cycle", Numbers.text(usage.allocatedBytes() / cycles)));
+    return table;
+  }
+}

@@ -1,0 +1,97 @@
+package dev.holdfast.testing.proxy;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/** The armed traps of a proxy. Safe for use by many threads. */
+final class ArmedTraps {
+
+  private static final Set<FaultTrap.Action> REQUEST_ACTIONS =
+      Set.of(
+          FaultTrap.Action.DROP_REQUEST,
+          FaultTrap.Action.HOLD_REQUEST,
+          FaultTrap.Action.CUT_AFTER_REQUEST);
+
+  private final ReentrantLock lock = new ReentrantLock();
+
+  /** Guarded by the lock, in order of arming. */
+  private final List<FaultTrap> armed = new ArrayList<>();
+
+  private final Map<FaultTrap, HeldRequest> held = new ConcurrentHashMap<>();
+
+  FaultTrap arm(FaultTrap trap) {
+    lock.lock();
+    try {
+      armed.add(trap);
+      return trap;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  HeldRequest armHold(MessageMatcher matcher) {
+    FaultTrap trap = new FaultTrap(FaultTrap.Action.HOLD_REQUEST, matcher, AfterDrop.SILENCE);
+    HeldRequest request = new HeldRequest(trap);
+    held.put(trap, request);
+    arm(trap);
+    return request;
+  }
+
+  HeldRequest heldBy(FaultTrap trap) {
+    return Objects.requireNonNull(held.get(trap), "not a trap that holds");
+  }
+
+  Optional<FaultTrap> onRequest(ProxiedRequest request) {
+    return findDue(REQUEST_ACTIONS, request);
+  }
+
+  Optional<FaultTrap> onReply(ProxiedRequest request) {
+    return findDue(Set.of(FaultTrap.Action.DROP_REPLY), request);
+  }
+
+  Optional<FaultTrap> onPush() {
+    return findDue(Set.of(FaultTrap.Action.DROP_PUSH), null);
+  }
+
+  /** Every trap counts every message that it matches; the first one whose turn it is strikes. */
+  private Optional<FaultTrap> findDue(
+      Set<FaultTrap.Action> actions, @Nullable ProxiedRequest request) {
+    lock.lock();
+    try {
+      @Nullable FaultTrap due = null;
+      for (FaultTrap trap : armed) {
+        if (actions.contains(trap.action()) && trap.countMessage(request) && due == null) {
+          due = trap;
+        }
+      }
+      if (due != null) {
+        armed.remove(due);
+      }
+      return Optional.ofNullable(due);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Takes away what has not struck yet. */
+  void disarm() {
+    lock.lock();
+    try {
+      armed.clear();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Lets no thread wait for a decision any more. */
+  void discardHeld() {
+    held.values().forEach(HeldRequest::discard);
+  }
+}

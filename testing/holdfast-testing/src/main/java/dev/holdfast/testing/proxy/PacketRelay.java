@@ -1,0 +1,122 @@
+package dev.holdfast.testing.proxy;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One direction of one connection: a thread that reads packets and stamps each with the time at
+ * which it is due, a queue, and a thread that hands them on when that time has come.
+ */
+final class PacketRelay {
+
+  /** Where packets come from. */
+  @FunctionalInterface
+  interface Source {
+
+    /** Blocks for the next packet; null at the end of the stream. */
+    @Nullable Packet next() throws IOException;
+  }
+
+  /** Where packets go. */
+  @FunctionalInterface
+  interface Sink {
+
+    /** Deals with a packet, the last one included. */
+    void accept(Packet packet) throws InterruptedException;
+  }
+
+  /** A limited link delivers raw bytes in pieces of this size, so that they arrive steadily. */
+  private static final int SEGMENT_BYTES = 1460;
+
+  private final Direction direction;
+  private final NetworkConditions conditions;
+  private final TrafficCounters traffic;
+  private final PacketQueue queue;
+
+  // Used by the reading thread alone. Later packets never overtake earlier ones of their kind, even
+  // when the delay has become shorter between them.
+  private long lastDueNanos = System.nanoTime();
+  private long lastPushDueNanos = lastDueNanos;
+  private long linkFreeNanos = lastDueNanos;
+
+  PacketRelay(Direction direction, ProxyState state, BooleanSupplier bypass) {
+    this.direction = direction;
+    this.conditions = state.conditions();
+    this.traffic = state.traffic();
+    this.queue = new PacketQueue(() -> bypass.getAsBoolean() || conditions.isOpen(direction));
+  }
+
+  /** Body of the reading thread. Returns why the stream has ended, or null at its orderly end. */
+  @Nullable IOException readAll(Source source) throws InterruptedException {
+    try {
+      Packet packet = source.next();
+      while (packet != null) {
+        traffic.countBytes(packet.bytes().length);
+        enqueue(packet);
+        packet = source.next();
+      }
+      return null;
+    } catch (IOException e) {
+      return e;
+    }
+  }
+
+  private void enqueue(Packet packet) throws InterruptedException {
+    byte[] bytes = packet.bytes();
+    if (packet.kind() != Packet.Kind.BYTES || conditions.transmissionNanos(bytes.length) == 0) {
+      queue.put(packet, dueNanos(packet));
+      return;
+    }
+    for (int from = 0; from < bytes.length; from += SEGMENT_BYTES) {
+      int to = Math.min(from + SEGMENT_BYTES, bytes.length);
+      Packet segment = Packet.of(Arrays.copyOfRange(bytes, from, to));
+      queue.put(segment, dueNanos(segment));
+    }
+  }
+
+  /** Puts the end of the stream behind all that was read. Called by the reading thread. */
+  void enqueueEndOfStream() throws InterruptedException {
+    queue.put(Packet.END_OF_STREAM, later(dueNanos(Packet.END_OF_STREAM), lastPushDueNanos));
+  }
+
+  /** Body of the writing thread. */
+  void writeAll(Sink sink) throws InterruptedException {
+    Packet packet;
+    do {
+      packet = queue.take();
+      sink.accept(packet);
+    } while (packet.kind() != Packet.Kind.END);
+  }
+
+  private long dueNanos(Packet packet) {
+    linkFreeNanos =
+        later(System.nanoTime(), linkFreeNanos)
+            + conditions.transmissionNanos(packet.bytes().length);
+    long due = linkFreeNanos + conditions.delayNanos(direction);
+    long pushDelay = packet.kind() == Packet.Kind.PUSH ? conditions.pushDelayNanos() : 0;
+    if (pushDelay > 0) {
+      lastPushDueNanos = later(due + pushDelay, lastPushDueNanos);
+      return lastPushDueNanos;
+    }
+    lastDueNanos = later(due, lastDueNanos);
+    return lastDueNanos;
+  }
+
+  private static long later(long a, long b) {
+    return a - b > 0 ? a : b;
+  }
+
+  void wake() {
+    queue.wake();
+  }
+
+  void clear() {
+    queue.clear();
+  }
+
+  void close() {
+    queue.close();
+  }
+}

@@ -1,0 +1,64 @@
+package dev.holdfast.testing.proxy;
+
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** What all connections of a proxy share. Safe for use by many threads. */
+final class ProxyState {
+
+  private final boolean framed;
+  private final NetworkConditions conditions = new NetworkConditions();
+  private final ArmedTraps traps = new ArmedTraps();
+  private final TrafficCounters traffic = new TrafficCounters();
+  private final AtomicReference<@Nullable IOException> firstError = new AtomicReference<>();
+  private volatile UnaryOperator<byte[]> rewriter = UnaryOperator.identity();
+  private volatile UnaryOperator<byte[]> chunkRewriter = UnaryOperator.identity();
+
+  ProxyState(boolean framed) {
+    this.framed = framed;
+  }
+
+  void rewriteReplies(UnaryOperator<byte[]> rewriter) {
+    this.rewriter = rewriter;
+  }
+
+  void rewriteChunks(UnaryOperator<byte[]> rewriter) {
+    chunkRewriter = rewriter;
+  }
+
+  byte[] rewriteChunk(byte[] chunk) {
+    return chunkRewriter.apply(chunk);
+  }
+
+  byte[] rewriteReply(byte[] reply) {
+    return rewriter.apply(reply);
+  }
+
+  /** Whether the proxy reads messages of the Redis protocol, or just bytes. */
+  boolean framed() {
+    return framed;
+  }
+
+  NetworkConditions conditions() {
+    return conditions;
+  }
+
+  ArmedTraps traps() {
+    return traps;
+  }
+
+  TrafficCounters traffic() {
+    return traffic;
+  }
+
+  /** Keeps the first problem of the proxy itself, for whoever closes it. */
+  void firstError(IOException error) {
+    firstError.compareAndSet(null, error);
+  }
+
+  @Nullable IOException firstError() {
+    return firstError.get();
+  }
+}

@@ -1,0 +1,254 @@
+package dev.holdfast.verification.chaos;
+
+import dev.holdfast.verification.chaos.worker.Breakpoint.Location;
+import dev.holdfast.verification.chaos.worker.GuardedCounter;
+import dev.holdfast.verification.chaos.worker.WorkerOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/** Draws faults and drives them to their end. For one thread, which keeps calling {@link #tick}. */
+final class FaultScheduler {
+
+  /** Leases between two blocking faults, so that these cannot crowd out the work. */
+  private static final int COOLDOWN_LEASES = 20;
+
+  /** A fault in progress; {@code usesBreakpoint} if it uses the worker's breakpoint. */
+  private record ActiveFault(FaultParameters params, boolean usesBreakpoint, FaultSequence fault) {}
+
+  private final List<WorkerSlot> slots;
+  private final StoreServers servers;
+  private final GuardedCounter counter;
+  private final Duration ttl;
+  private final List<String> locks;
+  private final Random random;
+  private final Set<FaultKind> applicable = FaultKind.common();
+  private final List<FaultKind> pending = new ArrayList<>();
+  private final List<ActiveFault> active = new ArrayList<>();
+  private final Set<String> killed = new HashSet<>();
+  private final Map<FaultKind, Long> completed = new EnumMap<>(FaultKind.class);
+  private final List<String> timeline = new ArrayList<>();
+  private long cooldownUntilNanos = System.nanoTime();
+  private long cooldownUntilLeases;
+
+  FaultScheduler(
+      List<WorkerSlot> slots, StoreServers servers, GuardedCounter counter, ChaosOptions options) {
+    this.slots = slots;
+    this.servers = servers;
+    this.counter = counter;
+    this.ttl = options.ttl();
+    this.locks = WorkerOptions.lockNames(options.names());
+    this.random = new Random(options.seed());
+    applicable.addAll(servers.faults());
+    applicable.removeIf(kind -> !options.injects(kind));
+    applicable.forEach(kind -> completed.put(kind, 0L));
+    refill();
+    // The required faults come first, so that a short run needs little overtime.
+    List<FaultKind> required = new ArrayList<>(missingRequired());
+    Collections.shuffle(required, random);
+    pending.addAll(0, required);
+  }
+
+  /** Names of the processes that were killed. */
+  Set<String> killed() {
+    return killed;
+  }
+
+  /** How often each possible fault was completed; misses do not count. */
+  Map<FaultKind, Long> completed() {
+    return completed;
+  }
+
+  /** When each fault began and ended, on the clock of the workers' logs. */
+  List<String> timeline() {
+    return timeline;
+  }
+
+  /** The required faults that have not been completed yet. */
+  List<FaultKind> missingRequired() {
+    return applicable.stream()
+        .filter(kind -> kind.isRequired() && completed.getOrDefault(kind, 0L) == 0)
+        .toList();
+  }
+
+  boolean isIdle() {
+    return active.isEmpty();
+  }
+
+  /** Advances the faults in progress. */
+  void tick() {
+    for (ActiveFault running : List.copyOf(active)) {
+      if (running.fault().advance()) {
+        active.remove(running);
+        recordEvent(running.fault().skipped() ? "missed" : "end", running.params());
+        completed.merge(running.params().kind(), running.fault().skipped() ? 0L : 1L, Long::sum);
+        if (running.params().kind().isBlocking()) {
+          cooldownUntilNanos =
+              System.nanoTime() + (missingRequired().isEmpty() ? ttl.toNanos() : 0);
+          cooldownUntilLeases = leases() + COOLDOWN_LEASES;
+        }
+      }
+    }
+  }
+
+  /** Begins the first fault in the shuffled lots that is possible now. */
+  void startNext() {
+    startFirstPossible(pending).ifPresentOrElse(pending::remove, this::refillIfStuck);
+  }
+
+  /** Begins a required fault that is neither completed nor in progress. */
+  void startMissing() {
+    List<FaultKind> candidates = new ArrayList<>(missingRequired());
+    active.forEach(running -> candidates.remove(running.params().kind()));
+    startFirstPossible(candidates);
+  }
+
+  private void refillIfStuck() {
+    if (pending.stream().allMatch(kind -> kind.isRequired() || kind.isServerFault())) {
+      refill();
+    }
+  }
+
+  /** Adds the kinds that have run out; those that wait for their turn do not pile up. */
+  private void refill() {
+    List<FaultKind> more = new ArrayList<>(FaultKind.weighted(applicable));
+    more.removeAll(pending);
+    Collections.shuffle(more, random);
+    pending.addAll(more);
+  }
+
+  private Optional<FaultKind> startFirstPossible(List<FaultKind> candidates) {
+    // Usually a free worker; sometimes any, so that a paused or partitioned one is killed too.
+    List<WorkerSlot> unaffected = slots.stream().filter(this::isUnaffected).toList();
+    List<WorkerSlot> eligible =
+        unaffected.size() <= slots.size() / 2 || random.nextInt(4) == 0 ? slots : unaffected;
+    WorkerSlot slot = eligible.get(random.nextInt(eligible.size()));
+    String lock = locks.get(random.nextInt(locks.size()));
+    Duration duration = Duration.ofNanos(random.nextLong(ttl.toNanos() / 2));
+    for (FaultKind kind : candidates.stream().distinct().toList()) {
+      if (isPossibleNow(kind, slot)) {
+        // Topology changes alternate between a held lease and ongoing handoffs.
+        boolean duringHeldLease =
+            completed.getOrDefault(kind, 0L) % 2 == 0 && maySetBreakpoint(slot);
+        start(new FaultParameters(kind, slot, lock, duration, random), duringHeldLease);
+        return Optional.of(kind);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean isPossibleNow(FaultKind kind, WorkerSlot slot) {
+    if (kind.isBlocking() && !mayBlock()) {
+      return false;
+    }
+    if (kind.isServerFault()) {
+      boolean busy = active.stream().anyMatch(running -> running.params().kind().isServerFault());
+      return (!busy || servers.faultsMayOverlap()) && FaultSequence.evaluate(servers::isHealthy);
+    }
+    return switch (kind) {
+      // One JVM starts at a time, or a busy machine would do little else.
+      case KILL ->
+          slots.stream().allMatch(WorkerSlot::isWarm)
+              && faultsOn(slot).noneMatch(ActiveFault::usesBreakpoint);
+      case TERM, AIMED_PAUSE -> maySetBreakpoint(slot);
+      default -> isUnaffected(slot);
+    };
+  }
+
+  private Stream<ActiveFault> faultsOn(WorkerSlot slot) {
+    return active.stream()
+        .filter(running -> running.params().slot() == slot)
+        .filter(running -> running.usesBreakpoint() || !running.params().kind().isServerFault());
+  }
+
+  private boolean isUnaffected(WorkerSlot slot) {
+    return faultsOn(slot).findAny().isEmpty() && slot.hasPrinted("ready");
+  }
+
+  private boolean maySetBreakpoint(WorkerSlot slot) {
+    return isUnaffected(slot) && slot.isWarm();
+  }
+
+  private boolean mayBlock() {
+    return active.stream().noneMatch(running -> running.params().kind().isBlocking())
+        && System.nanoTime() - cooldownUntilNanos >= 0
+        && leases() >= cooldownUntilLeases;
+  }
+
+  private long leases() {
+    return slots.stream().mapToLong(slot -> slot.stats().leases()).sum();
+  }
+
+  private void start(FaultParameters params, boolean duringHeldLease) {
+    recordEvent("begin", params);
+    FaultKind kind = params.kind();
+    WorkerSlot slot = params.slot();
+    FaultSequence fault = new FaultSequence();
+    boolean usesBreakpoint =
+        kind == FaultKind.TERM
+            || kind == FaultKind.AIMED_PAUSE
+            || (kind.changesTopology() && duringHeldLease);
+    if (usesBreakpoint) {
+      Location location = kind == FaultKind.AIMED_PAUSE ? Location.BEFORE_WRITE : Location.WORKING;
+      fault
+          .awaitOrSkip(ttl.multipliedBy(2), slot.setBreakpoint(location, params.lock(), kind))
+          .cleanup(slot::clearBreakpoint);
+    }
+    switch (kind) {
+      case KILL -> killed.add(slot.killAndReplace());
+      case TERM -> terminate(params, fault);
+      case AIMED_PAUSE -> pauseUntilOvertaken(params, fault);
+      case LONG_PAUSE ->
+          fault.applyFor(ttl.plus(params.duration().multipliedBy(2)), slot::pause, slot::resume);
+      case SHORT_PAUSE -> fault.applyFor(params.duration(), slot::pause, slot::resume);
+      default -> {
+        if (kind.isServerFault()) {
+          servers.plan(params, fault);
+          // The holder works on while its rivals reach the new primary.
+          fault.delay(usesBreakpoint ? ttl.dividedBy(2) : Duration.ZERO);
+        } else {
+          NetworkFaults.start(params, fault);
+        }
+      }
+    }
+    active.add(new ActiveFault(params, usesBreakpoint, fault));
+  }
+
+  /** The work sometimes outlasts a TTL, so the lease must be renewed during the shutdown. */
+  private void terminate(FaultParameters params, FaultSequence fault) {
+    WorkerSlot slot = params.slot();
+    fault
+        .run(slot::terminate)
+        .await(slot.name() + " to receive SIGTERM", () -> slot.hasPrinted("terminating"))
+        .delay(ttl.dividedBy(4).plus(params.duration().multipliedBy(2)))
+        .run(slot::clearBreakpoint)
+        .await(slot.name() + " to exit after SIGTERM", slot::hasExited)
+        .run(slot::replaceTerminated);
+  }
+
+  /** Once another holder has written, accepting the pending write would lose an update. */
+  private void pauseUntilOvertaken(FaultParameters params, FaultSequence fault) {
+    AtomicLong before = new AtomicLong();
+    fault
+        .run(params.slot()::pause)
+        .run(() -> before.set(counter.accepted(params.lock())))
+        .awaitOrSkip(ttl.multipliedBy(5), () -> counter.accepted(params.lock()) > before.get())
+        .cleanup(params.slot()::resume);
+  }
+
+  private void recordEvent(String event, FaultParameters params) {
+    timeline.add(
+        "%d %s %s %s %s"
+            .formatted(
+                System.nanoTime(), event, params.kind(), params.slot().name(), params.lock()));
+  }
+}

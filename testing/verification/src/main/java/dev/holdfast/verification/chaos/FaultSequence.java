@@ -1,0 +1,121 @@
+package dev.holdfast.verification.chaos;
+
+import dev.holdfast.testing.server.RedisErrorException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A fault as a sequence of steps. Waiting steps are polled, so one thread can drive several faults
+ * at once. For that thread only.
+ */
+final class FaultSequence {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  /** Something that must happen did not. */
+  static final class StepTimeoutException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    StepTimeoutException(String description, @Nullable Throwable cause) {
+      super("Timed out waiting for " + description, cause);
+    }
+  }
+
+  @FunctionalInterface
+  private interface Step {
+    boolean isDone(Duration elapsed);
+  }
+
+  private final Deque<Step> steps = new ArrayDeque<>();
+  private final List<Runnable> cleanups = new ArrayList<>();
+  private long stepStartNanos = System.nanoTime();
+  private boolean skipped;
+
+  FaultSequence run(Runnable action) {
+    steps.add(
+        elapsed -> {
+          action.run();
+          return true;
+        });
+    return this;
+  }
+
+  FaultSequence delay(Duration duration) {
+    steps.add(elapsed -> elapsed.compareTo(duration) >= 0);
+    return this;
+  }
+
+  /** Begins something, and undoes it after a time. */
+  FaultSequence applyFor(Duration duration, Runnable begin, Runnable undo) {
+    return run(begin).delay(duration).run(undo);
+  }
+
+  /** Waits for something that must happen; if it does not, the run fails. */
+  FaultSequence await(String description, BooleanSupplier condition) {
+    steps.add(
+        elapsed -> {
+          if (elapsed.compareTo(TIMEOUT) < 0) {
+            return evaluate(condition);
+          }
+          try {
+            if (condition.getAsBoolean()) {
+              return true;
+            }
+          } catch (RuntimeException e) {
+            throw new StepTimeoutException(description, e);
+          }
+          throw new StepTimeoutException(description, null);
+        });
+    return this;
+  }
+
+  /** Waits for something that may not happen; then the fault has missed, and ends there. */
+  FaultSequence awaitOrSkip(Duration timeout, BooleanSupplier condition) {
+    steps.add(
+        elapsed -> {
+          boolean done = evaluate(condition);
+          skipped = !done && elapsed.compareTo(timeout) >= 0;
+          return done;
+        });
+    return this;
+  }
+
+  /** Adds an action that runs last, also after a miss. */
+  FaultSequence cleanup(Runnable action) {
+    cleanups.add(action);
+    return this;
+  }
+
+  /** Runs the steps that are due; returns true once, when the fault is over. */
+  boolean advance() {
+    while (!steps.isEmpty()
+        && steps.getFirst().isDone(Duration.ofNanos(System.nanoTime() - stepStartNanos))) {
+      steps.removeFirst();
+      stepStartNanos = System.nanoTime();
+    }
+    if (!skipped && !steps.isEmpty()) {
+      return false;
+    }
+    cleanups.forEach(Runnable::run);
+    return true;
+  }
+
+  boolean skipped() {
+    return skipped;
+  }
+
+  /** Evaluates a condition on servers that may be starting or electing; an error means no. */
+  static boolean evaluate(BooleanSupplier condition) {
+    try {
+      return condition.getAsBoolean();
+    } catch (UncheckedIOException | RedisErrorException | IllegalStateException notYet) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package dev.holdfast.verification.chaos;
+
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.RedisServer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A network of one worker's own: a proxy for each server. For one thread.
+ *
+ * @param proxies the proxies, by the port of their server
+ */
+public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoCloseable {
+
+  /** A server in a URI or redirect, in {@code CLUSTER SLOTS}, or in a sentinel's reply. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("(127\\.0\\.0\\.1(?::|\r\n:|\r\n\\$5\r\n))(\\d{5})");
+
+  public ProxyNetwork {
+    proxies = Map.copyOf(proxies);
+  }
+
+  /** For servers of any protocol. */
+  public static ProxyNetwork ofBytes(Stream<Integer> ports) {
+    return new ProxyNetwork(
+        ports.collect(Collectors.toMap(port -> port, port -> TcpProxy.ofBytes("127.0.0.1", port))));
+  }
+
+  /** Rewrites addresses in replies, so that discovered servers are also reached by proxy. */
+  public static ProxyNetwork ofRedis(List<RedisServer> servers) {
+    Map<Integer, TcpProxy> proxies = new HashMap<>();
+    servers.forEach(
+        server -> proxies.put(server.port(), TcpProxy.to(server.host(), server.port())));
+    ProxyNetwork network = new ProxyNetwork(proxies);
+    network.forEach(proxy -> proxy.rewriteReplies(network::translate));
+    return network;
+  }
+
+  private byte[] translate(byte[] reply) {
+    return translate(new String(reply, StandardCharsets.ISO_8859_1))
+        .getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  /** Replaces servers by their proxies. All ports have five digits, so lengths stay correct. */
+  public String translate(String text) {
+    return ADDRESS
+        .matcher(text)
+        .replaceAll(
+            address -> {
+              TcpProxy proxy = proxies.get(Integer.parseInt(address.group(2)));
+              return proxy == null
+                  ? "$0"
+                  : Matcher.quoteReplacement(address.group(1)) + proxy.port();
+            });
+  }
+
+  /** The connected proxies that have carried lock scripts; all if there is none. */
+  List<TcpProxy> inUse() {
+    List<TcpProxy> used =
+        proxies.values().stream()
+            .filter(proxy -> proxy.connectionsOpen() > 0 && proxy.requests("EVALSHA") > 0)
+            .toList();
+    return used.isEmpty() ? List.copyOf(proxies.values()) : used;
+  }
+
+  /** Does the same to all ways. */
+  public void forEach(Consumer<TcpProxy> action) {
+    proxies.values().forEach(action);
+  }
+
+  @Override
+  public void close() {
+    forEach(TcpProxy::close);
+  }
+}

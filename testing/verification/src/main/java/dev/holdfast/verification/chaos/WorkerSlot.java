@@ -1,0 +1,234 @@
+package dev.holdfast.verification.chaos;
+
+import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
+import dev.holdfast.verification.chaos.worker.Breakpoint;
+import dev.holdfast.verification.chaos.worker.PlantedBug;
+import dev.holdfast.verification.chaos.worker.Worker;
+import dev.holdfast.verification.chaos.worker.WorkerOptions;
+import dev.holdfast.verification.chaos.worker.WorkerStats.Snapshot;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The place of one worker process, with a network of its own. When the process is killed another
+ * one takes its place, under another name. For one thread.
+ */
+final class WorkerSlot implements AutoCloseable {
+
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(3);
+  private static final int EXIT_SIGTERM = 143;
+  private static final String STATS_PREFIX = "stats ";
+  private static final String PROBLEM_PREFIX = "problem ";
+
+  private final int number;
+  private final ChaosOptions options;
+  private final Path folder;
+  private final int guardPort;
+  private final StoreServers servers;
+  private final ProxyNetwork network;
+  private final List<String> problems = new ArrayList<>();
+  private Snapshot exitedStats = Snapshot.ZERO;
+  private int generation;
+  private int breakpoints;
+  private LineProcess worker;
+  private boolean paused;
+
+  WorkerSlot(int number, ChaosOptions options, Path folder, StoreServers servers, int guardPort) {
+    this.number = number;
+    this.options = options;
+    this.folder = folder;
+    this.guardPort = guardPort;
+    this.servers = servers;
+    this.network = servers.createNetwork();
+    this.worker = launch();
+  }
+
+  private LineProcess launch() {
+    long timeoutMillis = Math.max(200, Math.min(2_000, options.ttl().toMillis() / 2));
+    boolean separatePrefix = options.plantedBug() == PlantedBug.SPLIT && number == 1;
+    String uri =
+        "%s?timeout=%dms&connectTimeout=2s%s%s"
+            .formatted(
+                network.translate(servers.uri()),
+                timeoutMillis,
+                servers.addressOptions(),
+                separatePrefix ? "&prefix=apart" : "");
+    WorkerOptions workerOptions =
+        new WorkerOptions(
+            folder,
+            name(),
+            uri,
+            guardPort,
+            options.ttl(),
+            options.threads(),
+            options.names(),
+            options.seed() * 1_000 + number * 100L + generation,
+            options.plantedBug(),
+            options.pace(),
+            options.primitives(),
+            options.store().hasQueues());
+    return ChildJvm.of(Worker.class, workerOptions.arguments())
+        .options("-Xmx128m")
+        .withClassArchive()
+        .start();
+  }
+
+  /** The name of the present process. */
+  String name() {
+    return "p" + number + "-" + generation;
+  }
+
+  ProxyNetwork network() {
+    return network;
+  }
+
+  void awaitReady() {
+    worker.await("ready", READY_TIMEOUT);
+  }
+
+  /** Whether the present process has printed a line. */
+  boolean hasPrinted(String line) {
+    return worker.lines().contains(line);
+  }
+
+  /** Whether the present process has got past its startup and worked under a lease. */
+  boolean isWarm() {
+    return currentProcessStats().leases() > 0;
+  }
+
+  /** Sets a breakpoint; the result says whether a thread has reached it. */
+  BooleanSupplier setBreakpoint(Breakpoint.Location location, String lock, FaultKind kind) {
+    int id = ++breakpoints;
+    worker.send("break " + id + " " + location + " " + lock + " " + kind);
+    return () -> hasPrinted("reached " + id);
+  }
+
+  void clearBreakpoint() {
+    try {
+      worker.send("continue");
+    } catch (UncheckedIOException exited) {
+      // After SIGTERM it exits as soon as its lease is lost. Its exit code is checked anyway.
+    }
+  }
+
+  void terminate() {
+    worker.terminate();
+  }
+
+  boolean hasExited() {
+    return !worker.child().isAlive();
+  }
+
+  /** Starts the next process after SIGTERM has ended this one. */
+  void replaceTerminated() {
+    awaitExit(EXIT_SIGTERM);
+    relaunch();
+  }
+
+  void pause() {
+    worker.pause();
+    paused = true;
+  }
+
+  void resume() {
+    if (paused) {
+      worker.resume();
+      paused = false;
+    }
+  }
+
+  /** Kills the process and starts the next one; returns the name of the dead one. */
+  String killAndReplace() {
+    String dead = name();
+    if (hasExited()) {
+      problems.add(dead + " exited by itself");
+    }
+    worker.close();
+    paused = false;
+    collectResults();
+    relaunch();
+    return dead;
+  }
+
+  private void relaunch() {
+    generation++;
+    worker = launch();
+  }
+
+  /** Tells the process to end in order. */
+  void requestExit() {
+    resume();
+    worker.closeInput();
+  }
+
+  /** Waits for the orderly end. */
+  void awaitNormalExit() {
+    awaitExit(0);
+  }
+
+  private void awaitExit(int expected) {
+    try {
+      int code = worker.awaitExit(EXIT_TIMEOUT);
+      if (code != expected) {
+        problems.add(name() + " ended with exit code " + code);
+      }
+    } catch (AssertionError e) {
+      problems.add(name() + " did not end: " + e.getMessage());
+    }
+    collectResults();
+  }
+
+  private void collectResults() {
+    exitedStats = exitedStats.plus(currentProcessStats());
+    for (String line : worker.lines()) {
+      if (line.startsWith(PROBLEM_PREFIX)) {
+        problems.add(name() + ": " + line.substring(PROBLEM_PREFIX.length()));
+      }
+    }
+    try {
+      Files.write(folder.resolve(name() + ".stderr"), worker.errorLines());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** What the present process has counted. */
+  private Snapshot currentProcessStats() {
+    List<String> lines = worker.lines();
+    Optional<String> last = Optional.empty();
+    for (int i = lines.size() - 1; i >= 0 && last.isEmpty(); i--) {
+      last = Optional.of(lines.get(i)).filter(line -> line.startsWith(STATS_PREFIX));
+    }
+    return last.map(line -> Snapshot.parse(line.substring(STATS_PREFIX.length())))
+        .orElse(Snapshot.ZERO);
+  }
+
+  /** What all processes of this place have counted, while one is alive. */
+  Snapshot stats() {
+    return exitedStats.plus(currentProcessStats());
+  }
+
+  /** The same when the last one has ended. */
+  Snapshot finalStats() {
+    return exitedStats;
+  }
+
+  List<String> problems() {
+    return problems;
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+    network.close();
+  }
+}

@@ -1,0 +1,63 @@
+package dev.holdfast.verification.chaos.worker;
+
+import dev.holdfast.testing.history.HistoryEvent.Outcome;
+import dev.holdfast.testing.history.HistoryEvent.ReleaseStatus;
+import dev.holdfast.testing.history.HistoryLog;
+import dev.holdfast.testing.history.Primitive;
+import dev.holdfast.testing.history.RequestSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** One acquisition, which the history lists once for each of its names. For one thread. */
+final class LoggedRequest {
+
+  private record Member(String name, long number) {}
+
+  private final HistoryLog log;
+  private final RequestSpec spec;
+  private final List<String> names;
+  private final List<Member> members = new ArrayList<>();
+
+  /** Logs that the acquisition begins. */
+  LoggedRequest(HistoryLog log, RequestSpec spec, List<String> names) {
+    this.log = log;
+    this.spec = spec;
+    this.names = names;
+    for (String name : names) {
+      // A semaphore is independent of the lock of the same name.
+      String logged = spec.primitive() == Primitive.SEMAPHORE ? "semaphore." + name : name;
+      members.add(new Member(logged, log.request(logged, spec)));
+    }
+  }
+
+  RequestSpec spec() {
+    return spec;
+  }
+
+  List<String> names() {
+    return names;
+  }
+
+  void failed(Outcome outcome) {
+    members.forEach(m -> log.outcome(m.name(), m.number(), outcome));
+  }
+
+  void granted(HeldLease held) {
+    members.forEach(m -> log.granted(m.name(), m.number(), held.token(m.name())));
+  }
+
+  boolean check(HeldLease held, BooleanSupplier isHeld) {
+    return members.stream()
+        .allMatch(m -> log.isHeld(m.name(), m.number(), held.token(m.name()), isHeld));
+  }
+
+  void worked(HeldLease held, long deadlineNanos) {
+    members.forEach(m -> log.worked(m.name(), m.number(), held.token(m.name()), deadlineNanos));
+  }
+
+  void released(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
+    members.forEach(
+        m -> log.released(m.name(), m.number(), held.token(m.name()), releaseNanos, outcome));
+  }
+}

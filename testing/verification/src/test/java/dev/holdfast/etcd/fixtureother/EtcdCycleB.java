@@ -1,0 +1,8 @@
+package dev.holdfast.etcd.fixtureother;
+
+import dev.holdfast.etcd.fixture.EtcdCycleA;
+
+/** Forms a package cycle on purpose, for ArchitectureTest. */
+public final class EtcdCycleB {
+  EtcdCycleA other;
+}

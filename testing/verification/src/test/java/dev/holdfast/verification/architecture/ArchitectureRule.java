@@ -1,0 +1,277 @@
+package dev.holdfast.verification.architecture;
+
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.lang.ArchRule;
+import dev.holdfast.ApiDependingOnEngine;
+import dev.holdfast.cli.fixture.CliDependingOnDemo;
+import dev.holdfast.cli.fixture.CliDependingOnEngine;
+import dev.holdfast.demo.fixture.DemoDependingOnEngine;
+import dev.holdfast.engine.fixture.EngineCycleA;
+import dev.holdfast.engine.fixture.EngineDependingOnDriver;
+import dev.holdfast.engine.fixture.EngineDependingOnStore;
+import dev.holdfast.engine.fixture.FeatureDependingOnClient;
+import dev.holdfast.engine.fixtureother.EngineCycleB;
+import dev.holdfast.etcd.fixture.EtcdCycleA;
+import dev.holdfast.etcd.fixture.StoreDependingOnGrpc;
+import dev.holdfast.etcd.fixture.StoreDependingOnZooKeeper;
+import dev.holdfast.etcd.fixtureother.EtcdCycleB;
+import dev.holdfast.guard.fixture.GuardDependingOnStore;
+import dev.holdfast.memory.fixture.MemoryStoreStub;
+import dev.holdfast.memory.fixture.StoreUsingJvmLock;
+import dev.holdfast.redis.fixture.StoreDependingOnEngine;
+import dev.holdfast.redis.fixture.StoreDependingOnOtherStore;
+import dev.holdfast.shedlock.fixture.AdapterDependingOnEngine;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.fixture.SpiDependingOnEngine;
+import dev.holdfast.spring.fixture.SpringDependingOnEngine;
+import dev.holdfast.tck.fixture.ContractDependingOnStore;
+import java.util.Timer;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+
+/**
+ * Who may know whom.
+ *
+ * <pre>
+ *   demos ──► cli ────► api ──► engine ──► spi ◄── stores ──► driver
+ *      └────► guards ──┤
+ *             spring ──┘
+ * </pre>
+ *
+ * <p>The API reaches the engine through one door, {@code ClientFactory}. The engine may use the
+ * API's types, since it implements them. Each rule has a class in a package {@code …fixture} of
+ * this module that breaks it, by which {@link ArchitectureTest} sees that the rule can fail.
+ */
+// Rules of ArchUnit are not marked as immutable, but nothing changes them.
+@SuppressWarnings("ImmutableEnumChecker")
+enum ArchitectureRule {
+  ENGINE_USES_NO_STORE(
+      noClasses()
+          .that()
+          .resideInAnyPackage(Layer.ENGINE, Layer.SPI, Layer.STORE_LAYER)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(Layer.STORES),
+      EngineDependingOnStore.class),
+
+  SPI_DOES_NOT_USE_ENGINE(
+      noClasses()
+          .that()
+          .resideInAPackage(Layer.SPI)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(Layer.ENGINE),
+      SpiDependingOnEngine.class),
+
+  STORES_DO_NOT_USE_ENGINE(
+      noClasses()
+          .that()
+          .resideInAnyPackage(Layer.concat(Layer.STORES, Layer.STORE_LAYER))
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(Layer.ENGINE),
+      StoreDependingOnEngine.class),
+
+  STORES_ARE_INDEPENDENT(
+      slices().assignedFrom(new StoreSlices()).should().notDependOnEachOther(),
+      StoreDependingOnOtherStore.class,
+      MemoryStoreStub.class),
+
+  /** ArchUnit does not see {@code synchronized} blocks, so these can pass. */
+  STORE_HAS_NO_THREAD_AND_NO_LOCK(
+      noClasses()
+          .that(
+              resideInAnyPackage(Layer.concat(Layer.STORES, Layer.STORE_LAYER))
+                  .and(not(Exemptions.of(Exemptions.MAY_USE_THREADS_AND_LOCKS))))
+          .should()
+          .dependOnClassesThat(
+              belongToAnyOf(
+                      Thread.class,
+                      ThreadLocal.class,
+                      Executors.class,
+                      ThreadPoolExecutor.class,
+                      ForkJoinPool.class,
+                      Timer.class,
+                      CountDownLatch.class,
+                      CyclicBarrier.class,
+                      Phaser.class,
+                      Semaphore.class)
+                  .or(resideInAPackage("java.util.concurrent.locks.."))),
+      StoreUsingJvmLock.class),
+
+  API_USES_ONLY_ENGINE_ENTRY_POINTS(
+      noClasses()
+          .that()
+          .resideInAPackage(Layer.API)
+          .should()
+          .dependOnClassesThat(resideInAPackage(Layer.ENGINE).and(not(Layer.engineEntryPoints()))),
+      ApiDependingOnEngine.class),
+
+  /** So no type of a driver can be in a signature of the API or the SPI either. */
+  CORE_NEEDS_ONLY_JAVA(
+      classes()
+          .that()
+          .resideInAnyPackage(Layer.CORE)
+          .should()
+          .onlyDependOnClassesThat()
+          .resideInAnyPackage(
+              Layer.concat(Layer.CORE, "java..", "javax.net.ssl..", "jdk.jfr..", "org.jspecify..")),
+      EngineDependingOnDriver.class),
+
+  ONLY_REDIS_STORE_USES_LETTUCE(
+      noClasses()
+          .that(
+              resideOutsideOfPackage("dev.holdfast.redis..")
+                  .and(not(Exemptions.of(Exemptions.MAY_USE_DRIVER_LIBRARIES))))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.lettuce..", "io.netty..", "reactor.."),
+      EngineDependingOnDriver.class),
+
+  ONLY_ETCD_CONNECTIONS_USE_GRPC(
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("dev.holdfast.etcd.connection..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.grpc..", "com.google.."),
+      StoreDependingOnGrpc.class),
+
+  /** The test servers use it too. */
+  ONLY_ZOOKEEPER_STORE_USES_APACHE_CLIENT(
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("dev.holdfast.zookeeper..", "dev.holdfast.testing..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("org.apache.zookeeper..", "org.apache.jute.."),
+      StoreDependingOnZooKeeper.class),
+
+  COMMAND_LINE_USES_THE_API(
+      noClasses()
+          .that()
+          .resideInAPackage("dev.holdfast.cli..")
+          .should()
+          .dependOnClassesThat(internalClasses()),
+      CliDependingOnEngine.class),
+
+  DEMOS_USE_THE_API(
+      noClasses()
+          .that()
+          .resideInAPackage(Layer.DEMOS)
+          .should()
+          .dependOnClassesThat(internalClasses()),
+      DemoDependingOnEngine.class),
+
+  /** So that the command starts without what only the demos need. */
+  NOTHING_DEPENDS_ON_DEMOS(
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(Layer.DEMOS)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(Layer.DEMOS),
+      CliDependingOnDemo.class),
+
+  SPRING_USES_THE_API(
+      noClasses()
+          .that()
+          .resideInAPackage("dev.holdfast.spring..")
+          .should()
+          .dependOnClassesThat(internalClasses()),
+      SpringDependingOnEngine.class),
+
+  GUARDS_NEED_ONLY_THE_API(
+      classes()
+          .that(resideInAPackage(Layer.GUARDS).and(not(resideInAPackage(Layer.SPRING_GUARDS))))
+          .should()
+          .onlyDependOnClassesThat(
+              resideInAnyPackage(Layer.API, Layer.GUARDS, "java..", "org.jspecify..")
+                  .or(sharedParsers())),
+      GuardDependingOnStore.class),
+
+  ADAPTERS_USE_THE_API(
+      noClasses()
+          .that()
+          .resideInAnyPackage(Layer.ADAPTERS)
+          .should()
+          .dependOnClassesThat(internalClasses()),
+      AdapterDependingOnEngine.class),
+
+  TCK_USES_NO_STORE(
+      noClasses()
+          .that()
+          .resideInAPackage("dev.holdfast.tck..")
+          .and(not(Exemptions.of(Exemptions.MAY_USE_A_STORE)))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(Layer.STORES),
+      ContractDependingOnStore.class),
+
+  /** The slices of the next rule leave out the root package, where the client is. */
+  ONLY_THE_CLIENT_ASSEMBLES_THE_ENGINE(
+      noClasses()
+          .that()
+          .resideInAPackage("dev.holdfast.engine.*..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("dev.holdfast.engine"),
+      FeatureDependingOnClient.class),
+
+  ETCD_HAS_NO_CYCLES(
+      slices().matching("dev.holdfast.etcd.(*)..").should().beFreeOfCycles(),
+      EtcdCycleA.class,
+      EtcdCycleB.class),
+
+  ENGINE_HAS_NO_CYCLES(
+      slices().matching("dev.holdfast.engine.(*)..").should().beFreeOfCycles(),
+      EngineCycleA.class,
+      EngineCycleB.class);
+
+  private final ArchRule archRule;
+  private final Class<?>[] violatingClasses;
+
+  ArchitectureRule(ArchRule archRule, Class<?>... violatingClasses) {
+    // A layer without classes is no fault of the rule; ArchitectureTest sees to it that every
+    // source file is among what is checked.
+    this.archRule = archRule.as(name()).allowEmptyShould(true);
+    this.violatingClasses = violatingClasses;
+  }
+
+  private static DescribedPredicate<JavaClass> internalClasses() {
+    return resideInAnyPackage(
+            Layer.concat(Layer.STORES, Layer.STORE_LAYER, Layer.ENGINE, Layer.SPI))
+        .and(not(sharedParsers()));
+  }
+
+  /** Every layer parses and prints addresses and durations with the same code. */
+  private static DescribedPredicate<JavaClass> sharedParsers() {
+    return belongToAnyOf(StoreAddress.class, Endpoint.class, DurationText.class);
+  }
+
+  ArchRule archRule() {
+    return archRule;
+  }
+
+  /** Classes that break this rule, and need not break another. */
+  Class<?>[] violatingClasses() {
+    return violatingClasses;
+  }
+}

@@ -1,0 +1,55 @@
+package dev.holdfast.verification.architecture;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import java.util.Map;
+
+/** Classes that may do what their layer may not, each with the reason. */
+final class Exemptions {
+
+  /** Class name to reason. */
+  static final Map<String, String> MAY_USE_THREADS_AND_LOCKS =
+      Map.of(
+          "dev.holdfast.redis.driver.HostLookup",
+          "The JVM's resolver blocks, and must not delay renewals on a network thread.",
+          "dev.holdfast.zookeeper.connection.Connector",
+          "Creating and closing the Apache client blocks, so it needs threads of its own.",
+          "dev.holdfast.zookeeper.connection.Handle",
+          "It restores the interrupt flag after closing the Apache client.",
+          "dev.holdfast.zookeeper.connection.ServerRotation",
+          "It restores the interrupt flag after waiting for the Apache client's constructor.",
+          "dev.holdfast.zookeeper.connection.SslContextSupplier",
+          "The Apache client instantiates it by name, so the context is passed in a ThreadLocal.",
+          "dev.holdfast.memory.MemorySpace",
+          "It stands for the server, which makes one command after the other; nobody else can.",
+          "dev.holdfast.memory.MemorySpaces",
+          "The registry of those servers, shared by all clients of the JVM.");
+
+  /** Class name to reason. */
+  static final Map<String, String> MAY_USE_A_STORE =
+      Map.of(
+          "dev.holdfast.tck.session.ReferenceModel",
+          "It plays the model that every store is compared with, which the in-process one runs"
+              + " on.");
+
+  /** Class name to reason. */
+  static final Map<String, String> MAY_USE_DRIVER_LIBRARIES =
+      Map.of(
+          "dev.holdfast.zookeeper.connection.Tls",
+          "It parses PEM files with Netty, which the Apache client also uses.",
+          "dev.holdfast.spring.intercept.ReactiveCalls",
+          "Reactor, which the driver uses, is also what methods of Spring beans return.");
+
+  private Exemptions() {}
+
+  /** The classes with these names, and what is nested in them. */
+  static DescribedPredicate<JavaClass> of(Map<String, String> reasons) {
+    return DescribedPredicate.describe(
+        "exempt: " + reasons,
+        javaClass -> {
+          String name = javaClass.getName();
+          int nested = name.indexOf('$');
+          return reasons.containsKey(nested < 0 ? name : name.substring(0, nested));
+        });
+  }
+}

@@ -1,0 +1,121 @@
+package dev.holdfast.verification.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedReadWriteLock;
+import dev.holdfast.HoldfastException;
+import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import dev.holdfast.testing.proxy.MessageMatcher;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.verification.scenario.RedisFixture;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** C083: wherever an acquire is broken off, each key that it leaves is indexed or constant. */
+class AbortedAcquireTest {
+
+  private static final Duration TTL = Duration.ofSeconds(2);
+  private static final Duration WAIT = Duration.ofMillis(300);
+
+  /** The last two are how many permits there are, which stay until they are deleted. */
+  private static final Set<String> CONSTANT_KEYS =
+      Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:m:free", "{hf:0}:m:held");
+
+  private static final int CALLS = 4;
+
+  enum Kind {
+    LOCK {
+      @Override
+      void attempt(LockClient client, String name) throws InterruptedException {
+        boolean unused = client.lock(name).tryLock(WAIT);
+      }
+    },
+    FAIR_LOCK {
+      @Override
+      void attempt(LockClient client, String name) throws InterruptedException {
+        boolean unused = client.fairLock(name).tryLock(WAIT);
+      }
+    },
+    READ_LOCK {
+      @Override
+      void attempt(LockClient client, String name) throws InterruptedException {
+        DistributedReadWriteLock lock = client.readWriteLock(name);
+        boolean unused = lock.readLock().tryLock(WAIT);
+      }
+    },
+    DOWNGRADE {
+      @Override
+      void attempt(LockClient client, String name) throws InterruptedException {
+        DistributedReadWriteLock lock = client.readWriteLock(name);
+        if (lock.writeLock().tryLock(WAIT)) {
+          lock.readLock().lock();
+          lock.writeLock().unlock();
+        }
+      }
+    },
+    SEMAPHORE {
+      @Override
+      void attempt(LockClient client, String name) throws InterruptedException {
+        Optional<Permits> unused = client.semaphore(name).tryAcquire(1, WAIT);
+      }
+    };
+
+    /** Tries to get in, and keeps what it gets. */
+    abstract void attempt(LockClient client, String name) throws InterruptedException;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void connectionIsCutAfterEachCall_theSweepCanFindEveryKey(Kind kind) throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      LockClient holder = fixture.client(Duration.ofSeconds(60));
+      holder.lock("held").lock();
+      holder.semaphore("free").trySetPermits(CALLS + 1);
+      holder.semaphore("held").trySetPermits(1);
+      assertThat(holder.semaphore("held").tryAcquire()).isPresent();
+      for (int n = 1; n <= CALLS; n++) {
+        TcpProxy network = fixture.network();
+        LockClient client = fixture.client(network, TTL);
+        network.cutAfter(MessageMatcher.command("EVALSHA").nth(n));
+        for (String name : List.of("free", "held")) {
+          try {
+            kind.attempt(client, name);
+          } catch (HoldfastException | IllegalMonitorStateException expected) {
+            // What the caller sees is not the question here.
+          }
+          assertIndexed(fixture);
+        }
+        network.refuse();
+        network.cut();
+        assertIndexed(fixture);
+      }
+    }
+  }
+
+  private static void assertIndexed(RedisFixture fixture) {
+    try (RawRedis raw = fixture.server().raw()) {
+      // One transaction, because the client may still be cleaning up.
+      raw.command("MULTI");
+      raw.command("KEYS", "*");
+      raw.command("HKEYS", "{hf:0}:s");
+      List<?> snapshot = (List<?>) raw.command("EXEC");
+      List<?> keys = (List<?>) snapshot.get(0);
+      assertThat(keys).isNotEmpty();
+      for (Object key : keys) {
+        if (!CONSTANT_KEYS.contains(key.toString())) {
+          String record =
+              key.toString().replaceFirst(":[qwh]:", ":l:").replaceFirst(":m[qwh]:", ":m:");
+          assertThat((List<?>) snapshot.get(1)).map(String::valueOf).contains(record);
+        }
+      }
+    }
+  }
+}

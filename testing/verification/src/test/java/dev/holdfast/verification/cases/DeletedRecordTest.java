@@ -1,0 +1,71 @@
+package dev.holdfast.verification.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.tck.fixture.NextRenewal;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.TestTimeouts;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * C011: when the store's data is deleted under a holder, it knows at its next renewal, and the next
+ * holder does not suffer.
+ */
+@Tag("slow")
+class DeletedRecordTest {
+
+  private static final Duration TTL = Duration.ofSeconds(5);
+
+  private static final Duration RENEWAL_PERIOD = TTL.dividedBy(3);
+
+  @Test
+  void deletedRecord_isDetectedAtTheNextRenewal_andTheNextHolderIsUnaffected() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      LockClient a = fixture.client(TTL);
+      LockClient b = fixture.client(TestTimeouts.LONG);
+      Lease leaseA = a.lock("k").acquire(TestTimeouts.LONG);
+      Lease other = a.lock("other").acquire(TestTimeouts.LONG);
+      fixture.raw().command("DEL", "{hf:0}:l:k");
+
+      try (Lease leaseB = b.lock("k").acquire(Duration.ZERO)) {
+        assertThat(leaseB.fencingToken()).isGreaterThan(leaseA.fencingToken());
+        NextRenewal.assertLoses(a, leaseA);
+        assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
+        // Two periods more, in which nothing is taken back.
+        RedisFixture.sleep(RENEWAL_PERIOD.multipliedBy(2));
+
+        assertThat(leaseB.isHeld()).isTrue();
+        assertThat(other.isHeld()).isTrue();
+        assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
+        assertThat(b.lock("k").inspect().holders().get(0).fencingToken())
+            .isEqualTo(leaseB.fencingToken());
+      }
+    }
+  }
+
+  @Test
+  void flushAll_isDetectedBeforeTheLeaseExpires() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      LockClient a = fixture.client(TTL);
+      LockClient b = fixture.client(TestTimeouts.LONG);
+      Lease leaseA = a.lock("k").acquire(TestTimeouts.LONG);
+      fixture.raw().command("FLUSHALL");
+
+      await().atMost(TestTimeouts.LONG).until(() -> leaseA.lossReason().isPresent());
+      assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
+
+      try (Lease leaseB = b.lock("k").acquire(TestTimeouts.LONG)) {
+        assertThat(leaseB.fencingToken()).isGreaterThan(leaseA.fencingToken());
+      }
+      assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package dev.holdfast.verification.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.TestTimeouts;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * C059: a waiter that lost its connection delays the next one by one TTL at most, and those who
+ * queue already not at all, unless strict order is asked for.
+ */
+// What a failed test still holds is given back when its client is closed.
+@Tag("slow")
+@SuppressWarnings("LockNotBeforeTry")
+class DisconnectedWaiterTest {
+
+  private static final Duration TTL = Duration.ofSeconds(10);
+  private static final Duration LONG_TTL = Duration.ofHours(1);
+
+  @Test
+  void fairLock_nextWaiterAcquiresWithinOneTtl() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      DistributedLock a = fixture.client(LONG_TTL).lock("k");
+      DistributedLock c = fixture.clientThatNeverPolls().fairLock("k");
+      lockAndDisconnectAWaiter(fixture, a, true);
+
+      a.unlock();
+      RedisFixture.assertExpiresWithin(TTL, c.inspect());
+
+      assertThat(c.tryLock(TTL.plus(TestTimeouts.LONG))).isTrue();
+    }
+  }
+
+  @Test
+  void plainLock_nextWaiterAcquiresImmediately() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      DistributedLock a = fixture.client(LONG_TTL).lock("k");
+      LockClient clientC = fixture.client(LONG_TTL);
+      lockAndDisconnectAWaiter(fixture, a, false);
+      var c =
+          fixture.start(
+              () -> {
+                clientC.lock("k").lock();
+                return clientC.lock("k").isHeldByCurrentThread();
+              });
+      RedisFixture.awaitQueue(a, 2);
+
+      a.unlock();
+
+      assertThat(c.result()).isTrue();
+    }
+  }
+
+  /** Another client queues behind the holder, and loses its connection for good. */
+  private static void lockAndDisconnectAWaiter(
+      RedisFixture fixture, DistributedLock a, boolean fair) {
+    TcpProxy network = fixture.network();
+    // Without order nobody waits for its end, so its place has to be there until the others come.
+    LockClient clientB = fixture.client(network, fair ? TTL : LONG_TTL);
+    DistributedLock b = fair ? clientB.fairLock("k") : clientB.lock("k");
+    a.lock();
+    var waiting = fixture.start(() -> b.tryLock(Duration.ofSeconds(5)));
+    RedisFixture.awaitQueue(a, 1);
+    network.refuse();
+    network.cut();
+    assertThat(waiting.failure()).isInstanceOf(StoreUnavailableException.class);
+  }
+}

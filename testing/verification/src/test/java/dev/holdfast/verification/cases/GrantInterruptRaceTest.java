@@ -1,0 +1,45 @@
+package dev.holdfast.verification.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.TestTimeouts;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** C038: a grant that crosses an interrupt is given back at once. */
+class GrantInterruptRaceTest {
+
+  /** Beyond the timeout, so that waiting for expiry fails the test. */
+  private static final Duration TTL = Duration.ofHours(1);
+
+  @Test
+  void interruptBeforeTheReplyArrives_releasesTheGrant() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      TcpProxy network = fixture.network();
+      LockClient a = fixture.client(network, TTL);
+      LockClient b = fixture.client(TTL);
+      // The session is there, so that the next answer is that to the request.
+      a.lock("other").run(TestTimeouts.LONG, lease -> {});
+      network.blackHole(Direction.TO_CLIENT);
+      var locker =
+          fixture.start(
+              () -> {
+                a.lock("k").lockInterruptibly();
+                return true;
+              });
+      // The store has granted it; the answer is on its way.
+      await().atMost(TestTimeouts.LONG).until(() -> !b.lock("k").inspect().holders().isEmpty());
+
+      locker.interrupt();
+      assertThat(locker.failure()).isInstanceOf(InterruptedException.class);
+      network.heal();
+
+      assertThat(b.lock("k").tryLock(TestTimeouts.LONG)).isTrue();
+    }
+  }
+}

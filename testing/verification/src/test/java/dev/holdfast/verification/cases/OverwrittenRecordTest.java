@@ -1,0 +1,55 @@
+package dev.holdfast.verification.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.tck.fixture.NextRenewal;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.TestTimeouts;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** C018: the first answer that shows another holder is final, and nothing is taken back. */
+@Tag("slow")
+class OverwrittenRecordTest {
+
+  private static final Duration TTL = Duration.ofSeconds(5);
+  private static final Duration RENEWAL_PERIOD = TTL.dividedBy(3);
+  private static final String RECORD = "{hf:0}:l:k";
+
+  @Test
+  void overwrittenRecord_isDetectedAtTheNextRenewal_andLeftIntact() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      LockClient a = fixture.client(TTL);
+      // Its session is the one that the record will name.
+      LockClient other = fixture.client(Duration.ofSeconds(30));
+      other.lock("something").acquire(TestTimeouts.LONG);
+      RawRedis raw = fixture.raw();
+      AtomicInteger notifications = new AtomicInteger();
+      Lease lease = a.lock("k").acquire(TestTimeouts.LONG);
+      lease.onLost(notifications::incrementAndGet);
+
+      String foreignRecord = String.valueOf(raw.command("GET", "{hf:0}:l:something"));
+      raw.command("SET", RECORD, foreignRecord);
+
+      NextRenewal.assertLoses(a, lease);
+      // Two periods more.
+      RedisFixture.sleep(RENEWAL_PERIOD.multipliedBy(2));
+      assertThat(notifications).hasValue(1);
+      assertThat(raw.command("GET", RECORD)).isEqualTo(foreignRecord);
+      assertThatThrownBy(lease::close)
+          .isInstanceOfSatisfying(
+              LockLostException.class,
+              lost -> assertThat(lost.reason()).isEqualTo(LossReason.TAKEN));
+      assertThat(raw.command("GET", RECORD)).isEqualTo(foreignRecord);
+      assertThat(a.lock("k").tryLock()).isFalse();
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package dev.holdfast.verification.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.HoldfastException;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockView;
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.testing.proxy.HeldRequest;
+import dev.holdfast.testing.proxy.MessageMatcher;
+import dev.holdfast.testing.proxy.ProxiedRequest;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.verification.scenario.BackgroundTask;
+import dev.holdfast.verification.scenario.RedisFixture;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * C005: a renewal that is slow or without an answer is repeated in time, so that the store never
+ * sees the holder's time run out; and the locks of other names go on.
+ */
+@Tag("slow")
+class SlowRenewalTest {
+
+  private static final Duration TTL = Duration.ofSeconds(9);
+
+  /**
+   * One below the command time-out, which is 2 s here, and one for which the connection is left:
+   * the lock would not outlast it without another renewal.
+   */
+  private static final List<Duration> DELAYS =
+      List.of(Duration.ofMillis(1_500), TTL.multipliedBy(3).dividedBy(4));
+
+  private static final Duration SAMPLING = Duration.ofMillis(100);
+
+  /** The digest of the script that a renewal calls. */
+  private static final String RENEWAL_DIGEST =
+      Script.ALL.stream()
+          .filter(script -> script.file().startsWith("extend-session"))
+          .findAny()
+          .orElseThrow()
+          .digest();
+
+  private final AtomicBoolean stop = new AtomicBoolean();
+  private final AtomicInteger cycles = new AtomicInteger();
+
+  @Test
+  void oneDelayedRenewalPerPeriod_keepsTheLock() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      TcpProxy network = fixture.network();
+      LockClient a = fixture.client(network, TTL);
+      LockClient observer = fixture.client(Duration.ofSeconds(30));
+      try (Lease held = a.lock("long").acquire(Duration.ofSeconds(10))) {
+        BackgroundTask<Duration> shortest =
+            fixture.start(() -> minimumRemaining(observer.lock("long"), held));
+        BackgroundTask<Boolean> others = fixture.start(() -> cycleOtherLocks(a));
+        for (Duration delay : DELAYS) {
+          int before = cycles.get();
+          HeldRequest renewal =
+              network.hold(new MessageMatcher(1, SlowRenewalTest::isRenewal, "renewal"));
+          renewal.awaitIntercepted(TTL);
+          RedisFixture.sleep(delay);
+          renewal.release();
+          assertThat(held.isHeld()).isTrue();
+          await("locks of other names").atMost(TTL).until(() -> cycles.get() > before);
+        }
+        stop.set(true);
+        assertThat(others.result()).isTrue();
+        assertThat(shortest.result()).as("least time that the store had for it").isPositive();
+      }
+    }
+  }
+
+  private static boolean isRenewal(ProxiedRequest request) {
+    return request.name().equals("EVALSHA") && request.words().get(1).equals(RENEWAL_DIGEST);
+  }
+
+  /** Watches the holder in the store until the end. */
+  private Duration minimumRemaining(DistributedLock observed, Lease held) {
+    Duration minimum = TTL;
+    while (!stop.get()) {
+      List<LockView.Holder> holders = observed.inspect().holders();
+      assertThat(holders).hasSize(1);
+      assertThat(holders.get(0).fencingToken()).isEqualTo(held.fencingToken());
+      Duration remaining = holders.get(0).remaining();
+      minimum = remaining.compareTo(minimum) < 0 ? remaining : minimum;
+      RedisFixture.sleep(SAMPLING);
+    }
+    System.out.println("least remaining: " + minimum);
+    return minimum;
+  }
+
+  private boolean cycleOtherLocks(LockClient client) throws InterruptedException {
+    for (int i = 0; !stop.get(); i = (i + 1) % 50) {
+      try {
+        client.lock("short-" + i).run(Duration.ofSeconds(5), lease -> cycles.incrementAndGet());
+      } catch (HoldfastException | IllegalMonitorStateException expected) {
+        // The held request blocks the connection, and with it these.
+      }
+    }
+    return true;
+  }
+}

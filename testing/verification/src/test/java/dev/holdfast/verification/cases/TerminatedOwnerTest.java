@@ -1,0 +1,36 @@
+package dev.holdfast.verification.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.RemoteClient;
+import dev.holdfast.verification.scenario.TestTimeouts;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** C087: a lock whose thread has ended stays held, a warning names it, closing the client frees. */
+@Tag("slow")
+class TerminatedOwnerTest {
+
+  private static final Duration TTL = Duration.ofSeconds(4);
+
+  @Test
+  void threadEndedWithoutUnlocking_isLogged_andCloseReleasesItsLock() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      RemoteClient a = fixture.process(TTL);
+      LockClient b = fixture.client(Duration.ofSeconds(30));
+      a.call("t1", "abandon", "k");
+
+      String warning =
+          a.process()
+              .awaitError(line -> line.contains("ended without unlocking"), TestTimeouts.LONG);
+      assertThat(warning).contains("careless", "'k'");
+      assertThat(b.lock("k").tryLock()).isFalse();
+
+      a.call("t1", "closeClient", "-");
+      assertThat(b.lock("k").tryLock()).isTrue();
+    }
+  }
+}

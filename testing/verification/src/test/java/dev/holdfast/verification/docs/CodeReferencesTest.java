@@ -1,0 +1,150 @@
+package dev.holdfast.verification.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.LockClientBuilder;
+import dev.holdfast.LossReason;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What pages say about code is there, and what must be on a page is on it. */
+class CodeReferencesTest {
+
+  private static final String ERRORS = "docs/reference/errors.md";
+
+  @Test
+  void everyClassAndMethodThatAPageNames_exists() {
+    CodeReferences references = new CodeReferences();
+
+    assertThat(Repository.pages().stream().flatMap(page -> references.problems(page).stream()))
+        .isEmpty();
+  }
+
+  @Test
+  void everyMavenCoordinate_matchesTheBuild() {
+    assertThat(
+            Repository.pages().stream()
+                .flatMap(page -> CodeReferences.invalidCoordinates(page).stream()))
+        .isEmpty();
+  }
+
+  @Test
+  void everyException_isInTheErrorReference() {
+    List<String> exceptions =
+        Repository.files(
+                name ->
+                    name.matches(
+                        "holdfast-(core|guard)/.*/dev/holdfast/(guard/)?\\w+Exception.java"))
+            .stream()
+            .map(name -> name.replaceAll(".*/(\\w+).java", "$1"))
+            .toList();
+    List<String> headings =
+        Repository.page(ERRORS).headings().stream().map(CodeBlock.Line::text).toList();
+
+    assertThat(exceptions).isNotEmpty();
+    assertThat(headings).containsAll(exceptions);
+    assertThat(headings.stream().filter(text -> text.endsWith("Exception")))
+        .containsExactlyInAnyOrderElementsOf(exceptions);
+  }
+
+  @Test
+  void everyLossReason_isDocumented() {
+    assertThat(codeSpans(ERRORS))
+        .containsAll(Arrays.stream(LossReason.values()).map(Enum::name).toList());
+  }
+
+  @Test
+  void everyQuotedErrorMessage_isInTheSources() {
+    String sources =
+        Repository.files(
+                name ->
+                    name.matches("holdfast-(core|redis|etcd|zookeeper|guard)/src/main/.*\\.java"))
+            .stream()
+            .map(Repository::read)
+            .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
+            .collect(Collectors.joining("\n"));
+
+    List<String> quoted = QuotedMessages.fragmentsOf(Repository.page(ERRORS));
+    assertThat(quoted).isNotEmpty();
+    assertThat(quoted.stream().filter(fragment -> !sources.contains(fragment))).isEmpty();
+  }
+
+  @Test
+  void everyBuilderOption_isInTheReference() {
+    Set<String> options =
+        Arrays.stream(LockClientBuilder.class.getDeclaredMethods())
+            .filter(method -> Modifier.isPublic(method.getModifiers()))
+            .map(Method::getName)
+            .collect(Collectors.toCollection(TreeSet::new));
+
+    assertThat(codeSpans("docs/reference/configuration.md")).containsAll(options);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "holdfast-redis/src/main/java/dev/holdfast/redis/options/RedisOptions.java",
+        "holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java",
+        "holdfast-zookeeper/src/main/java/dev/holdfast/zookeeper/connection/ZooKeeperOptions.java"
+      })
+  void everyAddressOption_isInTheReference(String options) {
+    String source = Repository.read(options);
+    Matcher known = Pattern.compile("KNOWN =\\s*List\\.of\\(([^)]*)\\)").matcher(source);
+
+    assertThat(known.find()).isTrue();
+    assertThat(codeSpans("docs/reference/configuration.md"))
+        .containsAll(List.of(known.group(1).replaceAll("[\\s\"]", "").split(",", -1)));
+  }
+
+  @Test
+  void everySpringBootProperty_isDocumented() throws ClassNotFoundException {
+    // By its name: the annotations on it are Spring Boot's, which is not there.
+    Class<?> properties = Class.forName("dev.holdfast.spring.boot.HoldfastProperties");
+
+    assertThat(codeSpans("docs/spring.md").stream().map(text -> text.replaceAll("\\[.*", "")))
+        .containsAll(properties(properties, "holdfast."));
+  }
+
+  private static List<String> properties(Class<?> record, String prefix) {
+    return Arrays.stream(record.getRecordComponents())
+        .flatMap(
+            component -> {
+              String name =
+                  prefix
+                      + component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+              return component.getType().isRecord()
+                  ? properties(component.getType(), name + ".").stream()
+                  : Stream.of(name);
+            })
+        .toList();
+  }
+
+  @Test
+  void everyGuarantee_hasATest() {
+    String page = Repository.read("docs/guarantees.md");
+    for (String part : page.split("\n## ", -1)) {
+      if (part.matches("(?s)[SL]\\d: .*")) {
+        String checked = part.substring(part.indexOf("**Checked by**"));
+        assertThat(checked)
+            .as(part.lines().findFirst().orElse(""))
+            .containsPattern("(Test|Contract)`");
+      }
+    }
+  }
+
+  private static List<String> codeSpans(String page) {
+    return Repository.page(page).codeSpans().stream().map(CodeBlock.Line::text).toList();
+  }
+}

@@ -1,0 +1,36 @@
+package dev.holdfast.verification.docs;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Compares what was printed with what a page says is printed. */
+final class ExpectedOutput {
+
+  private static final String ANY = "…";
+
+  private ExpectedOutput() {}
+
+  /** The block of a page that tells what another one prints, if there is one. */
+  static List<CodeBlock> blockAfter(MarkdownPage page, CodeBlock last) {
+    int next = page.blocks().indexOf(last) + 1;
+    return next < page.blocks().size() && page.blocks().get(next).hasDirective("output")
+        ? List.of(page.blocks().get(next))
+        : List.of();
+  }
+
+  /** Whether the lines are as expected. */
+  static boolean matches(CodeBlock expected, String printed) {
+    String pattern =
+        expected.lines().stream()
+            .map(line -> line.text().stripTrailing())
+            .map(ExpectedOutput::pattern)
+            .collect(Collectors.joining("\n"));
+    return Pattern.compile(pattern, Pattern.DOTALL).matcher(printed.stripTrailing()).matches();
+  }
+
+  private static String pattern(String line) {
+    return Stream.of(line.split(ANY, -1)).map(Pattern::quote).collect(Collectors.joining(".*"));
+  }
+}

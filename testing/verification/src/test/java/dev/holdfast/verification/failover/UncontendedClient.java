@@ -1,0 +1,89 @@
+package dev.holdfast.verification.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockFailure;
+import dev.holdfast.LockView;
+import dev.holdfast.verification.scenario.RedisFixture;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * C070: a client that holds one lock all the time, and asks for locks which nobody else wants. None
+ * of those may ever be said to be busy, whatever the servers answer.
+ */
+final class UncontendedClient implements AutoCloseable {
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(20);
+
+  private static final Duration PAUSE = Duration.ofMillis(10);
+
+  private final LockClient client;
+  private final DistributedLock lock;
+  private final Lease held;
+  private final Thread requester = new Thread(this::requestFreeLocks, "steady");
+  private final AtomicInteger acquired = new AtomicInteger();
+  private final AtomicInteger failures = new AtomicInteger();
+  private final AtomicInteger refusals = new AtomicInteger();
+  private volatile boolean stopped;
+
+  /** Begins. */
+  UncontendedClient(String uri, String name) throws InterruptedException {
+    this.client = LockClient.builder(uri).clientName("steady").connect();
+    this.lock = client.lock(name);
+    this.held = lock.acquire(CONNECT_TIMEOUT);
+    requester.start();
+  }
+
+  private void requestFreeLocks() {
+    for (int i = 0; !stopped; i++) {
+      DistributedLock freeLock = client.lock(lock.name() + "-alone-" + i);
+      try {
+        if (freeLock.tryLock()) {
+          acquired.incrementAndGet();
+          freeLock.unlock();
+        } else {
+          refusals.incrementAndGet();
+        }
+      } catch (RuntimeException failure) {
+        if (!(failure instanceof LockFailure)) {
+          throw failure;
+        }
+        failures.incrementAndGet();
+      }
+      RedisFixture.sleep(PAUSE);
+    }
+  }
+
+  /** The lock was kept, as the store says too; or its loss is told. */
+  void stopAndVerify() throws InterruptedException {
+    stopped = true;
+    requester.join();
+    System.out.printf(
+        "asked alone: %d taken, %d failed, %d refused; held all the time: %s%n",
+        acquired.get(), failures.get(), refusals.get(), held.isHeld());
+    assertThat(refusals).hasValue(0);
+    assertThat(acquired.get()).isPositive();
+    if (held.isHeld()) {
+      await()
+          .atMost(CONNECT_TIMEOUT)
+          .until(() -> client.status().sessions().stream().allMatch(session -> session.attached()));
+      List<LockView.Holder> holders = lock.inspect().holders();
+      assertThat(holders).hasSize(1);
+      assertThat(holders.get(0).fencingToken()).isEqualTo(held.fencingToken());
+    } else {
+      assertThat(held.lossReason()).isPresent();
+    }
+  }
+
+  @Override
+  public void close() {
+    stopped = true;
+    client.close();
+  }
+}

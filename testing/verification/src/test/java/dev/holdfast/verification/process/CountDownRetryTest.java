@@ -1,0 +1,102 @@
+package dev.holdfast.verification.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedCountDownLatch;
+import dev.holdfast.testing.proxy.AfterDrop;
+import dev.holdfast.testing.proxy.FaultTrap;
+import dev.holdfast.testing.proxy.MessageMatcher;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.TestTimeouts;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A count-down that is broken off on its way there or back is sent once more, and counts once. */
+class CountDownRetryTest {
+
+  private static final Duration TTL = Duration.ofSeconds(4);
+  private static final String COUNT_DOWNS_KEY = "{hf:0}:dc:n";
+
+  /** The first request that names the count-downs is the look. */
+  private static final MessageMatcher COUNT_DOWN =
+      MessageMatcher.containing(COUNT_DOWNS_KEY).nth(2);
+
+  enum Fault {
+    CUT_BEFORE_THE_REPLY(1),
+    REPLY_LOST(1),
+    REPLIES_STALLED(1),
+    REQUEST_LOST(0),
+    REQUESTS_STALLED(0);
+
+    private final int arrived;
+
+    Fault(int arrived) {
+      this.arrived = arrived;
+    }
+
+    private FaultTrap inject(TcpProxy network) {
+      return switch (this) {
+        case CUT_BEFORE_THE_REPLY -> network.cutAfter(COUNT_DOWN);
+        case REPLY_LOST -> network.dropReply(COUNT_DOWN, AfterDrop.CUT);
+        case REPLIES_STALLED -> network.dropReply(COUNT_DOWN, AfterDrop.SILENCE);
+        case REQUEST_LOST -> network.dropRequest(COUNT_DOWN, AfterDrop.CUT);
+        case REQUESTS_STALLED -> network.dropRequest(COUNT_DOWN, AfterDrop.SILENCE);
+      };
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void abortedCountDown_isRetriedOnce_andCountsOnce(Fault fault) throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      RawRedis raw = fixture.raw();
+      DistributedCountDownLatch direct = fixture.client(TTL).countDownLatch("n");
+      TcpProxy network = fixture.network();
+      DistributedCountDownLatch latch = fixture.client(network, TTL).countDownLatch("n");
+      direct.trySetCount(3);
+      raw.resetStats();
+
+      FaultTrap trap = fault.inject(network);
+      latch.countDown();
+
+      // The network tells a moment after the client has noticed.
+      trap.awaitTriggered(TestTimeouts.LONG);
+      // A count-down first asks whether it has counted.
+      assertThat(raw.commandStats().get("sismember")).isEqualTo(fault.arrived + 1);
+      assertThat(raw.commandStats().get("sadd")).isEqualTo(1);
+      assertThat(direct.getCount()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void abortedLastCountDown_opensTheLatch_andDoesNotAffectTheNextRound() throws Exception {
+    try (RedisFixture fixture = RedisFixture.create()) {
+      DistributedCountDownLatch direct = fixture.client(TTL).countDownLatch("n");
+      TcpProxy network = fixture.network();
+      DistributedCountDownLatch latch = fixture.client(network, TTL).countDownLatch("n");
+      direct.trySetCount(1);
+
+      FaultTrap trap = network.cutAfter(COUNT_DOWN);
+      network.refuse();
+      var counting =
+          fixture.start(
+              () -> {
+                latch.countDown();
+                return true;
+              });
+      trap.awaitTriggered(TestTimeouts.LONG);
+      assertThat(direct.await(TestTimeouts.LONG)).isTrue();
+      assertThat(direct.trySetCount(1)).isTrue();
+      network.restore();
+
+      assertThat(counting.result()).isTrue();
+      assertThat(direct.getCount()).isEqualTo(1);
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package dev.holdfast.verification.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.LockClient;
+import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
+import dev.holdfast.verification.scenario.RedisFixture;
+import dev.holdfast.verification.scenario.TestTimeouts;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** JVM shutdown releases a lease as soon as its holder has finished, and never before. */
+@Tag("slow")
+class JvmShutdownTest {
+
+  /** As a TTL or a grace period: a test that waited for it would time out. */
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  private final RedisFixture fixture = RedisFixture.create();
+  private final LockClient other = fixture.client(HOUR);
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  private LineProcess start(ExitingMain.Program program, Duration ttl, Duration grace) {
+    LineProcess process =
+        fixture.add(
+            ChildJvm.of(
+                    ExitingMain.class,
+                    fixture.server().uri(),
+                    ttl.toString(),
+                    grace.toString(),
+                    program.name())
+                .withClassArchive()
+                .start());
+    process.await("ready", TestTimeouts.LONG);
+    return process;
+  }
+
+  @Test
+  void sigterm_renewsUntilTheHolderFinishes_althoughAnotherHookClosesTheClient() throws Exception {
+    Duration ttl = Duration.ofSeconds(4);
+    LineProcess holder = start(ExitingMain.Program.WORKS, ttl, HOUR);
+    holder.child().signal("TERM");
+    holder.await("exiting", TestTimeouts.LONG);
+
+    assertThat(other.lock("handle").tryLock(ttl.plusSeconds(1))).isFalse();
+    assertThat(other.lock("owned").isLocked()).isTrue();
+    holder.send("finish");
+    holder.await("nested", TestTimeouts.LONG);
+    holder.awaitExit(TestTimeouts.LONG);
+    assertThat(other.list("*")).isEmpty();
+  }
+
+  @Test
+  void sigterm_afterTheGracePeriod_reportsTheLoss_andReleasesNothing() {
+    LineProcess holder = start(ExitingMain.Program.WORKS, HOUR, Duration.ofMillis(100));
+    holder.child().signal("TERM");
+
+    holder.await("lost", TestTimeouts.LONG);
+    holder.awaitError(line -> line.endsWith("they expire within 1h"), TestTimeouts.LONG);
+    holder.awaitExit(TestTimeouts.LONG);
+    assertThat(other.list("*")).hasSize(2);
+  }
+
+  @Test
+  void sigterm_withoutHolders_exitsImmediately_andLeavesNothing() {
+    DistributedLock busy = other.lock("owned");
+    busy.lock();
+    LineProcess waiter = start(ExitingMain.Program.WAITS, HOUR, HOUR);
+    RedisFixture.awaitQueue(busy, 1);
+    waiter.terminate();
+
+    waiter.awaitExit(TestTimeouts.LONG);
+    assertThat(busy.inspect().queue()).isEmpty();
+    assertThat(other.lock("handle").isLocked()).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CALLS_EXIT", "RETURNS"})
+  void exitInsideACriticalSection_doesNotHang(ExitingMain.Program program) {
+    assertThat(start(program, HOUR, HOUR).awaitExit(TestTimeouts.LONG)).isZero();
+
+    assertThat(other.lock("owned").isLocked())
+        .as("the caller of exit may have workers")
+        .isEqualTo(program == ExitingMain.Program.CALLS_EXIT);
+    assertThat(other.lock("handle").isLocked()).as("may be in use by another thread").isTrue();
+  }
+
+  @Test
+  void exit_keepsAHandleThatAnotherHookUses() throws Exception {
+    LineProcess holder = start(ExitingMain.Program.PASSES_HANDLE_AND_EXITS, HOUR, HOUR);
+    holder.await("exiting", TestTimeouts.LONG);
+
+    assertThat(other.lock("handle").tryLock(Duration.ofMillis(300))).isFalse();
+    holder.send("finish");
+    holder.await("nested", TestTimeouts.LONG);
+    holder.awaitExit(TestTimeouts.LONG);
+    assertThat(other.lock("handle").isLocked()).isFalse();
+  }
+}
