@@ -35,13 +35,13 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Locks kept in Redis: in a single server, behind sentinels, or in a Cluster. */
+/** Stores locks in Redis: on a single server, under Sentinel, or in a Cluster. */
 final class RedisStore implements LockStore {
 
   /** The TTL that older clients may put on our records; refreshing a record removes it. */
   private static final Duration RECORD_TTL = Duration.ofDays(1);
 
-  /** Shards far apart, which in a Cluster of three primaries or more others keep. */
+  /** Each attempt uses a distant shard, and so another primary if the Cluster has three or more. */
   private static final int CONNECT_ATTEMPTS = 3;
 
   private final ShardCharset charset = ShardCharset.ofThisJvm();
@@ -152,13 +152,13 @@ final class RedisStore implements LockStore {
 
   @Override
   public boolean takesTogether() {
-    // With replicas each grant is confirmed and, if need be, taken back by itself.
+    // With minReplicas, each grant is confirmed, and if necessary released, individually.
     return options.minReplicas() == 0 && hashes == null;
   }
 
   /**
-   * Sees that some shard has a link. In a Cluster some primaries may be away at the moment, which
-   * concerns their shards only; but what is refused is refused everywhere.
+   * Connects one shard. In a Cluster, an unreachable primary affects only its own shards, so others
+   * are tried; a refusal applies to all of them.
    */
   @Override
   public CompletionStage<Void> connect() {
@@ -231,7 +231,7 @@ final class RedisStore implements LockStore {
         .thenApply(page -> new ListPage(page.found(), nextCursor(shard, page.next())));
   }
 
-  /** The shards are listed one after the other: the number of one, and where it goes on. */
+  /** Shards are listed in turn, so a cursor is a shard number and a position in that shard. */
   private Optional<String> nextCursor(int shard, Optional<String> shardCursor) {
     if (shardCursor.isPresent()) {
       return Optional.of(shard + " " + shardCursor.get());

@@ -8,19 +8,19 @@ import dev.holdfast.spi.StoreContext;
 import java.util.Set;
 
 /**
- * Keeps locks in Redis, of version 6.2 or later, or Valkey: in a single server, in the primary that
- * sentinels name, or in a Cluster.
+ * Stores locks in Redis 6.2 or later, or in Valkey: on a single server, on the primary that
+ * Sentinel reports, or in a Cluster.
  *
  * <p>Addresses: {@code redis://user:password@host:port/database}, {@code
  * redis-sentinel://user:password@host1:port1,host2:port2/master} and {@code
- * redis-cluster://user:password@host1:port1,host2:port2}; with TLS, {@code rediss} stands for
+ * redis-cluster://user:password@host1:port1,host2:port2}. For TLS, write {@code rediss} instead of
  * {@code redis}.
  *
- * <p>Options: {@code timeout} (of a command, 2s), {@code connectTimeout} (of an attempt to connect,
+ * <p>Options: {@code timeout} (per command, 2s), {@code connectTimeout} (per connection attempt,
  * 5s), {@code prefix} (of all keys, hf), {@code protocol} (auto or resp2), {@code db} (the
  * database, not in a Cluster), {@code eviction} (warn, refuse or ignore, for a server that may
  * evict held locks), {@code layout} (native, or redisson to share locks with Redisson); for
- * sentinels {@code sentinelUser} and {@code sentinelPassword}; with TLS {@code ca} (a PEM file with
+ * Sentinel {@code sentinelUser} and {@code sentinelPassword}; with TLS {@code ca} (a PEM file with
  * the issuers to trust), {@code cert} and {@code key} (PEM files of the client), {@code verify}
  * (full, ca or none).
  */

@@ -1,4 +1,4 @@
-/** Locks kept in Redis. */
+/** The Redis store and its provider. */
 @NullMarked
 package dev.holdfast.redis;
 

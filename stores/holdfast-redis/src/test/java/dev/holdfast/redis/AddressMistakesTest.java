@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Addresses that only a server can tell to be right or wrong. */
+/** Address mistakes that can be detected only by connecting to a server. */
 class AddressMistakesTest {
 
   private static final String LONG_TIMEOUTS = "?connectTimeout=PT30S&timeout=0.5m";

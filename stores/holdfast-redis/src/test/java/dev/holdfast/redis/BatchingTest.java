@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Many operations of one session at once. */
+/** Batching of a session's concurrent acquires and releases. */
 class BatchingTest {
   private RedisServer server;
   private RawRedis raw;

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What happens to one primary of a Cluster concerns the locks of its shards, and no others. */
-// What a failed test still holds is given back when its client is closed.
+/** The failure of one Cluster primary affects only the locks of its own shards. */
+// Closing the client releases any locks that a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class ClusterPrimaryFailureTest {
@@ -45,7 +45,7 @@ class ClusterPrimaryFailureTest {
 
   private LockClient client;
 
-  /** No replicas, and nobody is taken for dead: whoever is away stays missing. */
+  /** Without replicas and with a long node timeout, so that no failover happens. */
   @BeforeAll
   static void start() {
     RedisVersion.DISTRIBUTION.assumeAvailable();
@@ -89,7 +89,7 @@ class ClusterPrimaryFailureTest {
         .orElseThrow();
   }
 
-  /** One lock in each shard; true for those that the server of shard 0 keeps. */
+  /** Acquires one lock per shard, partitioned by whether {@code server} stores it. */
   private Map<Boolean, List<Lease>> holdInEachShard(String prefix, RedisServer server)
       throws Exception {
     List<Lease> onServer = new ArrayList<>();
@@ -116,7 +116,7 @@ class ClusterPrimaryFailureTest {
     lost.forEach(lease -> assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class));
   }
 
-  /** As long as it takes to be sure that each session was renewed meanwhile. */
+  /** Waits a full TTL, so that every session must have been renewed. */
   private static void assertStayHeld(List<Lease> leases) {
     await().during(TTL).atMost(TIMEOUT).until(() -> allHeld(leases));
   }
@@ -151,7 +151,7 @@ class ClusterPrimaryFailureTest {
         .orElseThrow();
   }
 
-  /** How a primary loses all that it knows. */
+  /** How a primary loses its data. */
   enum DataLoss {
     FLUSHED,
     RESTARTED
@@ -171,7 +171,7 @@ class ClusterPrimaryFailureTest {
       }
       case RESTARTED -> {
         primary.kill();
-        primary.restartWithData(); // There is none on its disk but what it knows of the others.
+        primary.restartWithData(); // Only the cluster configuration is on its disk.
       }
     }
     await().atMost(TIMEOUT).until(() -> noneHeld(leases.get(true)));
@@ -193,7 +193,7 @@ class ClusterPrimaryFailureTest {
       String slot = String.valueOf(raw.command("CLUSTER", "KEYSLOT", sessionTable(3)));
       raw.command("CLUSTER", "DELSLOTS", slot);
       try {
-        // The server says so, or the client has seen it before in the map of the slots.
+        // The error comes from the server, or from the client's slot map.
         assertThatThrownBy(lock::tryLock)
             .isInstanceOf(StoreUnavailableException.class)
             .message()

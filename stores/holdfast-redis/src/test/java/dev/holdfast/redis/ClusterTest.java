@@ -46,7 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Slots that move, wholly or in part, and primaries that change. */
+/** Complete and partial slot migrations, and failovers, in a Redis Cluster. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 @Tag("slow")
@@ -89,12 +89,12 @@ class ClusterTest {
   void close() throws Exception {
     b.close();
     a.close();
-    // A primary that was away may be about to become a replica, which moves no slots.
+    // A restarted primary may be about to become a replica, which cannot migrate slots.
     cluster.awaitHealthy();
     cluster.primaries().forEach(server -> SlotMigration.abandon(server, SESSION_TABLE));
   }
 
-  /** A name in the shard in which the peers have their sessions. */
+  /** Returns a lock name in shard 0, where the peers have their sessions. */
   private static String name(String prefix) {
     for (int i = 0; ; i++) {
       if (ShardKeys.of(prefix + i, ShardKeys.count(true)) == 0) {
@@ -167,7 +167,7 @@ class ClusterTest {
     b.release("r3", name);
   }
 
-  /** What has moved when others look: nothing, the sessions only, the lock only, everything. */
+  /** Which keys of the slot have already been migrated. */
   enum MigratedKeys {
     NOTHING,
     SESSIONS,
@@ -295,7 +295,7 @@ class ClusterTest {
       reply = b.request(request);
     } catch (StoreUnavailableException unavailable) {
       assertThat(unavailable).hasMessageContaining("TRYAGAIN");
-      assertThat(b.store().isMoving(unavailable)).as("callers wait on").isTrue();
+      assertThat(b.store().isMoving(unavailable)).as("callers keep waiting").isTrue();
       return;
     }
     assertThat(reply).isEqualTo(new Refused());
@@ -337,7 +337,7 @@ class ClusterTest {
     RedisServer to = otherPrimary(from);
     SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     move.migrateKeys(KEYS.lock(lock(name)).forRequests());
-    // A key that is in none of the two places could be in either, as far as they know.
+    // For a key that exists on neither node, Redis cannot rule out that the other one has it.
     assertThatThrownBy(() -> a.release("r1", name))
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("TRYAGAIN");
@@ -359,7 +359,7 @@ class ClusterTest {
     assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
   }
 
-  /** It is still connected to the former primary, through which messages can reach it. */
+  /** The waiter is still connected to the former primary, which forwards published messages. */
   @Test
   void waiterUnawareOfFailover_receivesNoFalseGrant() throws Exception {
     String name = name("unaware");
@@ -375,7 +375,7 @@ class ClusterTest {
       assertThat(b.log.grants()).isEmpty();
       a.release("r3", name);
     } else {
-      // The former primary has told it to go by ending its subscription, and it was quick.
+      // The former primary ended the subscription, and the waiter reconnected in time.
       b.awaitEvents(Event.Granted.class, 1);
     }
     assertThat(renewWithRetry(b)).isEqualTo(RenewAnswer.RENEWED);
@@ -390,7 +390,7 @@ class ClusterTest {
     a.log.setKnown(held("r1", name));
     RedisServer former = primary();
     try (RawRedis raw = former.raw()) {
-      // What a connection has not seen yet is not waited for.
+      // WAIT covers only the replication offset that this connection has seen.
       raw.command("PING");
       assertThat(raw.command("WAIT", "1", "10000")).isEqualTo(1L);
     }

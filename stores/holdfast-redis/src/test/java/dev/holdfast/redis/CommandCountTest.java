@@ -32,7 +32,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What each step costs the server, and many steps at once. */
+/** The number of Redis commands per operation, also under high concurrency. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 @Tag("slow")
@@ -49,7 +49,7 @@ class CommandCountTest {
   void connect() throws Exception {
     server = RedisServer.start(version.assumeAvailable());
     raw = server.raw();
-    // Counted is what is sent, and not how fast a busy machine answers.
+    // These tests count commands and must not time out on a loaded machine.
     String uri = server.uri() + "?timeout=1m";
     a = Peer.connect(uri, "a", Duration.ofMinutes(30));
     b = Peer.connect(uri, "b", Duration.ofMinutes(30));
@@ -64,7 +64,7 @@ class CommandCountTest {
     server.close();
   }
 
-  /** Calls since the last time, without those of this test. */
+  /** Returns and resets the command counts, omitting the test's own commands. */
   private Map<String, Long> drainCommandCounts() {
     Map<String, Long> calls = new HashMap<>(raw.commandStats());
     raw.resetStats();

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Another server process answers: with all data, with some, with none. */
+/** Session recovery when the server process changes, with all, some or none of its data. */
 class FailoverRecoveryTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -226,7 +226,7 @@ class FailoverRecoveryTest {
       broken.awaitTriggered(TIMEOUT);
       peer.awaitEvents(Event.Attached.class, attachments + 1);
       assertThat(lastAttached().processChanged()).isTrue();
-      assertThat(lastAttached().missing()).as("after break " + nth).isEmpty();
+      assertThat(lastAttached().missing()).as("after disconnect " + nth).isEmpty();
     }
     for (int i = 0; i < 20; i++) {
       assertThat(peer.request(waiting("held-" + i, "n" + i))).isInstanceOf(Granted.class);

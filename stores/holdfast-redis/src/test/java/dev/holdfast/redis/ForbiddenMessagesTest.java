@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Messages only save time: a server that forbids them still queues, releases and hands off. */
+/**
+ * Pub/sub is only an optimization: queueing, release and handoff work on a server that forbids it.
+ */
 class ForbiddenMessagesTest {
 
   @ParameterizedTest

@@ -32,7 +32,7 @@ class FullServerRecoveryTest {
   private static final int LOCKS = 2_000;
   private static final String PADDING = "x".repeat(200);
 
-  /** Less than the locks use, and more than the buffers of connections vary by. */
+  /** Less than the locks use, and more than the variation in connection buffers. */
   private static final long EXCESS_BYTES = 600_000;
 
   /** The session table, the descriptions and the layout version. */

@@ -174,7 +174,7 @@ class FullServerTest {
 
   @Test
   void queuedWaiters_acquireAfterAReconnect_whileTheServerStaysFull() throws Exception {
-    // Longer than the test waits, so that the usual polls cannot serve them.
+    // Longer than the test's timeout, so that periodic polls cannot serve the waiters.
     String ttl = "?ttl=10m";
     try (RedisServer server = start();
         RawRedis raw = server.raw();
@@ -265,7 +265,7 @@ class FullServerTest {
     }
   }
 
-  /** Waits until the lease lasts longer than any renewal before this call could promise. */
+  /** Waits for a renewal sent after this call began, then releases the lease. */
   private static void assertRenewedAndReleased(Lease lease, List<RedisServer> servers) {
     long oldDeadlineNanos = System.nanoTime() + TTL.toNanos();
     await()

@@ -39,7 +39,7 @@ class HostAddressesTest {
 
   private static LineProcess child;
 
-  /** Locks once at each address that it reads, and prints the outcome. */
+  /** Acquires a lock at each URI from standard input, and prints the outcome. */
   public static final class Main {
 
     private Main() {}

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Latches over a restart of the server, with all data or with none. */
+/** Latches across a server restart, with and without data loss. */
 class LatchRestartTest {
 
   private static final String WAITERS_KEY = "{hf:0}:dw:n";

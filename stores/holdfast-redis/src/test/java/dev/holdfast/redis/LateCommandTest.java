@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Commands of an old connection that the server carries out after a newer one is attached. */
+/** Commands from an old connection that the server executes after a newer one has attached. */
 class LateCommandTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -46,7 +46,7 @@ class LateCommandTest {
     server.close();
   }
 
-  /** Sends a request that the network keeps back, and lets the client connect anew. */
+  /** Sends a request that the proxy delays, and forces the client to reconnect. */
   private HeldRequest delayRequestAndReconnect(String id) {
     HeldRequest delayed = proxy.hold(MessageMatcher.containing(id));
     CompletionStage<RequestAnswer> lost = peer.session().request(waiting(id, "n"));

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A long list is read in steps, between which the server serves others. */
+/** A long listing is fetched in pages, so that it does not block the server. */
 class LongListTest {
 
   private static final int LOCKS = 10_000;

@@ -25,12 +25,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** A client of a Redis as the engine is one: a store, a session, and what the store told. */
+/**
+ * A test client that uses the SPI directly, as the engine does: a store, one session, and a log of
+ * the session's events.
+ */
 final class Peer implements AutoCloseable {
 
   static final Duration TTL = Duration.ofSeconds(30);
 
-  /** Of an address: the server of a busy machine may take its time. */
+  /** A URI query with a timeout that tolerates a loaded machine. */
   static final String LONG_TIMEOUT = "?timeout=20s";
 
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
@@ -111,7 +114,7 @@ final class Peer implements AutoCloseable {
     return get(session.release(lock(name), new RequestId(id)));
   }
 
-  /** Asks until something other than a missing connection is answered, as the engine does. */
+  /** Retries a failed request until it gets a reply, as the engine does. */
   RequestAnswer requestWithRetry(Request request) {
     return await()
         .atMost(REPLY_TIMEOUT)
@@ -119,7 +122,7 @@ final class Peer implements AutoCloseable {
         .until(() -> request(request), reply -> reply != null);
   }
 
-  /** Makes calls from the network thread, so that all are waiting when it sends the first. */
+  /** Makes the calls on the network thread, so that all are pending before the first is sent. */
   <T> T callOnNetworkThread(RawRedis raw, Supplier<T> calls) throws Exception {
     raw.resetStats();
     raw.command("CLIENT", "PAUSE", "20000", "WRITE");
@@ -142,11 +145,11 @@ final class Peer implements AutoCloseable {
       }
       throw failure;
     } catch (TimeoutException timeout) {
-      throw new AssertionError("No answer within " + REPLY_TIMEOUT, timeout);
+      throw new AssertionError("No reply within " + REPLY_TIMEOUT, timeout);
     }
   }
 
-  /** Disconnects without closing the session, as a process does that is killed. */
+  /** Disconnects without closing the session, like a killed process. */
   @Override
   public void close() throws Exception {
     if (store != null) {

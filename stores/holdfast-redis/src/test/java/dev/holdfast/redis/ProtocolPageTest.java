@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Carries out every command of the protocol's page and compares what it prints. */
+/** Runs every console command of the protocol documentation and compares its output. */
 class ProtocolPageTest {
 
   private static final Path PAGE = Path.of("../docs/protocol/redis.md");
@@ -47,7 +47,7 @@ class ProtocolPageTest {
     return steps;
   }
 
-  /** Numbers that differ from run to run are one and the same; so is the order of a set. */
+  /** Masks the numbers that vary between runs, and sorts the lines because sets are unordered. */
   private static List<String> normalize(Stream<String> lines) {
     return lines
         .map(line -> line.replaceAll("\\b[0-9]{10,16}\\b", "N").replaceAll("^[0-9]+$", "N"))
@@ -88,7 +88,7 @@ class ProtocolPageTest {
             });
   }
 
-  /** A latch of 3 that was counted down once and is awaited. */
+  /** Creates a latch of 3 with one count-down and one waiter. */
   private static void prepareLatch(Peer billing, Peer reports) throws Exception {
     ResourceId latch = new ResourceId(ResourceKind.LATCH, "parts");
     RequestId setter = new RequestId("Ab3dE6gH.10");

@@ -32,10 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Questions change nothing, and are asked again when a connection breaks or a primary changes. */
+/** Read-only queries are retried after a disconnect or a failover. */
 class QueryRetryTest {
 
-  /** A busy machine may take its time to connect again. */
+  /** Reconnecting can be slow on a loaded machine. */
   private static final String LONG_TIMEOUTS = "timeout=20s&connectTimeout=1m";
 
   private final List<AutoCloseable> started = new ArrayList<>();
@@ -55,7 +55,10 @@ class QueryRetryTest {
     return proxy;
   }
 
-  /** Every question that any store of Redis answers, by what it is called, with its answer. */
+  /**
+   * The queries that every Redis store supports, by name. Each returns true for the expected
+   * result.
+   */
   private static Map<String, Function<LockClient, Object>> lockQueries(String name) {
     Map<String, Function<LockClient, Object>> queries = new LinkedHashMap<>();
     queries.put("isLocked", client -> client.lock(name).isLocked());
@@ -100,7 +103,7 @@ class QueryRetryTest {
     }
   }
 
-  /** Whoever holds it need not ask, so another client does. */
+  /** Uses a second client, because the holder could reply from its local state. */
   private static void assertRetried(
       String uri, List<TcpProxy> proxies, String queryName, Function<LockClient, Object> query) {
     try (LockClient client = LockClient.connect(uri)) {
@@ -151,7 +154,7 @@ class QueryRetryTest {
                 .forEach(primary -> cluster.failOverTo(cluster.replicasOf(primary).get(0))));
   }
 
-  /** Asks all the time, and once more when it is over. */
+  /** Queries continuously during the failover, and once more after it. */
   private static void assertQueriesSurvive(String uri, Runnable failOver) throws Exception {
     AtomicBoolean failoverDone = new AtomicBoolean();
     try (LockClient client = LockClient.connect(uri)) {

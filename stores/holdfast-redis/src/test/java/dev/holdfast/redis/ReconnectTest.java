@@ -40,16 +40,16 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Connections that break, fall silent, or can't be made, over both protocol versions. */
+/** Dropped, unresponsive and refused connections, over RESP2 and RESP3. */
 @ParameterizedClass
 @ValueSource(strings = {"auto", "resp2"})
 @Tag("slow")
 class ReconnectTest {
 
-  /** A busy machine may take its time, unless a test is about that. */
+  /** Tolerates a loaded machine; tests of timeouts set their own. */
   private static final String LONG_TIMEOUT = "20s";
 
-  /** A renewal waits for a sixth of it. */
+  /** A renewal times out after a sixth of the TTL. */
   private static final Duration SHORT_TTL = Duration.ofSeconds(12);
 
   @Parameter String protocol;
@@ -260,7 +260,7 @@ class ReconnectTest {
     }
   }
 
-  /** The server has noticed which connections have ended. */
+  /** Waits until the server has noticed the closed connections. */
   private static void awaitSubscribers(RawRedis raw, int count) {
     await()
         .until(
@@ -306,7 +306,7 @@ class ReconnectTest {
     }
     assertThat(peer.requestWithRetry(waiting("r1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.log.count(Event.Gone.class)).isZero();
-    // It may ask before its listener has heard that it is attached.
+    // The request can succeed before the listener receives the last attach event.
     await()
         .until(() -> peer.log.count(Event.Detached.class) == peer.log.count(Event.Attached.class));
   }

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The store's calls between two clients on a quiet network. */
+/** The SPI operations of two clients, without network faults. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class RedisStoreTest {

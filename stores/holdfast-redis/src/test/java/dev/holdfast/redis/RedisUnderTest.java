@@ -19,10 +19,12 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Redis in each of its forms for the contract suite, seen through plain connections. */
+/**
+ * The Redis topologies for the contract suite. Their state is inspected through raw connections.
+ */
 public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
-  /** The oldest version that is supported. */
+  /** The oldest supported version. */
   public static final class Embedded extends RedisUnderTest {
 
     /** Called by the suite. */
@@ -35,7 +37,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
   }
 
-  /** The version of the distribution. */
+  /** The version that the operating system's distribution provides. */
   public static final class Distribution extends RedisUnderTest {
 
     /** Called by the suite. */
@@ -48,7 +50,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
   }
 
-  /** A primary whose replica has to confirm what is granted. */
+  /** A primary whose replica must confirm each grant. */
   public static final class Replicated extends RedisUnderTest {
 
     /** Called by the suite. */
@@ -83,7 +85,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
   }
 
-  /** A primary with replicas, found through sentinels. */
+  /** A primary with replicas, discovered through sentinels. */
   public static final class Sentinel extends RedisUnderTest {
 
     private static final Duration NO_FAILOVER_TIMEOUT = Duration.ofMinutes(10);
@@ -98,7 +100,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
   }
 
-  /** Several primaries, with messages that stay within the shard. */
+  /** A Cluster with sharded pub/sub. */
   public static final class Cluster extends RedisUnderTest {
 
     /** Called by the suite. */
@@ -111,7 +113,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
   }
 
-  /** The oldest version, whose messages go to all servers of a Cluster. */
+  /** A Cluster of the oldest version, which broadcasts messages to all nodes. */
   public static final class Cluster62 extends RedisUnderTest {
 
     /** Called by the suite. */
@@ -127,7 +129,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
   }
 
-  /** How many permits a semaphore has stays until it is deleted. */
+  /** Includes a semaphore's permit count, which stays until it is deleted. */
   private static final Pattern PERMANENT_KEY =
       Pattern.compile("\\{hf:[\\d.]+}:([sivr]|m:.*)", Pattern.DOTALL);
 
@@ -139,7 +141,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   private final Runnable shutdown;
 
   private RedisUnderTest(String uri, List<RedisServer> primaries, Runnable shutdown) {
-    // Patient: dozens of clients connect while other suites start their servers.
+    // A long timeout, because dozens of clients connect while other suites start their servers.
     this.uri = uri + (uri.contains("?") ? "&" : "?") + "connectTimeout=1m";
     this.primaries = primaries;
     this.shutdown = shutdown;
@@ -170,14 +172,14 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   }
 
   /**
-   * What a dead session held has no force; its record is documented to stay until somebody asks for
-   * the lock or the sweep removes it, for which it must be in the index.
+   * Omits the records of dead sessions if the sweep index lists them. They have no effect, and are
+   * documented to stay until the next request or the sweep removes them.
    */
   @Override
   public List<String> leftovers() {
     return onEachPrimary(
         raw -> {
-          // A table also indexes the records, so reading it for each key would be quadratic.
+          // The session table also holds the sweep index, so reading it per key would be quadratic.
           Map<String, List<String>> liveByTable = new HashMap<>();
           return keys(raw, "*").stream()
               .filter(
@@ -218,7 +220,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     };
   }
 
-  /** What is kept of a latch whose round has ended has the count zero. */
+  /** The record of an ended round has a count of zero. */
   private static boolean hasEnded(RawRedis raw, String latch) {
     Object text = raw.command("GET", latch);
     return text == null || text.toString().split(" ", 4)[2].equals("0".repeat(16));

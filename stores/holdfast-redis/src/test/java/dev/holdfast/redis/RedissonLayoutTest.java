@@ -40,7 +40,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Faults and operations on {@code layout=redisson}. Redisson's hash is written by hand here. */
+/**
+ * Faults and administration with {@code layout=redisson}. Raw commands imitate a Redisson client.
+ */
 class RedissonLayoutTest {
 
   private static final Duration WAIT = TestClients.WAIT_TIMEOUT;

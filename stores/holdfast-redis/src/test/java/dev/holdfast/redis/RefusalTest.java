@@ -31,14 +31,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Servers that can't or won't: what is told, and whether it is tried again. */
+/**
+ * Servers that refuse commands or are unavailable: the error reported, and whether the client
+ * retries.
+ */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class RefusalTest {
 
   @Parameter RedisVersion version;
 
-  /** All that a person could get to see of a failure. */
+  /** Returns the stack trace, including the messages of all causes. */
   private static String stackTrace(Throwable failure) {
     StringWriter text = new StringWriter();
     failure.printStackTrace(new PrintWriter(text, true));

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Replicas pass messages on to those who listen there, whom the primary does not count. */
+/** Replicas forward messages to their own subscribers, which the primary does not count. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class ReplicaSubscriberTest {
@@ -46,7 +46,7 @@ class ReplicaSubscriberTest {
       subscriber.send("SUBSCRIBE", channel);
       assertThat(subscriber.awaitPush(Duration.ofSeconds(10))).isPresent();
       assertThat(holder.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
-      // What the primary publishes afterwards comes after whatever it has published before.
+      // Messages are ordered, so a grant message would arrive before this one.
       raw.command("PUBLISH", channel, "last");
       assertThat(subscriber.awaitPush(Duration.ofSeconds(10)).orElseThrow().get(2))
           .isEqualTo("last");

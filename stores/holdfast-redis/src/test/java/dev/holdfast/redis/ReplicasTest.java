@@ -28,7 +28,9 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What is granted counts only when replicas have it, and leaves nothing behind otherwise. */
+/**
+ * With {@code minReplicas}, a grant counts only once it is replicated, and is otherwise released.
+ */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 @Tag("slow")
@@ -99,13 +101,16 @@ class ReplicasTest {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
-  /** When a lease ends at the latest unless it is renewed, and a second more. */
+  /** Returns one second after the time at which the lease expires unless it is renewed. */
   private static long deadlineNanos(Lease lease) {
     Duration left = lease.remaining();
     return System.nanoTime() + left.plusSeconds(1).toNanos();
   }
 
-  /** Whether a lease lasts for longer than until a moment, wherever this thread is paused. */
+  /**
+   * Whether a lease is valid beyond {@code nanos}. A pause of this thread cannot cause a false
+   * positive.
+   */
   private static boolean outlasts(Lease lease, long nanos) {
     long nowNanos = System.nanoTime();
     Duration left = lease.remaining();

@@ -7,8 +7,8 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 
 /**
- * Without the comparison with the model, which expects to be told of every grant at once: here one
- * whose request is released before replicas have confirmed it is not told.
+ * Excludes the model comparison, which expects an immediate notification of every grant. Here a
+ * grant that is released before replicas confirm it is never delivered.
  */
 @SessionContracts
 @ConcurrentContracts

@@ -18,7 +18,7 @@ final class RewritingProxy implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
-  /** The function gets each reply in its wire format. */
+  /** Starts a proxy that passes each reply, in its wire format, through {@code edit}. */
   RewritingProxy(RedisServer server, UnaryOperator<String> edit) throws IOException {
     var unused = threads.submit(() -> accept(server, edit));
   }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The primary is found through sentinels, and followed. */
+/** Discovery of the primary through sentinels, and failover. */
 @Tag("slow")
 class SentinelTest {
 
@@ -35,7 +35,7 @@ class SentinelTest {
   @BeforeAll
   static void start() {
     RedisVersion.DISTRIBUTION.assumeAvailable();
-    // Longer than a busy machine may pause, and than a call waits for its answer.
+    // Longer than both the pauses of a loaded machine and the command timeout.
     group =
         RedisSentinel.builder()
             .sentinelPassword("s3ntinel")
@@ -120,7 +120,7 @@ class SentinelTest {
     }
   }
 
-  /** Nothing but the news of the sentinels tells of it: the connection lives on. */
+  /** The connection stays open, so only the sentinels' notification reveals the failover. */
   @Test
   void primaryUnreachableOnlyForSentinels_isAbandoned() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {

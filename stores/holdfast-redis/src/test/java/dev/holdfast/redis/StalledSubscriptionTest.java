@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Over RESP2 messages have a connection of their own. When it alone falls silent, everything else
- * goes on, and grants are not heard.
+ * With RESP2, pub/sub has its own connection. If only that one stalls, commands still work but
+ * grant messages are lost.
  */
 class StalledSubscriptionTest {
 
@@ -48,7 +48,7 @@ class StalledSubscriptionTest {
     server.close();
   }
 
-  /** Waits behind the other client, until that one has released. */
+  /** Queues behind the other client's lease, then releases that lease. */
   private CompletableFuture<Lease> queueThenRelease(
       String name, Lease otherLease, Runnable beforeRelease) {
     DistributedLock lock = other.lock(name);
@@ -66,7 +66,7 @@ class StalledSubscriptionTest {
   @Test
   @Tag("slow")
   void stalledSubscription_waitersFallBackToPolling_untilItIsReplaced() throws Exception {
-    // The session and both connections are in use before anything goes wrong.
+    // Opens the session and both connections before the fault.
     client.lock("first").acquire(TIMEOUT).close();
     assertThat(proxy.connectionsAccepted()).isEqualTo(2);
 
@@ -78,7 +78,7 @@ class StalledSubscriptionTest {
       assertThat(lease.isHeld()).isTrue();
     }
 
-    // Noticed by a question on that connection, which goes with each renewal.
+    // The probe that accompanies each renewal detects the stall.
     await().atMost(TIMEOUT).until(() -> proxy.connectionsAccepted() == 4);
     client.lock("second").acquire(TIMEOUT).close();
     long messages = proxy.pushes();

@@ -106,7 +106,7 @@ class SweepTest {
     }
   }
 
-  /** Leaves every kind of key behind, as a client does that was killed long ago. */
+  /** Leaves every kind of key behind, like a client that was killed long ago. */
   private static void simulateCrashedClient(
       String uri, RawRedis raw, String sessionTable, int mutexes) throws Exception {
     try (Peer peer = Peer.connect(uri, "killed")) {
@@ -146,7 +146,7 @@ class SweepTest {
     return new Request(new RequestId(id), resource, 1, true, false, Optional.empty(), "main", "");
   }
 
-  /** All keys but the constant ones, without the tag of the shard. */
+  /** Returns the per-resource keys, without the shard's hash tag. */
   private static List<String> keys(RawRedis raw) {
     return ((List<?>) raw.command("KEYS", "*"))
         .stream()

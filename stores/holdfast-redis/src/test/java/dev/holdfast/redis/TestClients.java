@@ -9,7 +9,7 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 
-/** Steps shared by the tests of connection setup. */
+/** Helpers shared by the tests of connection setup. */
 final class TestClients {
 
   static final Duration WAIT_TIMEOUT = Duration.ofSeconds(30);

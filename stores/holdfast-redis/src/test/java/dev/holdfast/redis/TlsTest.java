@@ -100,7 +100,7 @@ class TlsTest {
   @Test
   void clientKey_isNotEncryptedForEachConnection() throws Exception {
     TestCertificates files = startServer("IP:127.0.0.1", true);
-    // Makes that slow step of a PKCS12 key store fail.
+    // An unknown algorithm makes the slow key encryption of a PKCS12 key store fail if it runs.
     String algorithm = "keystore.pkcs12.keyProtectionAlgorithm";
     System.setProperty(algorithm, "unknown");
     try {

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * TLS with everything that is checked: issuer, client certificate, and a host name that no address
- * can stand for. Servers that are found later are checked like those that were named.
+ * TLS with full verification: issuer, client certificate and host name. The certificate lists no IP
+ * address. Discovered servers are verified like configured ones.
  */
 @Tag("slow")
 class TlsTopologiesTest {

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is told of an address at which no Redis answers: plain words, in one form. */
+/** The error messages for an address at which no Redis responds: readable, and in one format. */
 class UnreachableServerTest {
 
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
@@ -131,14 +131,14 @@ class UnreachableServerTest {
     }
   }
 
-  /** Until the socket is closed. */
+  /** Sends {@code text} to each connection until the listener is closed. */
   private static void respondToAll(ServerSocket listener, String text) {
     while (!listener.isClosed()) {
       try (Socket connection = listener.accept()) {
         int unused = connection.getInputStream().read();
         connection.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
       } catch (IOException e) {
-        // The visitor has gone, or the test is over.
+        // The client disconnected, or the test has ended.
       }
     }
   }

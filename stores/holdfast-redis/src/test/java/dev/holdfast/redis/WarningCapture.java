@@ -8,7 +8,7 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
-/** Warnings that are logged while it is open. */
+/** Captures logged warnings until it is closed. */
 public final class WarningCapture extends Handler implements AutoCloseable {
 
   private final Logger logger;
@@ -18,7 +18,7 @@ public final class WarningCapture extends Handler implements AutoCloseable {
     this.logger = logger;
   }
 
-  /** Listens to a logger and all below it. */
+  /** Starts capturing from a logger and its descendants. */
   public static WarningCapture of(String logger) {
     WarningCapture capture = new WarningCapture(Logger.getLogger(logger));
     capture.logger.addHandler(capture);

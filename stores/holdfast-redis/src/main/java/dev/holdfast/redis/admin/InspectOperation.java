@@ -20,8 +20,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Looks at a lock, semaphore or latch, page by page, so that no call of a long queue stops the
- * server for others.
+ * Inspects a lock, semaphore or latch. It reads page by page, so that a long queue does not block
+ * the server.
+ *
+ * <p>Each instance is used once. Replies update its fields one after another.
  */
 public final class InspectOperation {
 
@@ -36,10 +38,9 @@ public final class InspectOperation {
   private final List<LockView.Waiter> queue = new ArrayList<>();
   private final List<LockView.Holder> minimumHolds = new ArrayList<>();
   private long capacity;
-  // Whether some sharers were not read.
+  // Whether some shared holders were not read.
   private boolean partial;
 
-  /** The fields are changed by one answer after the other. */
   public InspectOperation(ShardContext shard, ShardConnection connection, ResourceId resource) {
     this.shard = shard;
     this.connection = connection;
@@ -47,12 +48,12 @@ public final class InspectOperation {
     this.keys = shard.keys.lock(resource);
   }
 
-  /** Shows all. */
+  /** Reads all holders and waiters, up to {@link #ROWS_MAX}. */
   public CompletionStage<LockView> readAll() {
     return toView(isLatch() ? readLatchCount() : readPages(0));
   }
 
-  /** Shows no more of those who share or wait than one call brings. */
+  /** Reads only the holders and waiters that one call returns. */
   CompletionStage<LockView> readFirstPage() {
     return toView(
         isLatch() ? readLatchCount() : InspectLock.call(connection, keys, 0).thenAccept(this::add));
@@ -141,13 +142,13 @@ public final class InspectOperation {
       return;
     }
     LockView.Holder hold = ViewText.hold(request, waiter.units(), waiter.party(), row.remaining());
-    // The hold of a sharer that was not read must not be shown as if that sharer were gone.
+    // The minimum hold of an unread shared holder must not be shown as if its holder were gone.
     if (!partial || holders.stream().anyMatch(it -> it.fencingToken() == hold.fencingToken())) {
       minimumHolds.add(hold);
     }
   }
 
-  /** Shows each minimum hold as part of its holder, or in its place. */
+  /** Attaches each minimum hold to its holder, or lists it alone if the holder is gone. */
   private void mergeMinimumHolds() {
     Instant now = Instant.ofEpochMilli(shard.context.time().wallMillis());
     List<Long> tokens = holders.stream().map(LockView.Holder::fencingToken).toList();

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lists locks: goes through the keys of the server, some hundreds at a time, and looks at each
- * record that is among them. A record whose holder is dead and for which nobody waits is no lock.
+ * Lists resources: scans the server's keys, a few hundred at a time, and inspects each record that
+ * it finds. Records with a dead holder and no waiters are omitted.
  */
 public final class ListOperation {
 
@@ -40,8 +40,8 @@ public final class ListOperation {
   /**
    * Reads a page.
    *
-   * @param cursor the number of the link and where its server goes on; another server would go on
-   *     elsewhere, so that a new link begins anew
+   * @param cursor the connection's epoch and the {@code SCAN} cursor; a cursor is valid on one
+   *     server only, so the scan restarts on a new connection
    */
   public CompletionStage<ListPage> readPage(String cursor) {
     String epochPrefix = connection.epoch() + " ";
@@ -84,7 +84,7 @@ public final class ListOperation {
                     next));
   }
 
-  /** Empty for what can't be read while its slot is being moved: the others are listed. */
+  /** Returns empty for a resource that is unreadable during slot migration, to list the others. */
   private CompletableFuture<Optional<LockView>> inspect(ResourceId resource) {
     return new InspectOperation(shard, connection, resource)
         .readFirstPage()

@@ -19,11 +19,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Finds the holder that has a sequence, and notes with its session that the lease is taken away.
+ * Revokes a grant: ends its minimum hold, finds its holder by sequence, and records the revocation
+ * in the holder's session.
  *
- * <p>These are two calls. If the holder releases between them, its client finds a note about a
- * request that is finished, and acknowledges it: no other request is named. The grant's minimum
- * hold is ended first.
+ * <p>The last two steps are separate calls. If the holder releases between them, its client
+ * receives a revocation of a finished request and acknowledges it; no other request is affected.
  */
 public final class RevokeOperation {
 

@@ -24,12 +24,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Removes what dead sessions have left in a shard, in bounded steps. The scripts decide what is
- * dead, so any number of clients may sweep at once, and a failed or late step is harmless.
+ * Removes the keys that dead sessions have left in a shard, in bounded steps. The scripts decide
+ * what is dead, so any number of clients may sweep at once, and a failed or late step is harmless.
  *
  * <p>Runs on network threads and the timer thread, and never blocks. {@code running} admits one
- * periodic series of steps at a time, and {@code reclaiming} one for a full server; a series ends
- * with its link at the latest.
+ * periodic series of steps at a time, and {@code reclaiming} one for a full server. A series ends
+ * with its connection at the latest.
  */
 public final class ShardSweeper {
 
@@ -152,7 +152,7 @@ public final class ShardSweeper {
         || Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_TO_CONTINUE;
   }
 
-  /** An outage passes and is reported elsewhere; a refusal needs an operator. */
+  /** Outages are temporary and reported elsewhere; a refusal needs an operator. */
   private void logFailure(HoldfastException failure) {
     boolean warn = failure instanceof StoreRefusedException && !warned.getAndSet(true);
     LOGGER.log(

@@ -18,8 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes keys by their slot, over the wires that the shards use too. Links are made on demand. The
- * slot map is cached until a link fails, which it also does on {@code MOVED}; callers retry.
+ * Routes keys by their slot, over the same node connections that the shards use. It connects on
+ * demand. The slot map is cached until a connection fails, which {@code MOVED} also causes; callers
+ * retry.
  *
  * <p>Called on any thread. A race can leave an outdated map, which costs one more failed call.
  */
@@ -115,7 +116,7 @@ final class ClusterRouter implements KeyRouter {
       implements ShardConnection.Listener, ShardConnection.RedirectHandler {
     @Override
     public void onMessage(String channel, String message) {
-      // These links have watchers only.
+      // These connections receive messages only through watchers.
     }
 
     @Override

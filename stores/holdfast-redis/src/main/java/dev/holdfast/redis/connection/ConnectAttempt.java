@@ -12,12 +12,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to make a link: asks where the primary is, goes there, and looks whether what is
- * stored there is ours.
+ * One attempt to connect a shard: locates its primary and connects to it, within a timeout.
  *
- * <p>A server that has stopped answering can still take connections. So while the attempt lasts, it
- * asks again where the primary is, and fails early when that is another server by now; and in any
- * case when its time is over.
+ * <p>A server that has stopped responding may still accept connections. The attempt therefore keeps
+ * locating the primary, and fails early if another server has taken over.
  */
 final class ConnectAttempt {
 
@@ -29,14 +27,14 @@ final class ConnectAttempt {
   private final RedisErrors errors;
   private final CompletableFuture<ShardConnection> result = new CompletableFuture<>();
 
-  // Names the server once that is known; written by the network, read by the timer.
+  // Names the server once it is known. Written by a network thread, read by the timer.
   private volatile RedisErrors serverErrors;
 
-  /** Makes the link once it is known where. */
+  /** Creates the shard connection once the primary is known. */
   @FunctionalInterface
   interface ConnectionFactory {
 
-    /** Makes it. */
+    /** Connects to the server and verifies it. */
     CompletionStage<ShardConnection> connect(Endpoint server);
   }
 
@@ -49,10 +47,10 @@ final class ConnectAttempt {
   }
 
   /**
-   * Begins; completes with a link that is up, or with the reason why there is none.
+   * Starts the attempt. Completes with a usable connection, or with the cause of the failure.
    *
-   * @param timeout how long it may take
-   * @param warmedUp when that time starts at the earliest: see {@link Dialer#warmedUp}
+   * @param timeout how long the attempt may take
+   * @param warmedUp starts the timeout; see {@link Dialer#warmedUp}
    */
   CompletionStage<ShardConnection> start(
       Duration timeout, CompletionStage<Void> warmedUp, ConnectionFactory factory) {
@@ -81,7 +79,7 @@ final class ConnectAttempt {
 
   private void connectTo(Endpoint server, ConnectionFactory factory) {
     serverErrors = errors.forServer(server);
-    // Composed, so that a maker that throws fails the attempt before it times out.
+    // Composed, so that a factory that throws fails the attempt before it times out.
     CompletableFuture.completedStage(server)
         .thenCompose(factory::connect)
         .whenComplete(

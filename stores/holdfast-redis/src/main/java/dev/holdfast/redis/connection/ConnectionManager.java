@@ -16,7 +16,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** All connections of a store: a wire for each server that it uses, a link for each shard. */
+/**
+ * Owns all connections of a store: a node connection per server, and a shard connection per shard.
+ */
 public final class ConnectionManager {
 
   private final RedisOptions options;
@@ -62,11 +64,11 @@ public final class ConnectionManager {
   }
 
   /**
-   * Adds a shard, before anything is connected.
+   * Adds a shard. To be called before connecting.
    *
-   * @param slot the slot of its keys in a Cluster
-   * @param layoutKey the key that has the version of what is stored
-   * @param layoutVersion the version that is known here
+   * @param slot the Cluster slot of its keys
+   * @param layoutKey the key that stores the layout version
+   * @param layoutVersion the layout version that this client supports
    */
   public ShardReconnector addShard(
       int shard,
@@ -144,7 +146,7 @@ public final class ConnectionManager {
     return new RedisDoctor(options, context, errors, oneShotQueries(), reconnectors);
   }
 
-  /** Where links of a shard are sent to. */
+  /** Handles the Cluster redirects of one shard. */
   private final class ShardRedirectHandler implements ShardConnection.RedirectHandler {
 
     private final int shard;
@@ -166,9 +168,9 @@ public final class ConnectionManager {
   }
 
   /**
-   * Ends everything.
+   * Closes all connections and the driver.
    *
-   * @return completes when all is freed
+   * @return a stage that completes when all resources are released
    */
   public CompletionStage<Void> close() {
     reconnectors.forEach(ShardReconnector::close);

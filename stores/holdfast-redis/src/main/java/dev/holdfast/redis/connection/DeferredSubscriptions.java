@@ -8,11 +8,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The subscriptions of a link that a full server has refused, as Redis 8.8 does. They are retried
- * one at a time, so a server that stays full gets one command per second from the link.
+ * Retries the subscriptions that a server has refused for lack of memory, as Redis 8.8 does. They
+ * are retried one at a time, so a server that stays full gets one command per second and shard.
  *
  * <p>Runs on network threads and the timer thread. {@code retrying} admits one series of retries,
- * which ends with the link at the latest.
+ * which ends with the shard connection at the latest.
  */
 final class DeferredSubscriptions {
 
@@ -22,7 +22,7 @@ final class DeferredSubscriptions {
   private final ShardConnection connection;
   private final AtomicBoolean retrying = new AtomicBoolean();
 
-  /** What to run once subscribed, by channel. */
+  /** Callbacks to run once subscribed, by channel. */
   private final Map<String, Runnable> callbacks = new ConcurrentHashMap<>();
 
   DeferredSubscriptions(ShardConnection connection) {
@@ -79,7 +79,7 @@ final class DeferredSubscriptions {
 
   private void stop() {
     retrying.set(false);
-    // An add since the last look has relied on this series.
+    // A concurrent add may have seen the flag set, and started no series of its own.
     if (!callbacks.isEmpty() && retrying.compareAndSet(false, true)) {
       retryLater();
     }

@@ -3,16 +3,18 @@ package dev.holdfast.redis.connection;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Finds the link for a key or channel that belongs to no shard. Thread-safe. */
+/** Finds the connection for a key or channel that belongs to no shard. Thread-safe. */
 public interface KeyRouter {
 
-  /** The link to the primary that serves a key or channel. */
+  /** Returns the connection to the primary that serves a key or channel. */
   CompletionStage<ShardConnection> connectionFor(String key);
 
-  /** One link to each primary, in the order of their slots; optionally by a fresh slot map. */
+  /**
+   * Returns a connection to each primary, in slot order, optionally refreshing the slot map first.
+   */
   CompletionStage<List<ShardConnection>> allPrimaries(boolean refresh);
 
-  /** Outside of a Cluster, the only shard's link serves every key. */
+  /** Outside a Cluster, the only shard's connection serves every key. */
   static KeyRouter single(ShardReconnector reconnector) {
     return new KeyRouter() {
       @Override

@@ -42,21 +42,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to one server process, from its hand-shake to its end. It never connects again and sends
- * nothing twice: another wire takes its place. The links of all shards that the server keeps share
- * it, and it ends with the last of them.
+ * A connection to one server process. It never reconnects and never resends a command; a new
+ * instance replaces it. The shard connections of all shards on that server share it, and it closes
+ * with the last of them.
  *
- * <p>Over RESP3 it is one connection for commands and messages. Over RESP2 a connection that
- * subscribes takes no other commands, so that it is two, which end together.
+ * <p>With RESP3 it has one channel for commands and messages. With RESP2 a subscribed connection
+ * accepts no other commands, so it has two channels, which close together.
  *
- * <p>It goes down when a connection ends, when an answer is overdue, when something other than an
- * answer comes, or when it is told to; and then all its links do.
+ * <p>It fails when a channel closes, a reply is overdue, a protocol error occurs, or on request.
+ * All its shard connections fail with it. Thread-safe.
  */
 public final class NodeConnection {
 
   private static final Logger LOGGER = System.getLogger(NodeConnection.class.getName());
 
-  /** How many keys the server looks at in one call: well below a millisecond of its time. */
+  /** The keys examined per {@code SCAN} call, which takes the server well under a millisecond. */
   private static final int SCAN_COUNT = 500;
 
   private final Endpoint server;
@@ -72,11 +72,13 @@ public final class NodeConnection {
   private final AtomicReference<@Nullable Consumer<String>> firstSubscription =
       new AtomicReference<>();
 
-  /** Immutable; null from the end on, so that nobody joins who would not be told of it. */
+  /**
+   * Holds immutable sets; null once closed, so that a late attach fails and misses no disconnect.
+   */
   private final AtomicReference<@Nullable Set<ShardConnection>> shardConnections =
       new AtomicReference<>(Set.of());
 
-  // Written once by the connector before the wire is handed out.
+  // Written once by the connector, before this connection is published.
   private volatile String serverIdentity = "";
   private volatile ServerInfo serverInfo = ServerInfo.parse("");
   private volatile List<String> warnings = List.of();
@@ -85,7 +87,7 @@ public final class NodeConnection {
   private volatile Executor eventLoop = Runnable::run;
   private volatile @Nullable ReplicationWaiter replicationWaiter;
 
-  /** Takes over connections that have just been made; the same one twice over RESP3. */
+  /** Wraps newly opened connections. With RESP3, both arguments are the same connection. */
   NodeConnection(
       Endpoint server,
       StatefulRedisPubSubConnection<String, String> pubSubConnection,
@@ -105,7 +107,7 @@ public final class NodeConnection {
             : new DriverChannel(commandConnection, context, timeout, this::fail);
   }
 
-  /** Begins to listen. A connection that has ended before is noticed too. */
+  /** Registers the listeners, and detects a disconnect that happened before. */
   void start() {
     pubSubConnection.addListener(
         new RedisPubSubAdapter<>() {
@@ -146,27 +148,27 @@ public final class NodeConnection {
     return server;
   }
 
-  /** Tells the server process, and its data set, from others. */
+  /** Identifies the server process and its data set; changes after a restart or failover. */
   String serverIdentity() {
     return serverIdentity;
   }
 
-  /** Whether messages are kept within the shard. */
+  /** Whether the server uses sharded pub/sub. */
   public boolean isSharded() {
     return sharded;
   }
 
-  /** What the server reported when the wire was made. */
+  /** Returns what the server reported during the handshake. */
   ServerInfo serverInfo() {
     return serverInfo;
   }
 
-  /** The unsafe settings that it had then. */
+  /** Returns the unsafe settings that the handshake found. */
   List<String> warnings() {
     return warnings;
   }
 
-  /** The latest moment at which the server can have started, but for the rounding of a second. */
+  /** Returns the latest time at which the server can have started, to within a second. */
   long startedNanos() {
     return startedNanos;
   }
@@ -181,7 +183,7 @@ public final class NodeConnection {
     sharded = serverInfo.usesShardedPubSub();
   }
 
-  /** What is written is to be confirmed by replicas. */
+  /** Enables the confirmation of writes by replicas. */
   void setReplicationWaiter(ReplicationWaiter waiter) {
     replicationWaiter = waiter;
   }
@@ -191,7 +193,7 @@ public final class NodeConnection {
     firstSubscription.set(action);
   }
 
-  /** Whether commands and messages share one connection. */
+  /** Whether commands and messages share one channel. */
   boolean isSingleChannel() {
     return messageChannel == commandChannel;
   }
@@ -201,19 +203,21 @@ public final class NodeConnection {
     return commandChannel.replyCount();
   }
 
-  /** Whether links can still join. */
+  /** Whether shard connections can still attach. */
   boolean isOpen() {
     return shardConnections.get() != null && failureCause.get() == null;
   }
 
-  /** Why the wire is down; null while it is up. */
+  /** Returns the cause of the failure, or null while the connection is up. */
   @Nullable Throwable failureCause() {
     return failureCause.get();
   }
 
-  // ---- links -------------------------------------------------------------------------------
+  // ---- shard connections -------------------------------------------------------------------
 
-  /** Lets a link use the wire, and be told of its end; false when it has ended. */
+  /**
+   * Attaches a shard connection, which then fails with this one. Returns false if already closed.
+   */
   boolean attach(ShardConnection shardConnection) {
     Set<ShardConnection> after =
         shardConnections.updateAndGet(
@@ -229,10 +233,10 @@ public final class NodeConnection {
   }
 
   /**
-   * A link uses the wire no more. It ends with the last one.
+   * Detaches a shard connection, and closes this connection if it was the last.
    *
-   * @param cause the link has ended
-   * @return whether the wire goes on
+   * @param cause the failure of the shard connection
+   * @return whether this connection stays open
    */
   boolean detach(ShardConnection shardConnection, Throwable cause) {
     Set<ShardConnection> after =
@@ -251,7 +255,7 @@ public final class NodeConnection {
     return after != null;
   }
 
-  /** Those who use it now. */
+  /** Returns the attached shard connections. */
   Set<ShardConnection> shardConnections() {
     Set<ShardConnection> current = shardConnections.get();
     return current == null ? Set.of() : current;
@@ -269,7 +273,7 @@ public final class NodeConnection {
     scheduler.schedule(task, delay.toNanos());
   }
 
-  /** Runs a script; with its text, if the server does not know it. */
+  /** Runs a script by digest, or by text if the server has not cached it. */
   <T> void evaluate(ScriptCall<T> call, DriverChannel.ReplyHandler<T> reply) {
     commandChannel.send(
         reply,
@@ -288,7 +292,7 @@ public final class NodeConnection {
                 arguments.toArray(String[]::new)));
   }
 
-  /** Runs a script on keys of a slot that is about to be moved to this server. */
+  /** Runs a script after {@code ASKING}, on a slot that is migrating to this server. */
   <T> void evaluateAsking(ScriptCall<T> call, DriverChannel.ReplyHandler<T> reply) {
     commandChannel.send(
         reply,
@@ -296,12 +300,12 @@ public final class NodeConnection {
         () -> call.sendAskingByText(commandConnection, sharded));
   }
 
-  /** Makes the server know a script by its digest. */
+  /** Loads a script into the server's cache. */
   CompletableFuture<String> loadScript(Script.Variant form) {
     return commandChannel.send(() -> commands.scriptLoad(form.text()));
   }
 
-  /** Asks the server about itself. */
+  /** Sends {@code INFO}. */
   public CompletableFuture<String> info() {
     // The driver does not expose a connection's event loop, but decodes replies on it.
     StatusOutput<String, String> output =
@@ -322,12 +326,12 @@ public final class NodeConnection {
     return commandChannel.send(() -> send.apply(commands));
   }
 
-  /** Reads a text. */
+  /** Sends {@code GET}. */
   CompletableFuture<@Nullable String> get(String key) {
     return commandChannel.send(() -> commands.get(key));
   }
 
-  /** Looks for keys among some hundreds of the server's. */
+  /** Sends one {@code SCAN}. */
   CompletableFuture<ScanPage> scan(String cursor, ScanArgs filter) {
     ScanArgs limited = filter.limit(SCAN_COUNT);
     return commandChannel
@@ -338,10 +342,9 @@ public final class NodeConnection {
   }
 
   /**
-   * Completes when enough replicas have all that was answered before, or at once if none are asked
-   * for.
+   * Completes when enough replicas have every acknowledged write, or at once if none are required.
    *
-   * @param marker a key of a shard that the server keeps, to write to
+   * @param marker a key of a shard on this server, which is written before {@code WAIT}
    */
   CompletableFuture<Void> awaitReplication(ReplicaWaitConnection.Marker marker) {
     ReplicationWaiter waiter = replicationWaiter;
@@ -350,7 +353,7 @@ public final class NodeConnection {
         : waiter.awaitReplication(marker);
   }
 
-  /** Listens to a channel from the completion on. */
+  /** Subscribes to a channel. Messages are delivered once the future completes. */
   CompletableFuture<Void> subscribe(String channel) {
     Consumer<String> first = firstSubscription.getAndSet(null);
     if (first != null) {
@@ -360,7 +363,7 @@ public final class NodeConnection {
         () -> sharded ? subscriptions.ssubscribe(channel) : subscriptions.subscribe(channel));
   }
 
-  /** Where messages are sharded, switches an additional unsharded subscription on or off. */
+  /** With sharded pub/sub, adds or removes an additional unsharded subscription. */
   CompletableFuture<Void> setUnshardedSubscription(String channel, boolean subscribed) {
     return sharded
         ? messageChannel.send(
@@ -369,7 +372,7 @@ public final class NodeConnection {
         : CompletableFuture.completedFuture(null);
   }
 
-  /** Listens to a channel no more. A failure ends the wire and needs no other answer. */
+  /** Unsubscribes from a channel. A failure closes this connection, so it is not reported here. */
   void unsubscribe(String channel) {
     CompletableFuture<Void> unused =
         messageChannel.send(
@@ -378,8 +381,8 @@ public final class NodeConnection {
   }
 
   /**
-   * Sees that messages can still come, where they have a connection of their own, on which nothing
-   * else would be missed. The wire goes down if it is silent.
+   * Pings a separate message channel, whose silence would otherwise go unnoticed. This connection
+   * fails if there is no reply.
    */
   CompletableFuture<String> checkMessageChannel() {
     return isSingleChannel()
@@ -387,9 +390,9 @@ public final class NodeConnection {
         : messageChannel.send(subscriptions::ping);
   }
 
-  // ---- the end -----------------------------------------------------------------------------
+  // ---- failure -----------------------------------------------------------------------------
 
-  /** Takes the wire down, and its links with it. Only the first call counts. */
+  /** Closes this connection and fails its shard connections. Only the first call has an effect. */
   void fail(Throwable cause) {
     if (!failureCause.compareAndSet(null, cause)) {
       return;
@@ -413,7 +416,7 @@ public final class NodeConnection {
     }
   }
 
-  /** Completes when a wire that was taken down has closed its connections. */
+  /** Completes when the channels have closed after a failure. */
   CompletableFuture<Void> closed() {
     return closed;
   }

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The wires of a store, one for each server that it uses, however many shards the server keeps. */
+/** The node connections of a store: one per server, however many shards are on it. Thread-safe. */
 final class NodeConnectionPool {
 
   private final NodeConnector connector;
@@ -17,7 +17,7 @@ final class NodeConnectionPool {
     this.connector = connector;
   }
 
-  /** Makes a link over the wire to a server, which is made if there is none. */
+  /** Creates a shard connection to a server, connecting to the server if necessary. */
   CompletionStage<ShardConnection> openShardConnection(
       Endpoint server,
       long epoch,
@@ -28,14 +28,14 @@ final class NodeConnectionPool {
             node -> {
               ShardConnection connection =
                   ShardConnection.attach(node, epoch, listener, redirectHandler);
-              // One that has ended in this very moment is not given out again.
+              // The node connection has just closed, so the retry gets a new one.
               return connection != null
                   ? CompletableFuture.completedFuture(connection)
                   : openShardConnection(server, epoch, listener, redirectHandler);
             });
   }
 
-  /** Lets a link use the wire to another server too, which is made if there is none. */
+  /** Attaches a shard connection to an additional server, connecting to it if necessary. */
   CompletionStage<NodeConnection> attach(Endpoint server, ShardConnection connection) {
     return getOrConnect(server)
         .thenCompose(
@@ -45,7 +45,7 @@ final class NodeConnectionPool {
                     : attach(server, connection));
   }
 
-  /** The wire to a server: one that is up, that is being made, or a fresh one. */
+  /** Returns the open or pending connection to a server, or starts a new one. */
   private CompletableFuture<NodeConnection> getOrConnect(Endpoint server) {
     CompletableFuture<NodeConnection> candidate = new CompletableFuture<>();
     CompletableFuture<NodeConnection> current =
@@ -73,7 +73,7 @@ final class NodeConnectionPool {
     return !node.isDone() || (!node.isCompletedExceptionally() && node.join().isOpen());
   }
 
-  /** Ends all wires; completes when their connections are closed. */
+  /** Closes all node connections; completes when their channels have closed. */
   CompletionStage<Void> close() {
     ConnectionDownException cause = new ConnectionDownException("the client is closed");
     return CompletableFuture.allOf(

@@ -32,7 +32,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Makes wires: connects, says who we are, and looks whether the server can hold locks. */
+/**
+ * Opens node connections: connects, authenticates, verifies that the server can hold locks, and
+ * loads the scripts.
+ */
 final class NodeConnector {
 
   private static final Logger LOGGER = System.getLogger(NodeConnector.class.getName());
@@ -45,7 +48,7 @@ final class NodeConnector {
   private final ClientResources resources;
   private final Dialer dialer;
 
-  // The driver keeps the protocol version in its client, so that there is one for each.
+  // Lettuce sets the protocol version per client, so there is one client for each.
   private final RedisClient resp3;
   private final RedisClient resp2;
 
@@ -66,7 +69,7 @@ final class NodeConnector {
     return client;
   }
 
-  /** Makes a wire. It is usable when the stage completes. */
+  /** Opens a node connection, which is usable when the stage completes. */
   CompletionStage<NodeConnection> connect(Endpoint server) {
     return dialer.dial(
         server,
@@ -76,7 +79,7 @@ final class NodeConnector {
         late -> late.fail(new ConnectionDownException("another address answered first")));
   }
 
-  /** All connections of a wire go to the same address. */
+  /** All channels of a node connection use the same resolved address. */
   private CompletionStage<NodeConnection> connect(Endpoint server, ResolvedUri uri) {
     CompletionStage<NodeConnection> connecting =
         options.protocol() == RedisOptions.Protocol.RESP2
@@ -90,8 +93,8 @@ final class NodeConnector {
     return connecting.thenCompose(this::verify);
   }
 
-  // The driver's own type of future never completes a stage of a method that came after Java 8, so
-  // that each is turned into the plain one at once.
+  // Lettuce's own future type never completes stages of methods that were added after Java 8, so
+  // each one is converted to a CompletableFuture at once.
   private CompletionStage<NodeConnection> connectResp3(Endpoint server, ResolvedUri uri) {
     return resp3
         .connectPubSubAsync(TextCodec.INSTANCE, uri)
@@ -139,7 +142,7 @@ final class NodeConnector {
     return node;
   }
 
-  /** A connection to the process that a wire leads to, for the waiting alone. */
+  /** Opens a separate connection to the same server process, for {@code WAIT} only. */
   private CompletionStage<ReplicaWaitConnection> openReplicaWaitConnection(
       NodeConnection node, ResolvedUri uri) {
     Duration silenceLimit = options.timeout().plus(options.minReplicasTimeout());
@@ -172,8 +175,8 @@ final class NodeConnector {
   }
 
   /**
-   * Looks at the server, and makes it know the scripts. Without the right to load them, they are
-   * sent whole the first time that they are needed.
+   * Checks the server and loads the scripts. Without permission to load them, each is sent in full
+   * on first use.
    */
   private CompletionStage<NodeConnection> verify(NodeConnection node) {
     return node.info()
@@ -210,7 +213,7 @@ final class NodeConnector {
             });
   }
 
-  /** What makes connections that are not wires. */
+  /** Returns the client for auxiliary connections, such as those to sentinels. */
   RedisClient resp2Client() {
     return resp2;
   }
@@ -219,7 +222,7 @@ final class NodeConnector {
     return dialer;
   }
 
-  /** Frees threads, sockets and timers. */
+  /** Releases threads, sockets and timers. */
   CompletionStage<Void> close() {
     dialer.close();
     return CompletableFuture.allOf(shutdown(resp3), shutdown(resp2))

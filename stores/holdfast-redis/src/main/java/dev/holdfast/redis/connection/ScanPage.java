@@ -3,10 +3,10 @@ package dev.holdfast.redis.connection;
 import java.util.List;
 
 /**
- * Some keys of a server, found by going through all of them.
+ * One page of a {@code SCAN}.
  *
- * @param keys the keys; one may be found more than once
- * @param cursor where to go on
- * @param last whether these were the last
+ * @param keys the keys; a key may occur more than once
+ * @param cursor the cursor of the next page
+ * @param last whether the scan is complete
  */
 public record ScanPage(List<String> keys, String cursor, boolean last) {}

@@ -16,8 +16,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Sends the script calls of a link in order, and combines the acquires and releases that are
- * waiting when the network thread gets to them. Nothing waits for a timer or an earlier reply.
+ * Sends the script calls of a shard connection in order, and batches the acquires and releases that
+ * are queued when the network thread reaches them. Nothing waits for a timer or an earlier reply.
  *
  * <p>Any thread adds to the queue; {@code scheduled} admits one drain at a time. The drain runs on
  * the connection's event loop, to which every write has to be passed anyway.

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Finds out early whether a server forbids commands that the scripts of the native layout call. A
+ * Detects early whether a server forbids commands that the scripts of the native layout call. A
  * probe that cannot run proves nothing and is ignored. Runs on network threads.
  */
 public final class ScriptPermissionProbe {
@@ -42,8 +42,8 @@ public final class ScriptPermissionProbe {
   }
 
   /**
-   * Logs what would otherwise show only under contention. Not done for clients without a session,
-   * because read-only users lack these permissions by design.
+   * Warns of missing pub/sub permissions, which would otherwise show only under contention. Skipped
+   * for clients without a session, because read-only users lack them by design.
    */
   static void checkMessaging(NodeConnection node, String sessionChannel) {
     // Same slot and ACL pattern as the session's channel, but without a subscriber.

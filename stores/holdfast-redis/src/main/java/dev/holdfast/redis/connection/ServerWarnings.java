@@ -20,7 +20,7 @@ final class ServerWarnings {
   private final AtomicReference<Map<Integer, List<String>>> byShard =
       new AtomicReference<>(Map.of());
 
-  /** Logs only what is new, and so nothing on an ordinary reconnect. */
+  /** Logs only new warnings, so an ordinary reconnect logs nothing. */
   void update(int shard, List<String> warnings) {
     Map<Integer, List<String>> before =
         byShard.getAndUpdate(

@@ -25,36 +25,35 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's use of a wire, from its making to its end, with a number by which the store tells calls
- * of it from later ones. It never comes up again: another link takes its place, over the same wire
- * or another one.
+ * A shard's connection to its primary, multiplexed over a {@link NodeConnection}. Its epoch lets
+ * the scripts reject calls from earlier connections. It is never reopened: {@link ShardReconnector}
+ * replaces it, on the same node connection or another one.
  *
- * <p>It goes down with its wire, or alone: when the shard is kept by another server now, or when it
- * is told to.
+ * <p>It fails with its node connection, when the shard moves to another server, or on request.
  *
- * <p>While the shard moves to another server, calls that find their keys moved already are made
- * there, by leave of the one that has it still. Then the link uses two wires, and goes down with
- * either: what was sent over one must not arrive after what is sent over its successor.
+ * <p>During slot migration it follows {@code ASK} redirects. It then uses two node connections and
+ * fails with either, because a call sent over one must not arrive after a call sent over that one's
+ * successor. Thread-safe.
  */
 public final class ShardConnection implements ScriptRunner {
 
-  /** Told of what a link did not ask for. Called on network and timer threads; never blocks. */
+  /** Receives messages and the disconnect. Called on network and timer threads; must not block. */
   public interface Listener {
 
-    /** A message came over a channel that was subscribed to. */
+    /** Called for each message on a subscribed channel. */
     void onMessage(String channel, String message);
 
-    /** The link is down. Called once. */
+    /** Called once when the connection fails. */
     void onDown(ShardConnection connection);
   }
 
-  /** Knows the servers that a link is sent to. */
+  /** Handles Cluster redirects. */
   public interface RedirectHandler {
 
-    /** The shard is kept by another server for good. */
+    /** Called when the shard has moved permanently to another server. */
     void onMoved(Endpoint server);
 
-    /** A wire to another server, which the link has joined. */
+    /** Attaches the shard connection to the target of an {@code ASK} redirect. */
     CompletionStage<NodeConnection> attachToNode(Endpoint server, ShardConnection connection);
   }
 
@@ -66,7 +65,7 @@ public final class ShardConnection implements ScriptRunner {
   private final ScriptBatcher batcher;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-  /** What is listened to for this link, over a wire that may outlast it. */
+  /** Tracked here because the node connection may outlive this one. */
   private final Set<String> subscribedChannels = ConcurrentHashMap.newKeySet();
 
   private final DeferredSubscriptions deferred = new DeferredSubscriptions(this);
@@ -74,10 +73,10 @@ public final class ShardConnection implements ScriptRunner {
   /** The callbacks of {@link #watch}, by channel. */
   private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
 
-  /** Other wires that were used. */
+  /** Node connections that {@code ASK} redirects have led to. */
   private final Set<NodeConnection> redirectNodes = ConcurrentHashMap.newKeySet();
 
-  // Written once by the network before the link is handed out.
+  // Written once by a network thread, before the connection is published.
   private volatile String probeKey = "";
 
   private ShardConnection(
@@ -90,29 +89,29 @@ public final class ShardConnection implements ScriptRunner {
     this.batcher = new ScriptBatcher(new UnbatchedRunner(), node::execute);
   }
 
-  /** Makes a link over a wire; null if that has ended. */
+  /** Creates a shard connection on a node connection; returns null if that has closed. */
   public static @Nullable ShardConnection attach(
       NodeConnection node, long epoch, Listener listener, RedirectHandler redirectHandler) {
     ShardConnection connection = new ShardConnection(node, epoch, listener, redirectHandler);
     return node.attach(connection) ? connection : null;
   }
 
-  /** The number of the link, higher than that of every earlier one of its shard. */
+  /** Returns the epoch, which is higher than that of every earlier connection of the shard. */
   public long epoch() {
     return epoch;
   }
 
-  /** A session that calls over this link. */
+  /** Identifies a session's calls over this connection. */
   public Caller caller(String session) {
     return new Caller(session, epochText);
   }
 
-  /** Tells the server process, and its data set, from others. */
+  /** Identifies the server process and its data set; changes after a restart or failover. */
   public String serverIdentity() {
     return node.serverIdentity();
   }
 
-  /** Tells the server process from others, whatever data it has. */
+  /** Identifies the server process, regardless of its data set. */
   public String run() {
     return node.serverInfo().runId();
   }
@@ -122,7 +121,7 @@ public final class ShardConnection implements ScriptRunner {
     return node.serverInfo().isIdentified();
   }
 
-  /** Whether the server keeps messages within the shard. */
+  /** Whether the server uses sharded pub/sub. */
   public boolean isSharded() {
     return node.isSharded();
   }
@@ -132,8 +131,8 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /**
-   * The latest moment on the monotonic clock at which the server can have started, as far as its
-   * own clock tells; but for the rounding of a second.
+   * Returns the latest time on the monotonic clock at which the server can have started, according
+   * to its reported uptime, which is rounded to seconds.
    */
   public long startedNanos() {
     return node.startedNanos();
@@ -143,17 +142,17 @@ public final class ShardConnection implements ScriptRunner {
     return node.server();
   }
 
-  /** Host and port of the server, for people. */
+  /** Returns the server's host and port, for messages. */
   public String serverName() {
     return node.server().toString();
   }
 
-  /** Whether it can't be used any more. */
+  /** Whether the connection has failed. */
   public boolean isDown() {
     return failure.get() != null;
   }
 
-  /** Why the link is down; null while it is up. */
+  /** Returns the cause of the failure, or null while the connection is up. */
   @Nullable Throwable failureCause() {
     return failure.get();
   }
@@ -170,7 +169,7 @@ public final class ShardConnection implements ScriptRunner {
     return batcher.list(script, keys, arguments);
   }
 
-  /** Sends each call as a command of its own. */
+  /** Sends each call as a separate command. */
   private final class UnbatchedRunner implements ScriptRunner {
     @Override
     public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
@@ -213,7 +212,9 @@ public final class ShardConnection implements ScriptRunner {
                 call, (value, redirectError) -> completeCall(call, reply, value, redirectError)));
   }
 
-  /** Sends something over a wire to another server, or fails its answer. */
+  /**
+   * Runs an action on the connection to another server, or fails the reply if that is impossible.
+   */
   private void sendToNode(
       Endpoint server, CompletableFuture<?> reply, Consumer<NodeConnection> send) {
     redirectHandler
@@ -247,31 +248,31 @@ public final class ShardConnection implements ScriptRunner {
     }
     Throwable cause = error != null ? error : failure.get();
     if (cause != null) {
-      // What an answer says that comes after the end may be out of date: another link may have
-      // asked another server since.
+      // A reply that arrives after the disconnect may be outdated, because a newer connection may
+      // have reached another server since.
       reply.completeExceptionally(cause);
     } else {
       reply.complete(value);
     }
   }
 
-  /** Where the shard has moved away, the link ends, and its successor goes where the shard is. */
+  /** Fails this connection on {@code MOVED}, so that its successor connects to the new primary. */
   private void failIfMoved(Throwable error) {
     Optional<ClusterRedirect> redirect = ClusterRedirect.of(error, node.server());
     if (redirect.isPresent() && redirect.get().permanent() && !isDown()) {
       redirectHandler.onMoved(redirect.get().server());
       fail(new ConnectionDownException("the shard was moved to " + redirect.get().server()));
-      // Other shards are likely to have moved with it, and may be silent for long.
+      // Other shards have probably moved too, and an idle one would not notice for a long time.
       node.shardConnections().forEach(ShardConnection::checkSlotOwnership);
     }
   }
 
   /**
-   * Sees that enough replicas have all that was answered over this link so far.
+   * Waits until enough replicas have every write that was acknowledged on this connection.
    *
-   * @param markerKey a key of the shard to write to
-   * @return completes when they have it; exceptionally with {@link TooFewReplicasException} if too
-   *     few have it in time, and otherwise if it can't be found out
+   * @param markerKey a key of the shard, which is written before {@code WAIT}
+   * @return a stage that fails with {@link TooFewReplicasException} if too few replicas confirm in
+   *     time, and with another exception if the outcome is unknown
    */
   public CompletionStage<Void> awaitReplication(String markerKey) {
     return awaitReplication(node, new ReplicaWaitConnection.Marker(markerKey, false));
@@ -287,7 +288,7 @@ public final class ShardConnection implements ScriptRunner {
         .awaitReplication(markerKey)
         .thenAccept(
             confirmed -> {
-              // The shard may be kept by another server by now, which was not asked.
+              // The shard may have moved to another server, whose replicas were not checked.
               Throwable causeAfter = failure.get();
               if (causeAfter != null) {
                 throw new CompletionException(causeAfter);
@@ -318,9 +319,9 @@ public final class ShardConnection implements ScriptRunner {
   // ---- other commands ----------------------------------------------------------------------
 
   /**
-   * Reads a key of the shard, by which the server also shows whether it keeps the shard.
+   * Reads a key of the shard, which also verifies that the server owns the slot.
    *
-   * @return its text; null if there is none, or if it has moved already
+   * @return the value; null if the key is absent or has already migrated
    */
   CompletionStage<@Nullable String> readProbeKey(String key) {
     probeKey = key;
@@ -339,7 +340,7 @@ public final class ShardConnection implements ScriptRunner {
             });
   }
 
-  /** Sees whether the server still keeps the shard. */
+  /** Fails this connection if the server no longer owns the shard's slot. */
   private void checkSlotOwnership() {
     if (probeKey.isEmpty()) {
       return;
@@ -355,26 +356,26 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /**
-   * Looks for keys among some hundreds of the server's. Fails if the server does not keep the shard
-   * any more, because it tells of none of its keys then.
+   * Scans a few hundred keys. Fails if the server no longer owns the shard, because the scan would
+   * then silently omit its keys.
    *
-   * @param cursor where to go on; 0 at the beginning
-   * @param pattern which keys, in the server's own syntax
+   * @param cursor the {@code SCAN} cursor; 0 to start
+   * @param pattern a Redis glob pattern
    */
   public CompletionStage<ScanPage> scan(String cursor, String pattern) {
     CompletionStage<ScanPage> found = node.scan(cursor, KeyScanArgs.Builder.matches(pattern));
     return readProbeKey(probeKey).thenCombine(found, (text, keys) -> keys);
   }
 
-  /** As {@link #scan}, for hashes of any slot that the server has. */
+  /** Like {@link #scan}, for hashes in any slot of the server. */
   public CompletionStage<ScanPage> scanHashes(String cursor, String pattern) {
     return node.scan(cursor, KeyScanArgs.Builder.matches(pattern).type("hash"));
   }
 
   /**
-   * Runs a callback, on a network or timer thread, for each message of a channel and when the link
-   * goes down. It replaces an earlier one. Unlike {@link #subscribe}, this is best effort: the link
-   * stays up if the server ends the subscription.
+   * Runs a callback, on a network or timer thread, for each message of a channel and when the
+   * connection fails. It replaces an earlier one. Unlike {@link #subscribe}, this is best effort:
+   * the connection stays up if the server ends the subscription.
    */
   public CompletionStage<Void> watch(String channel, Runnable watcher) {
     watchers.put(channel, watcher);
@@ -390,15 +391,15 @@ public final class ShardConnection implements ScriptRunner {
     }
   }
 
-  /** Listens to a channel from the completion on. */
+  /** Subscribes to a channel. Messages are delivered once the stage completes. */
   public CompletionStage<Void> subscribe(String channel) {
     subscribedChannels.add(channel);
     return sendSubscribe(channel);
   }
 
   /**
-   * Like {@link #subscribe}, but also succeeds if the server refuses for lack of memory. The link
-   * then retries, and runs the callback on a network thread once messages can arrive.
+   * Like {@link #subscribe}, but also succeeds if the server refuses for lack of memory. The
+   * subscription is then retried, and the callback runs on a network thread once it succeeds.
    */
   public CompletionStage<Void> subscribeOrDefer(String channel, Runnable onSubscribedLate) {
     return subscribe(channel)
@@ -441,14 +442,16 @@ public final class ShardConnection implements ScriptRunner {
             });
   }
 
-  /** Listens to a channel no more. A failure ends the wire and needs no other answer. */
+  /**
+   * Unsubscribes from a channel. A failure closes the node connection, so it is not reported here.
+   */
   public void unsubscribe(String channel) {
     subscribedChannels.remove(channel);
     deferred.remove(channel);
     node.unsubscribe(channel);
   }
 
-  /** A message came over the wire; what is meant for others is left to them. */
+  /** Called for every message on the node connection; ignores those of other shards. */
   void onMessage(String channel, String message) {
     if (subscribedChannels.contains(channel)) {
       listener.onMessage(channel, message);
@@ -459,14 +462,14 @@ public final class ShardConnection implements ScriptRunner {
     }
   }
 
-  /** The server has ended a subscription, unless we have. */
+  /** Fails the connection if the server, not this client, ended the subscription. */
   void onUnsubscribed(String channel) {
     if (subscribedChannels.contains(channel)) {
       fail(new ConnectionDownException(node.server() + " no longer serves the shard"));
     }
   }
 
-  /** Sees that messages can still come. The link goes down if not. */
+  /** Verifies that messages can still arrive, and fails the connection if not. */
   public void checkMessageChannel() {
     var unused = node.checkMessageChannel();
   }
@@ -476,9 +479,9 @@ public final class ShardConnection implements ScriptRunner {
     return node.checkMessageChannel().exceptionally(ignored -> "").thenAccept(reply -> {});
   }
 
-  // ---- the end -----------------------------------------------------------------------------
+  // ---- failure -----------------------------------------------------------------------------
 
-  /** Takes the link down, and nothing else if its wire has other links. */
+  /** Fails this connection. Its node connection stays open if other shards use it. */
   public void fail(Throwable cause) {
     if (failure.compareAndSet(null, cause)) {
       if (node.detach(this, cause)) {
@@ -490,13 +493,13 @@ public final class ShardConnection implements ScriptRunner {
     }
   }
 
-  /** The server does not answer: takes the wire down, and with it this link and all others. */
+  /** For an unresponsive server: fails the node connections, and all shard connections on them. */
   public void failNodeConnections(Throwable cause) {
     node.fail(cause);
     redirectNodes.forEach(targetNode -> targetNode.fail(cause));
   }
 
-  /** The number of replies on its connection so far. While it grows, the server is alive. */
+  /** Returns the number of replies on the node connection. While it grows, the server is alive. */
   public long replyCount() {
     return node.replyCount();
   }

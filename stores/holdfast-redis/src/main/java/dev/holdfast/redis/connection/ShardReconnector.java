@@ -19,43 +19,41 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one link of a shard up: makes a fresh one whenever the last is down, with growing pauses
- * while that fails.
+ * Keeps a shard connected: replaces its connection whenever it fails, with exponential backoff.
  *
  * <pre>
- *   IDLE --connect()--> CONNECTING --made--> UP
- *                        ^      |             |
- *         pause is over, |      | failed      | down
- *         or connect()   |      v             |
- *                        '--- WAITING <-------'
- *   any --close()--> CLOSED   (final)
+ * IDLE       --connect()--------------&gt; CONNECTING
+ * CONNECTING --succeeded--------------&gt; UP
+ * CONNECTING --failed-----------------&gt; WAITING
+ * UP         --connection lost--------&gt; WAITING
+ * WAITING    --backoff or connect()---&gt; CONNECTING
+ * any        --close()----------------&gt; CLOSED (final)
  * </pre>
  *
- * <p>The state is one immutable record in an atomic reference. An event belongs to the record that
- * was current when it was arranged, and counts only if that very record still is; so a late timer,
- * a late failure and a link that is made after its time do nothing, and whoever changes the record
- * alone does what belongs to the change.
+ * <p>The state is one immutable record in an atomic reference. An event applies only if the record
+ * for which it was scheduled is still current, so late timers, failures and connections have no
+ * effect. Only the thread that makes a transition runs its side effects.
  */
 public final class ShardReconnector {
 
-  /** Told of links. Called on network and timer threads; never blocks. */
+  /** Receives connection events. Called on network and timer threads; must not block. */
   public interface Listener {
 
-    /** A link is up. */
+    /** Called when a new connection is ready. */
     void onConnected(ShardConnection connection);
 
-    /** A link that was up is down. May come before {@link #onConnected} has returned. */
+    /** Called when a connection fails, possibly before {@link #onConnected} has returned. */
     void onDown(ShardConnection connection);
 
-    /** A message came over a link. */
+    /** Called for each message on a subscribed channel. */
     void onMessage(String channel, String message);
   }
 
-  /** Makes links. */
+  /** Opens shard connections. */
   @FunctionalInterface
   interface ConnectionSource {
 
-    /** Makes a link with a number, in a bounded time. It is usable when the stage completes. */
+    /** Opens a connection with the given epoch, within a bounded time. */
     CompletionStage<ShardConnection> connection(long epoch, ShardConnection.Listener listener);
   }
 
@@ -64,12 +62,12 @@ public final class ShardReconnector {
   private static final long BACKOFF_MAX_MILLIS = 2_000;
   private static final int DOUBLINGS_MAX = 6;
 
-  /** So long that a client which gives up at the first failure has closed by then. */
+  /** Long enough for a client that gives up at the first failure to close. */
   private static final long FIRST_RETRY_DELAY_MILLIS = 1_000;
 
   private static final int FAILURES_BEFORE_WARNING = 2;
 
-  /** A link that lived longer than this starts the pauses anew. */
+  /** A connection that lasts longer than this resets the backoff. */
   private static final Duration STABLE_AFTER = Duration.ofSeconds(2);
 
   private enum Phase {
@@ -81,12 +79,14 @@ public final class ShardReconnector {
   }
 
   /**
-   * @param epoch of the present or last attempt
-   * @param failures attempts since the last steady link
-   * @param attempt completes with the end of the present attempt
-   * @param connection the link that is up
-   * @param upSinceNanos when it came up
-   * @param failure why there is no link
+   * The state of the shard's connection.
+   *
+   * @param epoch the epoch of the current or last attempt
+   * @param failures failed attempts since the last stable connection
+   * @param attempt completes when the current attempt ends
+   * @param connection the connection, while it is up
+   * @param upSinceNanos when it was established
+   * @param failure the reason for having no connection
    */
   private record State(
       Phase phase,
@@ -135,9 +135,9 @@ public final class ShardReconnector {
   }
 
   /**
-   * Sees that there is a link. After the first call, links are made whenever there is none.
+   * Connects if necessary. After the first call, the shard reconnects automatically.
    *
-   * @return completes with the present attempt, or at once when there is a link
+   * @return a stage that completes with the current attempt, or at once if the shard is connected
    */
   public CompletionStage<Void> connect() {
     while (true) {
@@ -165,9 +165,9 @@ public final class ShardReconnector {
   }
 
   /**
-   * The link that is up; before any was, with the end of the first attempt.
+   * Returns the current connection, waiting only for the very first attempt.
    *
-   * @return the link; exceptionally why there is none
+   * @return a stage with the connection, or with the reason for having none
    */
   public CompletionStage<ShardConnection> awaitConnection() {
     State current = state();
@@ -183,7 +183,7 @@ public final class ShardReconnector {
   }
 
   /**
-   * The link that is up.
+   * Returns the current connection.
    *
    * @throws HoldfastException if there is none, with the reason
    */
@@ -247,7 +247,7 @@ public final class ShardReconnector {
       boolean newlyRefused =
           cause instanceof StoreRefusedException
               && !(connecting.failure() instanceof StoreRefusedException);
-      // Of a single failure the caller is told, or nobody needs to know.
+      // A single failure is either reported to the caller or not worth a warning.
       if (waiting.failures() == FAILURES_BEFORE_WARNING
           || (waiting.failures() > FAILURES_BEFORE_WARNING && newlyRefused)) {
         LOGGER.log(Level.WARNING, "{0}. Retrying in the background.", cause.getMessage());
@@ -259,7 +259,7 @@ public final class ShardReconnector {
     }
   }
 
-  /** The first of the calls for a link that is up changes the state; others find it changed. */
+  /** Idempotent: only the first call for the current connection changes the state. */
   private void onConnectionLost(ShardConnection connection) {
     State current = state();
     if (current.connection() != connection) {
@@ -301,7 +301,7 @@ public final class ShardReconnector {
             Duration.ofMillis(millis).toNanos());
   }
 
-  /** The primary of the shard is this server now: a link to another one ends. */
+  /** Fails the connection if it leads to a server other than the given primary. */
   void onPrimaryChanged(Endpoint server) {
     ShardConnection connection = state().connection();
     if (connection != null && !connection.server().equals(server)) {
@@ -309,7 +309,7 @@ public final class ShardReconnector {
     }
   }
 
-  /** Ends the link that there is, and makes no other. */
+  /** Closes the connection and stops reconnecting. */
   void close() {
     State before =
         state.getAndUpdate(current -> current.phase() == Phase.CLOSED ? current : current.closed());

@@ -1,6 +1,7 @@
 /**
- * Connections to a Redis server: one at a time, each with a number of its own, replaced by a fresh
- * one when it is lost, so that nothing is ever sent again behind anybody's back.
+ * Connections to Redis servers. Each shard has one connection at a time, identified by its epoch
+ * and multiplexed over a connection to the shard's primary. A failed connection is replaced, never
+ * reopened, so no command is resent implicitly. Internal.
  */
 @NullMarked
 package dev.holdfast.redis.connection;

@@ -30,8 +30,8 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * Checks every server of a store. Primaries are reached over the store's own links, so they pass
- * through {@link ServerCheck} first. Stateless; runs on network threads.
+ * Checks every server of a store. Primaries are reached over the store's own connections, so they
+ * pass through {@link ServerCheck} first. Stateless; runs on network threads.
  */
 public final class RedisDoctor {
 
@@ -44,7 +44,7 @@ public final class RedisDoctor {
   private final List<ShardReconnector> shards;
 
   /**
-   * What the store requires of a primary.
+   * The store's requirements for a primary.
    *
    * @param ttl the session TTL
    * @param timeout how long it waits for one server
@@ -176,7 +176,7 @@ public final class RedisDoctor {
                     .orElseThrow(() -> new CompletionException(failure)));
   }
 
-  /** On a separate connection, because a proxy may answer CONFIG by disconnecting. */
+  /** Uses a separate connection, because a proxy may respond to CONFIG by disconnecting. */
   private CompletionStage<Map<String, String>> fsyncSettings(Endpoint server) {
     return queries
         .query(server, Dialer.Role.DATA, commands -> commands.configGet("*appendfsync*"))

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 final class ScratchCleanup {
 
   /**
-   * Keeps everything if another client has arrived. The counter may go only once the clock, the
-   * floor of the next token, has passed it.
+   * Keeps everything if another client has arrived. The counter may be deleted only once the clock,
+   * which is the lower bound of the next token, has passed it.
    */
   private static final String DELETE_IF_IDLE =
       """

@@ -64,7 +64,7 @@ public final class Dialer {
    *
    * @param timeout bounds the lookup, and the time until the last address is tried
    * @param connect tries one address, within a bounded time
-   * @param discard closes a connection that another address was quicker to provide
+   * @param discard closes a connection that lost the race to another address
    */
   public <T> CompletionStage<T> dial(
       Endpoint server,
@@ -120,7 +120,7 @@ public final class Dialer {
         .toList();
   }
 
-  /** The same address of a data server, with the credentials that are valid now. */
+  /** Returns the URI of the same data server with the current credentials. */
   public CompletionStage<ResolvedUri> refresh(ResolvedUri before) {
     return credentials(Role.DATA).thenApply(login -> uri(before.address(), Role.DATA, login));
   }

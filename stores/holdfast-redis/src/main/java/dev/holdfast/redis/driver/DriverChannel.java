@@ -16,12 +16,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of the driver, whose every call completes: with the answer, or when the connection
- * ends.
+ * One Lettuce connection on which every command completes, with a reply or with the cause of the
+ * disconnect.
  *
- * <p>The order matters for calls that are made at the very moment of the end: first the lane is
- * marked, then the driver is closed, which fails whatever it has; a call looks at the mark after it
- * has been handed to the driver.
+ * <p>Thread-safe. To cover commands that race with a disconnect, {@link #close} records the cause
+ * before it closes the connection, which fails all pending commands, and a sender checks for a
+ * cause again after passing its command to Lettuce.
  */
 public final class DriverChannel {
 
@@ -31,9 +31,9 @@ public final class DriverChannel {
   private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
 
   /**
-   * Takes over a connection.
+   * Wraps a connection.
    *
-   * @param onFailure told what is wrong with the connection; ends it then
+   * @param onFailure receives failures of the connection, and must then close this channel
    */
   public DriverChannel(
       StatefulRedisConnection<String, String> connection,
@@ -52,14 +52,14 @@ public final class DriverChannel {
                     new ConnectionDownException("no answer in " + DurationText.of(timeout))));
   }
 
-  /** Takes the answer to a command, or why there is none. Only the first call of it counts. */
+  /** Receives the reply to a command, or its failure. Only the first call has an effect. */
   @FunctionalInterface
   public interface ReplyHandler<T> {
 
-    /** One of the two is there, and the other null. */
+    /** Receives a value, or a failure if that is not null. */
     void accept(@Nullable T value, @Nullable Throwable failure);
 
-    /** Completes a future. */
+    /** Returns a handler that completes the future. */
     static <T> ReplyHandler<T> completing(CompletableFuture<T> future) {
       return (value, failure) -> {
         if (failure == null) {
@@ -78,7 +78,7 @@ public final class DriverChannel {
     return reply;
   }
 
-  /** Sends a command; if the server does not know the script, which then did nothing, its text. */
+  /** Sends a command, and the fallback if the server replies {@code NOSCRIPT}. */
   public <T> void send(
       ReplyHandler<T> reply,
       Supplier<RedisFuture<T>> command,
@@ -109,9 +109,9 @@ public final class DriverChannel {
   }
 
   /**
-   * Looks at what came instead of an answer. Where it is not an error of the server, the next
-   * answer could be given to the wrong command; and a replica can't serve us, but whoever has its
-   * address after it may.
+   * Fails the connection unless the failure is an ordinary error reply. After any other failure,
+   * the next reply could be matched to the wrong command. A replica cannot serve locks, but a new
+   * connection to its address may reach the primary.
    */
   private Throwable handleFailure(Throwable failure) {
     if (failure instanceof RedisCommandExecutionException && !RedisErrors.isReplicaError(failure)) {
@@ -127,12 +127,12 @@ public final class DriverChannel {
     return silenceDetector.replyCount();
   }
 
-  /** Whether it was ended. */
+  /** Whether the channel has been closed. */
   public boolean isDown() {
     return closeCause.get() != null;
   }
 
-  /** Marks the lane and closes its connection. Only the first call counts. */
+  /** Records the cause and closes the connection. Only the first call has an effect. */
   public CompletableFuture<Void> close(Throwable cause) {
     if (!closeCause.compareAndSet(null, cause)) {
       return CompletableFuture.completedFuture(null);

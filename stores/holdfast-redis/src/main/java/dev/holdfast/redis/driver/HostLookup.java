@@ -96,7 +96,7 @@ final class HostLookup {
     }
   }
 
-  /** TLS must verify the name that was asked for, not one that the resolver substituted. */
+  /** TLS must verify the configured name, not one that the resolver substituted. */
   private static InetAddress withHostName(String host, InetAddress address)
       throws UnknownHostException {
     return address instanceof Inet6Address v6 && v6.getScopeId() != 0

@@ -35,10 +35,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** How the driver is set up: it connects once, repeats nothing, and shares nothing with others. */
+/**
+ * Configures Lettuce so that it never reconnects, never resends a command, and shares no resources
+ * with other clients.
+ */
 public final class LettuceDriver {
 
-  // One thread each would do for the traffic; two let a slow hand-shake not stop a renewal.
+  // One thread would handle the traffic; with two, a slow handshake cannot delay a renewal.
   private static final int THREADS = 2;
   private static final Duration KEEP_ALIVE_IDLE = Duration.ofSeconds(10);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(3);
@@ -51,16 +54,16 @@ public final class LettuceDriver {
   private final EventLoopGroupProvider loops;
 
   /**
-   * Sets nothing up yet.
+   * Creates the configuration; starts no threads.
    *
-   * @throws IllegalArgumentException if there are certificates for connections without TLS
+   * @throws IllegalArgumentException if certificates are configured but TLS is not
    */
   public LettuceDriver(RedisOptions options, StoreContext context) {
     this.options = options;
     this.clientName = context.clientName();
     this.tls = context.tlsFor(options.tls());
-    // What several nodes are asked at once is sent and heard by one thread: others would only be
-    // woken to take its processor from it.
+    // Redlock sends each call to all nodes at once. One thread handles that fastest, because more
+    // threads would only be woken to compete for the processor.
     boolean independentNodes = options.topology() == RedisOptions.Topology.INDEPENDENT;
     this.loops = new DefaultEventLoopGroupProvider(independentNodes ? 1 : THREADS);
   }
@@ -75,7 +78,7 @@ public final class LettuceDriver {
         .build();
   }
 
-  /** Ends the threads of the network, which the resources leave alone. */
+  /** Stops the network threads, which shutting down the client resources does not. */
   public Future<Boolean> shutdownEventLoops(long timeoutMillis) {
     return loops.shutdown(0, timeoutMillis, TimeUnit.MILLISECONDS);
   }
@@ -87,7 +90,7 @@ public final class LettuceDriver {
         : Optional.empty();
   }
 
-  /** Commands that are sent at about the same time leave in one write to the socket. */
+  /** Combines commands that are sent at about the same time into one socket write. */
   private static final class FlushConsolidation implements NettyCustomizer {
     private final Set<EventLoop> usedLoops = ConcurrentHashMap.newKeySet();
 
@@ -98,7 +101,7 @@ public final class LettuceDriver {
     }
   }
 
-  /** How one address of a server is reached. */
+  /** Returns the URI for one address of a server. */
   ResolvedUri uri(InetSocketAddress address, Optional<Credentials> login, int database) {
     ResolvedUri uri = new ResolvedUri(address, options.connectTimeout());
     uri.setDatabase(database);
@@ -116,14 +119,14 @@ public final class LettuceDriver {
                 new StaticCredentialsProvider(
                     credentials.username().isEmpty() ? null : credentials.username(),
                     credentials.password().toCharArray())));
-    // Otherwise the driver sends its own name and version, which few servers know of and which a
-    // user with few rights may not.
+    // Otherwise Lettuce sends CLIENT SETINFO, which few servers support and which a restricted user
+    // may not run.
     uri.setLibraryName("");
     uri.setLibraryVersion("");
     return uri;
   }
 
-  /** Redis takes only printable ASCII without spaces as the name of a connection. */
+  /** Redis accepts only printable ASCII without spaces as a connection name. */
   private String clientNameForRedis() {
     return "holdfast:" + clientName.replaceAll("[^!-~]", "_");
   }
@@ -133,7 +136,7 @@ public final class LettuceDriver {
         .autoReconnect(false)
         .disconnectedBehavior(DisconnectedBehavior.REJECT_COMMANDS)
         .pingBeforeActivateConnection(false)
-        // The silence watch bounds every call; a timer of the driver's for each command costs more.
+        // SilenceDetector bounds every call, which is cheaper than Lettuce's timer per command.
         .timeoutOptions(TimeoutOptions.builder().timeoutCommands(false).build())
         .protocolVersion(protocol)
         .socketOptions(socketOptions())
@@ -158,7 +161,7 @@ public final class LettuceDriver {
     return builder;
   }
 
-  /** Closes a connection unless it is closed: the driver logs a warning for each further time. */
+  /** Closes a connection unless it is already closed, in which case Lettuce would log a warning. */
   public static CompletableFuture<Void> close(StatefulConnection<?, ?> connection) {
     return connection instanceof RedisChannelHandler<?, ?> handler && handler.isClosed()
         ? CompletableFuture.completedFuture(null)

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Asks servers one question each, over a connection that ends with the answer. */
+/** Runs single queries, each over its own connection that closes with the reply. */
 public final class OneShotQueries {
 
   private final RedisClient client;
@@ -22,9 +22,9 @@ public final class OneShotQueries {
   private final Duration timeout;
 
   /**
-   * Sends nothing yet.
+   * Does not connect yet.
    *
-   * @param timeout how long each address of a server may take, the connection included
+   * @param timeout the time allowed for each address of a server, including connecting
    */
   public OneShotQueries(RedisClient client, Dialer dialer, Scheduler scheduler, Duration timeout) {
     this.client = client;
@@ -33,7 +33,7 @@ public final class OneShotQueries {
     this.timeout = timeout;
   }
 
-  /** Connects, asks and disconnects. */
+  /** Connects, runs the command and disconnects. */
   public <T> CompletionStage<T> query(
       Endpoint server,
       Dialer.Role role,

@@ -7,7 +7,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Redis repeats the arguments of an unknown command: for AUTH and HELLO, the password. */
+/**
+ * Removes passwords from errors. Redis echoes the arguments of an unknown command, which for {@code
+ * AUTH} and {@code HELLO} include the password.
+ */
 final class PasswordRedactor {
 
   private static final Pattern UNKNOWN_LOGIN_COMMAND =

@@ -15,9 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The driver's client, which leaves alone at its end what is closed already. By itself it closes
- * every connection again that is not gone yet, and logs a warning for each. It creates {@link
- * AsyncConnections}.
+ * A Lettuce client that skips closed connections on shutdown. The base class closes them again and
+ * logs a warning for each. This client also creates {@link AsyncConnections}.
  */
 public final class QuietClient extends RedisClient {
 

@@ -14,7 +14,7 @@ import io.lettuce.core.protocol.CommandType;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** One call of a script, in each form in which it can be sent. */
+/** One call of a script, which can be sent by digest or by text, with or without {@code ASKING}. */
 public final class ScriptCall<T> {
 
   private final Script script;
@@ -33,13 +33,11 @@ public final class ScriptCall<T> {
     this.arguments = arguments;
   }
 
-  /** A script that answers a line. */
   public static ScriptCall<String> returningString(
       Script script, String[] keys, String[] arguments) {
     return new ScriptCall<>(script, () -> new ValueOutput<>(TextCodec.INSTANCE), keys, arguments);
   }
 
-  /** A script that answers a list. */
   public static ScriptCall<List<String>> returningList(
       Script script, String[] keys, String[] arguments) {
     return new ScriptCall<>(
@@ -77,7 +75,7 @@ public final class ScriptCall<T> {
     return sendAsking(connection, CommandType.EVAL, script.variant(sharded).text());
   }
 
-  /** The permission counts for the next command only, so that nothing may come in between. */
+  /** {@code ASKING} applies only to the next command, so both are dispatched together. */
   private RedisFuture<T> sendAsking(
       StatefulRedisConnection<String, String> connection,
       CommandType command,
@@ -90,7 +88,7 @@ public final class ScriptCall<T> {
     return call;
   }
 
-  /** Says which script has failed, and on which keys. */
+  /** Wraps an error reply with the script and its keys. */
   public ScriptFailedException toException(Throwable cause) {
     return new ScriptFailedException(script, keys, cause);
   }

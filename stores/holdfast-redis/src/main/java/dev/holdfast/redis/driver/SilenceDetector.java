@@ -7,10 +7,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Notices that a server has stopped answering, without a timer for every command.
+ * Detects that a server has stopped responding, without a timer for every command.
  *
  * <p>A server replies in the order of the commands, so a connection that delivers any reply is
- * alive, however long its backlog is. Nine times per timeout the counts are compared. The server is
+ * alive, however long its backlog is. The counts are compared nine times per timeout. The server is
  * silent when eight checks in a row find a command pending and no new reply. An idle connection has
  * no timer.
  *
@@ -44,13 +44,13 @@ final class SilenceDetector {
     this.onSilence = onSilence;
   }
 
-  /** A command is being sent. */
+  /** Records that a command is being sent. */
   void onSend() {
     sent.incrementAndGet();
     start();
   }
 
-  /** A command was answered, or will never be. */
+  /** Records that a command has completed, with a reply or a failure. */
   void onReply() {
     replied.incrementAndGet();
   }
@@ -60,7 +60,7 @@ final class SilenceDetector {
     return replied.get();
   }
 
-  /** Nothing is watched any more. */
+  /** Stops detecting silence. */
   void stop() {
     stopped = true;
   }
@@ -98,7 +98,7 @@ final class SilenceDetector {
     sentBefore = commands;
     if (idle) {
       running.set(false);
-      // A command that was sent since, and saw us running, must not go unwatched.
+      // A concurrent sender may have seen the flag set, and started no check of its own.
       if (sent.get() != replied.get()) {
         start();
       }

@@ -27,7 +27,7 @@ public final class StaggeredRace<C, T> {
   private final CompletableFuture<T> result = new CompletableFuture<>();
   private final Serial serial = new Serial();
 
-  // Confined to the serial.
+  // Confined to the serial executor.
   private final Queue<C> remaining;
   private int running;
   private @Nullable Throwable reason;
@@ -37,7 +37,7 @@ public final class StaggeredRace<C, T> {
    *
    * @param candidates at least one
    * @param attempt must complete within a bounded time
-   * @param discard frees a result that lost the race
+   * @param discard closes a result that lost the race
    * @param conclusive whether a failure rules out the candidates that have not started
    */
   public StaggeredRace(

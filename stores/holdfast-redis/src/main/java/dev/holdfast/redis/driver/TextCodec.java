@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Keys and values are texts in UTF-8.
+ * Encodes keys and values as UTF-8.
  *
- * <p>The driver's codec for that takes a pooled buffer for each argument and gives it back, which
- * for the ten arguments of a script costs more than the bytes.
+ * <p>Lettuce's own codec borrows a pooled buffer for each argument, which for the ten arguments of
+ * a script costs more than the encoding.
  */
 public final class TextCodec implements RedisCodec<String, String> {
 

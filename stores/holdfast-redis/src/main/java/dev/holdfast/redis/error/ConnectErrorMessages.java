@@ -19,8 +19,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 
 /**
- * Says in plain words why a server can't be reached, and what to look at. What the driver says
- * names its classes and more, which is kept as the cause.
+ * Explains why a server cannot be reached and what to check. The driver's own messages contain
+ * class names and other noise, so they are kept only as the cause.
  */
 final class ConnectErrorMessages {
 
@@ -38,17 +38,17 @@ final class ConnectErrorMessages {
   private final boolean tls;
 
   /**
-   * Knows what was tried.
+   * Creates the messages for one address.
    *
-   * @param connectTimeout how long an attempt to connect may take
-   * @param tls whether it is made over TLS
+   * @param connectTimeout the timeout of a connection attempt
+   * @param tls whether connections use TLS
    */
   ConnectErrorMessages(Duration connectTimeout, boolean tls) {
     this.connectTimeout = connectTimeout;
     this.tls = tls;
   }
 
-  /** Why, and what to check. */
+  /** Returns the reason for a failure, with advice. */
   String describe(Throwable failure) {
     boolean connecting = failure instanceof RedisConnectionException;
     String innermost = "";
@@ -79,7 +79,7 @@ final class ConnectErrorMessages {
     } else if (failure instanceof RedisProtocolException) {
       return Optional.of("the server uses another protocol" + SCHEME_ADVICE);
     } else if (failure instanceof ClosedChannelException) {
-      // It has no text.
+      // It has no message.
       return Optional.of(CLOSED);
     } else if (failure instanceof IOException) {
       return describeSocketError(failure);
@@ -87,7 +87,7 @@ final class ConnectErrorMessages {
     return Optional.empty();
   }
 
-  /** An attempt to connect has had no answer. */
+  /** Returns the message for a connection attempt that timed out. */
   String timeoutMessage() {
     String advice =
         tls
@@ -96,7 +96,7 @@ final class ConnectErrorMessages {
     return "no answer in " + DurationText.of(connectTimeout) + advice;
   }
 
-  /** What the system says, which the driver wraps in texts of its own. */
+  /** Recognizes operating system errors, which the driver wraps in its own text. */
   private static Optional<String> describeSocketError(Throwable failure) {
     String text = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
     if (failure instanceof NoRouteToHostException || text.contains("unreachable")) {
@@ -109,7 +109,7 @@ final class ConnectErrorMessages {
     return Optional.empty();
   }
 
-  /** A text of driver or JVM without the names of their classes. */
+  /** Removes class names from a message of the driver or the JVM. */
   static String withoutClassNames(String text) {
     return UNRESOLVED.matcher(CLASS_NAME.matcher(text).replaceAll("")).replaceAll("");
   }

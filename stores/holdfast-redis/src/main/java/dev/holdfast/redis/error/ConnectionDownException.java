@@ -1,14 +1,14 @@
 package dev.holdfast.redis.error;
 
-/** Why a connection can't be used: it has ended, has fallen silent, or was never made. */
+/** A connection is unusable: it was closed, stopped responding, or was never established. */
 public final class ConnectionDownException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
   /**
-   * Says what happened.
+   * Creates the exception.
    *
-   * @param message to go on from "can't be reached: ", without a full stop
+   * @param message the text that follows "can't be reached: ", without a full stop
    */
   public ConnectionDownException(String message) {
     super(message);

@@ -19,7 +19,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says what a failure of driver or server means: it will pass, or somebody has to change something.
+ * Translates driver and server failures into Holdfast's exceptions: unavailable if the failure is
+ * temporary, and refused if an operator must act. Immutable.
  */
 public final class RedisErrors {
 
@@ -42,10 +43,10 @@ public final class RedisErrors {
   public static final String PERMISSIONS_ADVICE =
       "; grant the user the permissions listed in docs/protocol/redis.md";
 
-  /** While a slot moves, a key that a script has deleted counts as one that is elsewhere. */
+  /** During slot migration, Redis treats a key that the script has deleted as non-local. */
   private static final String NON_LOCAL_KEY = "attempted to access a non local key";
 
-  /** Errors inside of a script are wrapped by older servers; their code stands further behind. */
+  /** Older servers wrap errors raised in a script, so the code may not be at the start. */
   private static final Pattern CODE = Pattern.compile("(?:^|: -?)([A-Z]{3,})\\b");
 
   private final RedisOptions options;
@@ -53,7 +54,7 @@ public final class RedisErrors {
   private final String hostAndPort;
   private final ConnectErrorMessages connectErrors;
 
-  /** Names the store of an address in messages. */
+  /** Creates a translator whose messages name all servers of the address. */
   public RedisErrors(RedisOptions options) {
     this(
         options,
@@ -69,31 +70,31 @@ public final class RedisErrors {
     this.connectErrors = connectErrors;
   }
 
-  /** Names one server, and not all of the address. */
+  /** Returns a translator whose messages name one server. */
   public RedisErrors forServer(Endpoint server) {
     return new RedisErrors(options, server.toString(), connectErrors);
   }
 
-  /** Names the server that a link leads to. */
+  /** Returns a translator whose messages name the server of a connection. */
   public RedisErrors forServer(ShardConnection connection) {
     return forServer(connection.server());
   }
 
-  /** Names one of the servers of the address, by its place in it. */
+  /** Returns a translator whose messages name the server at an index of the address. */
   public RedisErrors forServer(int server) {
     return forServer(options.servers().get(server));
   }
 
-  /** What messages name. */
+  /** Returns the server or servers that messages name. */
   public String hostAndPort() {
     return hostAndPort;
   }
 
   /**
-   * Says what a failure means.
+   * Translates a failure.
    *
-   * @param failure what came
-   * @param lockName the lock concerned; empty if none
+   * @param failure the failure of the driver or server
+   * @param lockName the affected lock; empty if none
    */
   public HoldfastException translate(Throwable failure, String lockName) {
     Throwable cause = Futures.cause(failure);
@@ -108,7 +109,7 @@ public final class RedisErrors {
       return refused(String.valueOf(cause.getMessage()), lockName, cause);
     }
     if (cause instanceof IllegalStateException) {
-      // An answer that no version of the library that we know of gives.
+      // A reply that this version of the library cannot parse.
       return refused(text(cause), lockName, cause);
     }
     Optional<String> error = serverError(cause);
@@ -142,14 +143,14 @@ public final class RedisErrors {
     return refused(detail + advice(code, error, keys), lockName, cause);
   }
 
-  /** Whether a server's error can go away without anybody changing a setting. */
+  /** Whether an error reply can clear without a configuration change. */
   public static boolean isTemporary(String error) {
     return TEMPORARY_CODES.contains(code(error))
         || error.contains(NON_LOCAL_KEY)
         || error.startsWith("ERR max number of clients");
   }
 
-  /** What is stored under our keys has another layout. */
+  /** Returns the error for stored data that has another layout version. */
   public StoreRefusedException layoutMismatch(String key, String stored, String supported) {
     return refused(
         "the layout stored under its key '%s' is '%s' and this library supports '%s'; use the same"
@@ -159,7 +160,7 @@ public final class RedisErrors {
         null);
   }
 
-  /** Whether the keys of a call are not all at one server, because their slot is being moved. */
+  /** Whether a call failed because slot migration has split its keys between two servers. */
   public static boolean isSlotMigrating(Throwable failure) {
     String error = serverError(failure).orElse("");
     return code(error).equals("TRYAGAIN") || error.contains(NON_LOCAL_KEY);
@@ -177,7 +178,7 @@ public final class RedisErrors {
         .isPresent();
   }
 
-  /** Whether the server refuses because it only follows another one. */
+  /** Whether the server refused a command because it is a replica. */
   public static boolean isReplicaError(Throwable failure) {
     String error = serverError(failure).orElse("");
     return REPLICA_CODES.contains(code(error));
@@ -213,7 +214,7 @@ public final class RedisErrors {
     };
   }
 
-  /** Errors of commands inside of a script have lost their code on the way. */
+  /** Errors of commands inside a script carry no error code. */
   private static String adviceWithoutCode(String error) {
     if (error.contains("executing the script can't") || error.contains("ACL failure in script")) {
       return PERMISSIONS_ADVICE;
@@ -231,25 +232,25 @@ public final class RedisErrors {
     return error.contains("DB index") ? "; check the database number of the address" : "";
   }
 
-  /** No number is left for a grant or a round. */
+  /** Returns the error for a shard that has no sequence number left. */
   public StoreRefusedException sequenceExhausted(String name) {
     return refused("no sequence number below 2^53 is left; use another ?prefix=", name, null);
   }
 
-  /** Somebody has to change something. */
+  /** Returns an error that requires an operator's action. */
   public StoreRefusedException refused(String detail, String lockName, @Nullable Throwable cause) {
     return new StoreRefusedException(
         "Redis at " + hostAndPort + " refused: " + detail, lockName, address, cause);
   }
 
-  /** It may pass by itself. */
+  /** Returns an error that may clear by itself. */
   public StoreUnavailableException unavailable(
       String detail, String lockName, @Nullable Throwable cause) {
     return new StoreUnavailableException(
         "Redis at " + hostAndPort + " " + detail, lockName, address, cause);
   }
 
-  /** There is no connection, for the reason for which the last attempt failed. */
+  /** Returns the error for having no connection, given the failure of the last attempt. */
   public HoldfastException notConnected(@Nullable HoldfastException reason) {
     if (reason == null) {
       return unavailable(
@@ -261,22 +262,20 @@ public final class RedisErrors {
         : new StoreUnavailableException(message, "", address, reason);
   }
 
-  /**
-   * As {@link #notConnected}, for a call that was not sent: nothing of it can have been refused.
-   */
+  /** Like {@link #notConnected}, for a call that was not sent and so cannot have been refused. */
   public StoreUnavailableException notSent(String lockName, HoldfastException reason) {
     return new StoreUnavailableException(
         String.valueOf(reason.getMessage()), lockName, address, reason);
   }
 
-  /** An attempt to connect had no answer in its time. */
+  /** Returns the failure of a connection attempt that timed out. */
   public ConnectionDownException connectTimedOut() {
     return new ConnectionDownException(
         connectErrors.timeoutMessage()
             + (options.credentialsSupplied() ? "; the credentials supplier may be slow, too" : ""));
   }
 
-  /** The error text of the server, wherever the driver has put it. */
+  /** Finds the server's error reply in the chain of causes. */
   public static Optional<String> serverError(Throwable failure) {
     for (Throwable t = failure; t != null; t = t.getCause()) {
       if (t instanceof RedisCommandExecutionException) {
@@ -286,7 +285,9 @@ public final class RedisErrors {
     return Optional.empty();
   }
 
-  /** Why TLS was refused, if it was: what the driver says around it names only the server. */
+  /**
+   * Finds the reason for a failed TLS handshake; the driver's own message names only the server.
+   */
   private static Optional<String> tlsFailure(Throwable failure) {
     for (Throwable t = failure; t != null; t = t.getCause()) {
       if (t instanceof NotSslRecordException) {

@@ -2,7 +2,7 @@ package dev.holdfast.redis.error;
 
 import dev.holdfast.redis.script.Script;
 
-/** The server answered a script with an error; says which one, and on which keys. */
+/** A script returned an error reply. Identifies the script and its keys. */
 public final class ScriptFailedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

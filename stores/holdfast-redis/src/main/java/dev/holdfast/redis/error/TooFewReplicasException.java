@@ -1,6 +1,6 @@
 package dev.holdfast.redis.error;
 
-/** Fewer replicas than asked for have what was written. The message goes on from "refused: ". */
+/** Fewer replicas than required confirmed a write. The message follows "refused: ". */
 public final class TooFewReplicasException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * with a bounded number in flight. The engine repeats a slow renewal; those that arrive during a
  * pass share the next one.
  *
- * <p>Each pass measures how many locks the session can afford. A burst would outrun the periodic
- * passes, so an extra one runs whenever the number of held locks has doubled.
+ * <p>Each pass measures how many locks the session can renew in time. A burst would outrun the
+ * periodic passes, so an extra one runs whenever the number of held locks has doubled.
  *
  * <p>Thread-safe; the fields are confined to the executor, except where noted.
  */
@@ -81,7 +81,7 @@ public final class KeyRenewals<T> {
     return renewed;
   }
 
-  /** One of the locks is now held, and no longer only waits. */
+  /** Records that a request has been granted. */
   public void onHeld(T lock) {
     held.add(lock);
     int limit = measureAt.get();
@@ -90,7 +90,7 @@ public final class KeyRenewals<T> {
     }
   }
 
-  /** A lock has been removed from the session. */
+  /** Records that a lock has been removed from the session. */
   public void onRemoved(T lock) {
     held.remove(lock);
   }
@@ -147,7 +147,7 @@ public final class KeyRenewals<T> {
     }
 
     private void advance() {
-      // One failure must not let the other keys expire. A window of them means an outage.
+      // One failure must not let the other keys expire. Many failures mean an outage.
       while (inFlight < IN_FLIGHT_MAX && failures < IN_FLIGHT_MAX && remaining.hasNext()) {
         T lock = remaining.next();
         inFlight++;

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
  * Runs a bounded number of asynchronous tasks at a time, in FIFO order. At most one task per key
  * waits, so the keys bound the queue.
  *
- * <p>Thread-safe; the fields are confined to the serial. A task starts on a thread that submits one
- * or completes one, and must not block. It handles its own failures.
+ * <p>Thread-safe; the fields are confined to the serial executor. A task starts on a thread that
+ * submits one or completes one, and must not block. It handles its own failures.
  */
 public final class Window<K> {
 

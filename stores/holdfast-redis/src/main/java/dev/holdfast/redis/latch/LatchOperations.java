@@ -22,7 +22,7 @@ import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The calls of a session about latches. Repeated while there is more to do. */
+/** The latch operations of a session. A script is repeated while it reports remaining work. */
 public final class LatchOperations {
 
   private final ShardContext shard;
@@ -85,7 +85,6 @@ public final class LatchOperations {
     };
   }
 
-  /** Takes an await back. */
   public CompletionStage<ReleaseAnswer> cancelAwait(ResourceId latch, RequestId id) {
     return session.call(
         latch.name(),

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Patterns as Redis compares keys. It compares bytes, so that one character of ours may be several
- * of its: a pattern made here lets through what matches, and some that does not.
+ * Builds Redis glob patterns. Redis matches bytes, and one character may be several bytes, so these
+ * patterns match a superset of the intended names.
  */
 public final class GlobText {
 
@@ -15,7 +15,7 @@ public final class GlobText {
 
   private GlobText() {}
 
-  /** A text that stands for itself. */
+  /** Escapes a text so that it matches only itself. */
   public static String literal(String text) {
     StringBuilder glob = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
@@ -32,8 +32,8 @@ public final class GlobText {
   }
 
   /**
-   * A pattern that every name which matches the given one matches too. It has two stars at most:
-   * the time in which Redis compares a name is its length to the power of their number.
+   * Returns a glob that matches at least the names that the given pattern matches. It has at most
+   * two stars, because Redis's matching time grows exponentially with their number.
    */
   public static String of(NamePattern names) {
     List<String> literals = literals(names.toString());
@@ -44,7 +44,7 @@ public final class GlobText {
     return String.join("*", literals);
   }
 
-  /** What stands before, between and behind the stars and question marks. */
+  /** Returns the escaped literal parts between the wildcards. */
   private static List<String> literals(String text) {
     List<String> literals = new ArrayList<>();
     StringBuilder glob = new StringBuilder();

@@ -1,31 +1,31 @@
 package dev.holdfast.redis.layout;
 
 /**
- * The keys that the scripts about one latch declare, in their order.
+ * The {@code KEYS} arguments of the scripts for one latch.
  *
  * @param shard the keys of its shard
  * @param name the latch's name
  */
 public record LatchKeys(ShardKeys shard, String name) {
 
-  /** The keys of the scripts that may change the latch or who is told of it. */
+  /** The keys of the scripts that may change the latch or its waiters. */
   public String[] forRounds() {
     return new String[] {
       shard.sessions(), shard.latch(name), shard.countDowns(name), shard.latchWaiters(name)
     };
   }
 
-  /** The keys of the script that only looks. */
+  /** The keys of the script that reads the latch within a session. */
   public String[] forInspection() {
     return new String[] {shard.sessions(), shard.latch(name), shard.countDowns(name)};
   }
 
-  /** The keys of the script that looks without a session. */
+  /** The keys of the script that reads the latch without a session. */
   public String[] forReading() {
     return new String[] {shard.latch(name), shard.countDowns(name)};
   }
 
-  /** The keys of the script that takes an await back. */
+  /** The keys of the script that cancels an await. */
   public String[] forLeaving() {
     return new String[] {shard.sessions(), shard.latchWaiters(name)};
   }

@@ -3,7 +3,7 @@ package dev.holdfast.redis.layout;
 import dev.holdfast.spi.ResourceKind;
 
 /**
- * The keys that the scripts about one lock or semaphore declare, in their order.
+ * The keys of one lock or semaphore, and the {@code KEYS} arguments of its scripts.
  *
  * @param shard the keys of its shard
  * @param kind whether it is a lock or a semaphore
@@ -16,12 +16,12 @@ public record LockKeys(ShardKeys shard, ResourceKind kind, String name) {
     return new String[] {shard.sessions(), record(), queue(), waiters(), holders()};
   }
 
-  /** The keys of the scripts that look at holders only. */
+  /** The keys of the scripts that use only the holders. */
   public String[] forHolders() {
     return new String[] {shard.sessions(), record(), waiters(), holders()};
   }
 
-  /** The keys of the script that moves a request from session to session. */
+  /** The keys of the script that moves a request to a new session. */
   public String[] forRebase() {
     return new String[] {shard.sessions(), record(), queue(), waiters()};
   }
@@ -33,22 +33,22 @@ public record LockKeys(ShardKeys shard, ResourceKind kind, String name) {
     };
   }
 
-  /** Who holds all units of a lock, or how many permits a semaphore has. */
+  /** The key that stores a lock's exclusive holder, or a semaphore's permits. */
   public String record() {
     return shard.prefixes(kind).record() + name;
   }
 
-  /** Who waits, by order of arrival. */
+  /** The key of the waiting requests, in arrival order. */
   public String queue() {
     return shard.prefixes(kind).queue() + name;
   }
 
-  /** What is known of each who waits or shares. */
+  /** The key of the details of each waiter and shared holder. */
   public String waiters() {
     return shard.prefixes(kind).waiters() + name;
   }
 
-  /** Who shares, by the time at which it ends. */
+  /** The key of the shared holders, sorted by expiry. */
   public String holders() {
     return shard.prefixes(kind).holders() + name;
   }

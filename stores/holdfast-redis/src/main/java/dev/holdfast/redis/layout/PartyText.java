@@ -5,8 +5,8 @@ import dev.holdfast.spi.DisplayText;
 import java.util.regex.Pattern;
 
 /**
- * How clients and requests describe themselves in Redis, readable by people and taken apart by
- * {@code inspect} only: a client as {@code PID HOST NAME}, a request as thread, tab, note.
+ * The human-readable descriptions that are stored in Redis and parsed only for inspection: {@code
+ * PID HOST NAME} for a client, and thread and note, separated by a tab, for a request.
  */
 public final class PartyText {
 
@@ -26,7 +26,7 @@ public final class PartyText {
     return oneLine(thread) + "\t" + oneLine(note);
   }
 
-  /** Reads both back. What does not have the form is left out. */
+  /** Parses both descriptions. Malformed parts are left empty. */
   public static Party parse(String client, String request) {
     String[] fields = client.split(" ", 3);
     boolean wellFormed = fields.length == 3 && fields[0].matches("\\d{1,18}");
@@ -41,7 +41,7 @@ public final class PartyText {
   }
 
   private static String oneLine(String text) {
-    // Nearly every text is one already, and this runs once for every request.
+    // Fast path: this runs for every request, and almost no text has control characters.
     boolean hasControls = false;
     for (int i = 0; i < text.length(); i++) {
       hasControls |= Character.isISOControl(text.charAt(i));
@@ -50,7 +50,7 @@ public final class PartyText {
     return line.length() <= TEXT_MAX ? line : truncate(line);
   }
 
-  /** A character of two code units is not cut in two. */
+  /** Never splits a surrogate pair. */
   private static String truncate(String line) {
     int end = Character.isHighSurrogate(line.charAt(TEXT_MAX - 1)) ? TEXT_MAX - 1 : TEXT_MAX;
     return line.substring(0, end);

@@ -10,10 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How a revocation is noted in Redis: {@code REQUEST TOKEN RECORD BY}, the token being {@code *}
- * for any, and {@code !} for any by force. In record and description blanks, control characters and
- * {@code %} are written with percent signs, so that the words can be told apart, and the notes of a
- * session by line feeds.
+ * The stored form of a revocation: {@code REQUEST TOKEN RECORD BY}. A token of {@code *} means any
+ * token, and {@code !} any token by force. Whitespace, control characters and {@code %} in the last
+ * two fields are percent-escaped, because spaces separate the fields and line feeds separate the
+ * revocations of a session.
  */
 public final class RevocationText {
 
@@ -26,10 +26,10 @@ public final class RevocationText {
   private RevocationText() {}
 
   /**
-   * Makes a note.
+   * Formats a revocation.
    *
-   * @param force whether the lock passes on at once; then whichever lease is present is meant
-   * @param record the key of the record of what is held
+   * @param force whether the lock is released at once, whatever its current token
+   * @param record the key of the resource's record
    * @param revoker the description of the operator's client
    */
   public static String of(
@@ -39,7 +39,7 @@ public final class RevocationText {
     return request + " " + tokenField + " " + escape(record) + " " + escape(revoker);
   }
 
-  /** Reads a note; empty if it has another form. */
+  /** Parses a revocation; returns empty if it is malformed. */
   public static Optional<Revocation> parse(ShardKeys keys, String note) {
     String[] fields = note.split(" ", -1);
     if (fields.length != FIELDS || !TOKEN.matcher(fields[1]).matches()) {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The charset in which a name is hashed to its Cluster shard. Clients that disagree on it do not
- * exclude each other. It is UTF-8, but released clients use their JVM's default: where the two
- * differ, only the operator knows what the other clients do. Immutable.
+ * exclude each other. It is UTF-8, but released clients use their JVM's default, so where the two
+ * differ the operator must choose. Immutable.
  */
 public final class ShardCharset {
 

@@ -12,21 +12,21 @@ import java.util.Optional;
 /**
  * The names of all keys and channels of one shard.
  *
- * <p>They begin with a tag in braces, which alone decides about the slot of a Cluster: all that a
- * script touches lies in one slot, and a lock's name may have braces of its own behind it.
+ * <p>They begin with a hash tag, which alone determines the Cluster slot. All keys of a script are
+ * therefore in one slot, even if a lock's name contains braces.
  */
 public final class ShardKeys {
 
-  /** The version of what is stored. A client refuses to work beside another one. */
+  /** The version of the stored format. A client refuses a shard that has another version. */
   public static final String LAYOUT_VERSION = "1";
 
   /**
-   * How many shards a Cluster has. A part of the layout: with another number, two clients would
-   * look for one lock in two places.
+   * The number of shards in a Cluster. It is part of the layout: clients that disagreed on it would
+   * store the same lock in different shards.
    */
   private static final int CLUSTER_SHARDS = 16;
 
-  /** One in sixteen lies where it should. */
+  /** About one candidate tag in sixteen falls in the required slot range. */
   private static final int TAG_ATTEMPTS_MAX = 100_000;
 
   private final String tag;
@@ -34,7 +34,7 @@ public final class ShardKeys {
   private final Prefixes locks;
   private final Prefixes semaphores;
 
-  /** How the names of the keys of all resources of a kind begin. */
+  /** The key prefixes of one kind of resource. */
   record Prefixes(String record, String queue, String waiters, String holders) {}
 
   /**
@@ -48,9 +48,8 @@ public final class ShardKeys {
   }
 
   /**
-   * Names the keys of a shard in a Cluster. What is behind the number is chosen so that the shards
-   * lie at equal distances in the row of slots, and primaries with equal parts of the row keep
-   * about as many shards each.
+   * Names the keys of a shard in a Cluster. The tag's suffix is chosen so that the shards are
+   * evenly spaced over the slots, and primaries with equal slot ranges get about equally many.
    *
    * @param prefix the prefix option, without braces
    * @param shard the shard's number
@@ -70,7 +69,7 @@ public final class ShardKeys {
     this.tag = "{" + name + "}:";
     this.sessions = tag + "s";
     this.locks = new Prefixes(tag + "l:", tag + "q:", tag + "w:", tag + "h:");
-    // The scripts know by the letter behind the tag that units are counted.
+    // The scripts recognize a semaphore by the letter after the tag.
     this.semaphores = new Prefixes(tag + "m:", tag + "mq:", tag + "mw:", tag + "mh:");
   }
 
@@ -79,10 +78,7 @@ public final class ShardKeys {
     return cluster ? CLUSTER_SHARDS : 1;
   }
 
-  /**
-   * The shard of a lock, for good: the slot that its name would have as a key, modulo the number of
-   * shards.
-   */
+  /** Returns the shard of a name: its slot as a key, modulo the shard count. Must never change. */
   public static int of(String name, int shards) {
     return of(name, shards, StandardCharsets.UTF_8);
   }
@@ -101,19 +97,19 @@ public final class ShardKeys {
     return sessions;
   }
 
-  /** What is known of each session's client. */
+  /** The key of the client descriptions, by session. */
   public String descriptions() {
     return tag + "i";
   }
 
-  /** The version of the layout. */
+  /** The key of the layout version. */
   public String layout() {
     return tag + "v";
   }
 
   /**
-   * The key that is written before replicas are asked for what they have. It is the session table,
-   * so that during a slot migration the write reaches the server that executes renewals.
+   * The key that is written before {@code WAIT}. It is the session table, so that during a slot
+   * migration the write reaches the server that executes renewals.
    */
   public String replicationMarker() {
     return sessions;
@@ -134,17 +130,17 @@ public final class ShardKeys {
     return new LatchKeys(this, resource.name());
   }
 
-  /** The last round of a latch. */
+  /** The key of a latch's latest round. */
   String latch(String name) {
     return tag + "d:" + name;
   }
 
-  /** The count-downs of a latch. */
+  /** The key of a latch's count-downs. */
   String countDowns(String name) {
     return tag + "dc:" + name;
   }
 
-  /** Who awaits a latch. */
+  /** The key of a latch's waiters. */
   String latchWaiters(String name) {
     return tag + "dw:" + name;
   }
@@ -167,7 +163,7 @@ public final class ShardKeys {
         : Optional.empty();
   }
 
-  /** The keys of {@code extend-session}, with the records of what is to be looked after. */
+  /** The keys of {@code extend-session}, including the records of the held resources to check. */
   public String[] forSession(List<ResourceId> held) {
     String[] keys = new String[held.size() + 1];
     keys[0] = sessions;
@@ -178,14 +174,13 @@ public final class ShardKeys {
   }
 
   /**
-   * The pattern of the keys of all records of locks, semaphores and latches whose names could
-   * match, as the server compares keys.
+   * Returns the glob for the records of all locks, semaphores and latches whose names may match.
    */
   public String recordPattern(NamePattern names) {
     return GlobText.literal(tag) + "[dlm]:" + GlobText.of(names);
   }
 
-  /** The keys of the scripts about a session alone. */
+  /** The keys of the scripts that use only the session table. */
   public String[] forSession() {
     return new String[] {sessions};
   }

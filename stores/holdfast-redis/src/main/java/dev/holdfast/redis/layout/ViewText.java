@@ -11,7 +11,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Reads the texts of holders and waiters for people. The scripts alone write them. */
+/**
+ * Parses the stored entries of holders and waiters for inspection. Only the scripts write them. A
+ * sharer is a holder of some units: a reader, or a holder of semaphore permits.
+ */
 public final class ViewText {
 
   private static final String HOLD_PREFIX = "hold:";
@@ -22,7 +25,7 @@ public final class ViewText {
   private ViewText() {}
 
   /**
-   * Reads a record: {@code FLAG BOUND SEQUENCE REQUEST SESSION ABOUT}. A sequence is the server's
+   * Parses a record: {@code FLAG BOUND SEQUENCE REQUEST SESSION ABOUT}. A sequence is the server's
    * clock in microseconds at the grant, unless the clock was behind an earlier sequence.
    */
   public static Holder holder(String record, Duration remaining, String client) {
@@ -30,32 +33,32 @@ public final class ViewText {
     return holder(fields[2], LockView.ALL_UNITS, PartyText.parse(client, fields[5]), remaining);
   }
 
-  /** Whether a text is that of a sharer, and not of a waiter. */
+  /** Whether an entry belongs to a sharer rather than a waiter. */
   public static boolean isSharer(String text) {
     return text.startsWith("h ");
   }
 
-  /** The sequence of the grant, from a record or the text of a sharer. */
+  /** Returns the grant's sequence from a record or a sharer's entry. */
   public static long sequence(String text) {
     return Long.parseLong(split(text, HOLDER_FIELDS)[2]);
   }
 
-  /** The request that holds, from a record. */
+  /** Returns the holder's request id from a record. */
   public static String request(String record) {
     return split(record, HOLDER_FIELDS)[3];
   }
 
-  /** The session that holds, from a record. */
+  /** Returns the holder's session id from a record. */
   public static String session(String record) {
     return split(record, HOLDER_FIELDS)[4];
   }
 
-  /** The session that holds, from the text of a sharer. */
+  /** Returns the session id from a sharer's entry. */
   public static String sharerSession(String text) {
     return split(text, SHARER_FIELDS)[1];
   }
 
-  /** Reads a sharer: {@code h SESSION SEQUENCE UNITS BOUND ABOUT}. */
+  /** Parses a sharer: {@code h SESSION SEQUENCE UNITS BOUND ABOUT}. */
   public static Holder sharer(String text, Duration remaining, String client) {
     String[] fields = split(text, SHARER_FIELDS);
     return holder(
@@ -72,7 +75,7 @@ public final class ViewText {
         units);
   }
 
-  /** Reads a waiter: {@code FLAG SESSION SINCE UNITS ABOUT}. */
+  /** Parses a waiter: {@code FLAG SESSION SINCE UNITS ABOUT}. */
   public static Waiter waiter(String text, String request, String client) {
     String[] fields = split(text, WAITER_FIELDS);
     return new Waiter(

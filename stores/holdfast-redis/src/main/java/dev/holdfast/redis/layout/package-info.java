@@ -1,4 +1,4 @@
-/** What is stored in Redis: the names of keys, and the texts kept under them. */
+/** The data layout in Redis: key names and value formats. Internal. */
 @NullMarked
 package dev.holdfast.redis.layout;
 

@@ -14,26 +14,26 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address of a Redis, checked. A class and not a record, so that no text form can show the
+ * A validated Redis address. It is not a record, so that {@code toString} cannot reveal the
  * password.
  */
 public final class RedisOptions {
 
-  /** How the servers stand to each other, which the scheme tells. */
+  /** The kind of deployment, which the scheme selects. */
   public enum Topology {
     /** One server. */
     SINGLE,
-    /** A primary that sentinels know of. */
+    /** A primary that Sentinel monitors. */
     SENTINEL,
-    /** Several primaries that share the keys. */
+    /** A Redis Cluster. */
     CLUSTER,
-    /** Servers that know nothing of each other, for locks of the published format. */
+    /** Unrelated servers, for plain locks and Redlock. */
     INDEPENDENT
   }
 
-  /** How many connections make one link, and what they speak. */
+  /** The wire protocol, which determines the number of connections per server. */
   public enum Protocol {
-    /** RESP3 if the server speaks it, else RESP2. */
+    /** RESP3 if the server supports it, otherwise RESP2. */
     AUTO,
     /** Commands and messages on two connections. */
     RESP2
@@ -45,7 +45,7 @@ public final class RedisOptions {
     FULL,
     /** The issuer only. */
     CA,
-    /** Nothing. */
+    /** No verification. */
     NONE
   }
 
@@ -146,7 +146,7 @@ public final class RedisOptions {
           "minReplicasTimeout requires minReplicas, as in ?minReplicas=1&minReplicasTimeout=1s");
     }
     if (!address.user().isEmpty() && address.password().isEmpty() && !credentialsSupplied) {
-      // It is not shown: it may be the password.
+      // The user is not shown, because it may be the password.
       throw new IllegalArgumentException(
           "The address names a user without a password: write USER:PASSWORD@HOST, USER:@HOST for"
               + " one that needs none, or :PASSWORD@HOST for the default user; or use a"
@@ -158,9 +158,10 @@ public final class RedisOptions {
   }
 
   /**
-   * Checks an address.
+   * Validates an address.
    *
-   * @throws IllegalArgumentException if it can't be that of a Redis; the message has no password
+   * @throws IllegalArgumentException if it is not a valid Redis address; the message has no
+   *     password
    */
   public static RedisOptions of(StoreAddress address) {
     return new RedisOptions(address, false);
@@ -259,48 +260,48 @@ public final class RedisOptions {
     return Integer.parseInt(text);
   }
 
-  /** A file that an option names. */
+  /** Returns the file that an option names. */
   public Optional<Path> file(String option) {
     return options.file(option);
   }
 
-  /** The address for people. */
+  /** Returns the address without secrets, for display. */
   public String address() {
     return address.withoutSecrets();
   }
 
-  /** Where messages say that it is, ports included. */
+  /** Returns the hosts and ports, for messages. */
   public String hostAndPort() {
     String all = servers.stream().map(Endpoint::toString).collect(Collectors.joining(","));
     return topology == Topology.SENTINEL ? all + "/" + master : all;
   }
 
-  /** How the servers stand to each other. */
+  /** Returns the kind of deployment. */
   public Topology topology() {
     return topology;
   }
 
-  /** The servers that are named: the one, the sentinels, or some of a Cluster. */
+  /** Returns the listed servers: the single server, the sentinels, or the seeds of a Cluster. */
   public List<Endpoint> servers() {
     return servers;
   }
 
-  /** What messages call each of the servers that are named. */
+  /** Returns the host and port of each listed server, for messages. */
   public List<String> serverNames() {
     return servers.stream().map(Endpoint::toString).toList();
   }
 
-  /** The name by which sentinels know the primary. */
+  /** Returns the Sentinel master name. */
   public String master() {
     return master;
   }
 
-  /** The user at the sentinels; empty for none. */
+  /** Returns the Sentinel user; empty for none. */
   public String sentinelUser() {
     return options.text("sentinelUser").orElse("");
   }
 
-  /** The password at the sentinels, which is never that of the other servers by itself. */
+  /** Returns the Sentinel password, which never defaults to that of the data servers. */
   public Optional<String> sentinelPassword() {
     return options.text("sentinelPassword");
   }
@@ -313,7 +314,7 @@ public final class RedisOptions {
     return address.password();
   }
 
-  /** What may explain a refused login; see {@link AddressOptions#strayCharacterHint}. */
+  /** Returns a hint for a refused login; see {@link AddressOptions#strayCharacterHint}. */
   public String loginHint() {
     return AddressOptions.strayCharacterHint("the user", address.user())
         + AddressOptions.strayCharacterHint("the password", address.password().orElse(""));
@@ -324,7 +325,7 @@ public final class RedisOptions {
         + AddressOptions.strayCharacterHint("sentinelPassword", sentinelPassword().orElse(""));
   }
 
-  /** A master's name may contain a slash, so only the sentinels can tell that it was a mistake. */
+  /** A master name may contain a slash, so this hint applies only once the sentinels reject it. */
   public String unknownMasterHint() {
     Matcher slash = Pattern.compile("(.+?)/([0-9]*)/?").matcher(master);
     if (!slash.matches()) {
@@ -363,22 +364,22 @@ public final class RedisOptions {
     return protocol;
   }
 
-  /** How long a command may stay without an answer. */
+  /** Returns the command timeout. */
   public Duration timeout() {
     return options.timeout();
   }
 
-  /** How long an attempt to connect may take, its checks included. */
+  /** Returns the timeout of a connection attempt, including its checks. */
   public Duration connectTimeout() {
     return options.connectTimeout();
   }
 
-  /** How many replicas have to have what is granted before it counts; 0 for none. */
+  /** Returns how many replicas must confirm a grant; 0 for none. */
   public int minReplicas() {
     return minReplicas;
   }
 
-  /** How long they may take. */
+  /** Returns how long replicas may take to confirm. */
   public Duration minReplicasTimeout() {
     return minReplicasTimeout;
   }
@@ -388,7 +389,7 @@ public final class RedisOptions {
     return redissonLayout;
   }
 
-  /** What all keys begin with, inside of the braces. */
+  /** Returns the key prefix, which is inside the hash tag. */
   public String prefix() {
     return prefix;
   }

@@ -23,13 +23,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * States again, to another server process, what a client holds and waits for.
+ * Restores a client's held and waiting requests after a failover or server restart.
  *
- * <p>A session that survived a crash or fail-over proves nothing about a grant or a release that
- * did not. So the requests that the client knows are moved to a fresh session, and the old one is
- * closed: whatever still names it is dead at once. If that is interrupted anywhere, the next try
- * begins with another fresh session, and moves from any of the earlier ones. A call of an earlier
- * try that arrives late moves nothing back, because it does not know the later sessions.
+ * <p>That a session survived does not prove that its latest grants and releases did. The requests
+ * that the client knows are therefore moved to a new session, and the old one is closed, which
+ * invalidates every record that still refers to it.
+ *
+ * <p>If the recovery is interrupted, the next attempt opens another session and moves the requests
+ * from all earlier ones. A late call of an earlier attempt moves nothing back, because it does not
+ * know the later sessions. Runs on network threads.
  */
 final class FailoverRecovery {
 
@@ -51,11 +53,11 @@ final class FailoverRecovery {
   }
 
   /**
-   * Moves everything.
+   * Opens the new session, moves all known requests to it, and closes the old sessions.
    *
-   * @param oldIds the sessions of the client so far, which are closed afterwards
-   * @param newId the id of the session to move to
-   * @return the requests said to be held that the store does not have
+   * @param oldIds all session ids that the requests may be stored under
+   * @param newId the id of the session to open
+   * @return the requests that the client holds but the server has lost
    */
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
     Caller caller = connection.caller(newId);
@@ -108,8 +110,8 @@ final class FailoverRecovery {
       }
       case QUEUED -> {
         if (request.held()) {
-          // Older data: it waits there for what it had been granted. It is lost, and must not be
-          // granted again to a client that knows it no more.
+          // The server lost the grant and still has the request queued. The client will drop the
+          // request, so it must not be granted again.
           missing.add(request.id());
           cancelQueuedRequest(caller, request);
         }
@@ -125,7 +127,7 @@ final class FailoverRecovery {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Older data: it holds units there that the client has given back. */
+  /** The server lost a partial release, and still counts the released units as held. */
   private CompletionStage<Void> releaseExcessUnits(Caller caller, Known request) {
     return ShrinkLock.call(
             connection,

@@ -16,11 +16,12 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Attaches a session to a new link: verifies it there, which renews it, and takes it over from the
- * older link. When another server process answers, the session proves nothing, and it is re-based.
+ * Reattaches a session after a reconnect. On the same server, it renews the session under the new
+ * connection's epoch, which fences off the old connection. After a restart or failover the stored
+ * session cannot be trusted, so {@link FailoverRecovery} moves its requests to a new one.
  *
- * <p>Repeated until answered, for as long as the link is up and the session still is to be attached
- * to it; the next link begins anew.
+ * <p>A failed attempt is retried while the connection is up and the session is still attaching to
+ * it. The next connection starts over. Runs on network threads and the timer thread.
  */
 public final class SessionReattachment {
 
@@ -37,7 +38,7 @@ public final class SessionReattachment {
     this.ttl = ttl;
   }
 
-  /** Attaches; the session is in the given state. */
+  /** Starts reattaching a session that is in the given state. */
   public void start(SessionState attaching) {
     if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
       resumeOnSameServer(attaching);
@@ -48,7 +49,7 @@ public final class SessionReattachment {
 
   private void resumeOnSameServer(SessionState attaching) {
     ShardConnection connection = attaching.connection();
-    // Counted from before the subscription, which is earlier than the call itself: that is safe.
+    // Validity counts from before the subscription. That is earlier than the renewal, and so safe.
     long sentNanos = shard.context.time().nanos();
     session
         .subscription()
@@ -76,7 +77,7 @@ public final class SessionReattachment {
             });
   }
 
-  /** The id of this try is remembered before anything can be moved to it. */
+  /** Records the new id before any request moves to it, so that a later attempt can find them. */
   private void recoverAfterFailover(SessionState attaching) {
     long sentNanos = shard.context.time().nanos();
     String newId = shard.sessionIds.next();
@@ -140,8 +141,9 @@ public final class SessionReattachment {
   }
 
   /**
-   * If the session was closed meanwhile, what has been moved must not live on. If a newer link is
-   * being attached instead, that goes on from here, and ending it would free what is held.
+   * Closes the new session if the client closed its session during the recovery. If a newer
+   * connection superseded the recovery instead, it continues from the new session, and closing that
+   * would release held locks.
    */
   private void closeIfSessionEnded(ShardConnection connection, String newId) {
     if (!session.state().isEnded()) {

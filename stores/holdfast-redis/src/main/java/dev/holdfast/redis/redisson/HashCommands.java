@@ -25,7 +25,7 @@ public final class HashCommands {
   private final RedisOptions options;
   private final RedisErrors errors;
 
-  /** Sends nothing yet. */
+  /** Does not connect or send anything. */
   public HashCommands(KeyRouter router, RedisOptions options, RedisErrors errors) {
     this.router = router;
     this.options = options;
@@ -35,7 +35,7 @@ public final class HashCommands {
   /**
    * The result of an attempt to acquire a hash.
    *
-   * @param connection the link that answered
+   * @param connection the connection that replied
    * @param busyFor the other holder's remaining time; empty if the hash was acquired
    */
   record Attempt(ShardConnection connection, Optional<Duration> busyFor) {}
@@ -95,7 +95,7 @@ public final class HashCommands {
    */
   public CompletionStage<RevokeAnswer> revoke(String name, long sequence, RevokeAnswer reply) {
     if (sequence == 0) {
-      // No grant has this sequence, but the script would take it for any.
+      // No grant has this sequence, and the script would treat it as a wildcard.
       return completedFuture(reply);
     }
     boolean held = reply instanceof RevokeAnswer.Noted && !reply.equals(RevokeAnswer.HOLD_ENDED);
@@ -114,7 +114,7 @@ public final class HashCommands {
     return call(name, connection -> InspectHash.call(connection, name));
   }
 
-  /** Makes a call that needs all primaries. */
+  /** Runs a call that needs all primaries. */
   <T> CompletionStage<T> onPrimaries(
       boolean refresh, Function<List<ShardConnection>, CompletionStage<T>> call) {
     return translateErrors(router.allPrimaries(refresh).thenCompose(call), errors, "");

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hash of one native grant. A new grant gets a new instance, so that delayed commands and
- * answers of the old one cannot affect it. Confined to the session's dispatcher.
+ * replies of the old one cannot affect it. Confined to the session's dispatcher.
  */
 final class HashLease {
 
@@ -55,18 +55,18 @@ final class HashLease {
             });
   }
 
-  /** Extends the hash if it is held; answers whether it still is. */
+  /** Extends the hash if it is held; returns whether it still is. */
   CompletionStage<Boolean> renew() {
     long millis = expiryMillis();
     return !held || millis == 0 ? completedFuture(held) : expire(Expiry.of(millis));
   }
 
-  /** Answers whether the hash is still held. Publishes nothing, which a renewal may. */
+  /** Returns whether the hash is still held. Unlike a renewal, this never publishes a message. */
   CompletionStage<Boolean> verify() {
     return expire(Expiry.UNCHANGED);
   }
 
-  /** Replaces the minimum hold; answers whether the hash is still held. */
+  /** Replaces the minimum hold; returns whether the hash is still held. */
   CompletionStage<Boolean> holdAtLeast(Duration minimum) {
     return expire(new Expiry(expiryMillis(), millis(minimum)));
   }

@@ -9,7 +9,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Brings the native session's events onto the dispatcher, and withholds what ignores the hashes.
+ * Forwards the native session's events on the dispatcher. Grants and reconnects are adapted,
+ * because the native session is unaware of the hashes.
  */
 final class NativeEvents extends ForwardingSessionListener {
 
@@ -22,7 +23,7 @@ final class NativeEvents extends ForwardingSessionListener {
     this.beforeOpeningNanos = state.context.time().nanos() - TimeUnit.DAYS.toNanos(1);
   }
 
-  /** A claim is removed only once its native request is gone, so other grants are outdated. */
+  /** A request is removed only once its native request is gone, so other grants are outdated. */
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
     state.events.execute(

@@ -23,15 +23,15 @@ import org.jspecify.annotations.Nullable;
  * One request: waits in the native queue, then for Redisson's hash, and is granted once it has
  * both.
  *
- * <p>Confined to the session's dispatcher. Attempts and releases run one after the other, so a
- * release never overtakes an attempt that a message has started.
+ * <p>Confined to the session's dispatcher. Attempts and releases run sequentially, so a release
+ * never overtakes an attempt that a notification has started.
  */
 final class RedissonRequest {
 
   /** The head start of a notified Redisson waiter, which has no place in the native queue. */
   private static final Duration YIELD = Duration.ofMillis(10);
 
-  /** Shorter leases do not pay for a subscription. */
+  /** For shorter leases, a subscription is not worth its cost. */
   private static final Duration WATCH_DELAY = Duration.ofMillis(100);
 
   private final RedissonSessionState state;
@@ -114,7 +114,7 @@ final class RedissonRequest {
       state.events.deliverNow(
           engine -> engine.onGrant(request.id(), request.resource(), grantedAnswer.grant()));
     } else {
-      // The engine asks again, and retries or reports the failure.
+      // Makes the engine resend the request, and then retry or report the failure.
       state.events.deliverNow(engine -> engine.onRefused(request.id()));
     }
   }
@@ -223,7 +223,7 @@ final class RedissonRequest {
                 return;
               }
               if (held) {
-                // The link may have been replaced.
+                // The connection may have been replaced.
                 watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
               } else {
                 reportLoss();

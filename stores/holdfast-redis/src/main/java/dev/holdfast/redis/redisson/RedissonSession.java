@@ -34,8 +34,8 @@ import java.util.function.Function;
  * A native session whose grants also hold Redisson's hash.
  *
  * <p>A renewal succeeds only if it has extended the session and every hash, so no lease outlives
- * its hash. All state, including that of the claims, is confined to the event dispatcher; answers
- * and events pass through it in the order of their arrival.
+ * its hash. All state, including that of the requests, is confined to the event dispatcher; replies
+ * and events pass through it in arrival order.
  */
 public final class RedissonSession implements StoreSession {
 
@@ -190,7 +190,7 @@ public final class RedissonSession implements StoreSession {
           CompletionStage<Void> hashes =
               Futures.forEach(state.requests.values(), RedissonRequest::close);
           state.requests.clear();
-          // Releases under way still need the session. A hash that cannot be released expires.
+          // Releases in flight still need the session. A hash that cannot be released expires.
           return hashes
               .handle((released, failure) -> true)
               .thenCompose(done -> nativeSession.close());

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * State shared by a session, its claims and its events. Mutable fields are confined to the
- * dispatcher.
+ * State shared by a session, its requests and its event listener. Mutable fields are confined to
+ * the dispatcher.
  */
 final class RedissonSessionState {
 
@@ -43,7 +43,9 @@ final class RedissonSessionState {
     return result;
   }
 
-  /** Like {@link #call}, for work that the engine did not ask for. It waits for its turn. */
+  /**
+   * Like {@link #call}, for work that the engine did not request. The number in flight is limited.
+   */
   <T> void inBackground(Object key, Supplier<CompletionStage<T>> call) {
     background.submit(key, () -> call(call));
   }

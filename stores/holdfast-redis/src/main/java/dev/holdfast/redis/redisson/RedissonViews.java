@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Adds Redisson's holders to what the native layout shows. Has no state. */
+/** Adds Redisson's holders to the views of the native layout. Stateless. */
 public final class RedissonViews {
 
   private static final String HASHES = "hashes ";
@@ -31,7 +31,7 @@ public final class RedissonViews {
   private final HashCommands hashes;
   private final Function<ResourceId, CompletionStage<LockView>> nativeView;
 
-  /** Sends nothing yet. */
+  /** Does not connect or send anything. */
   public RedissonViews(
       HashCommands hashes, Function<ResourceId, CompletionStage<LockView>> nativeView) {
     this.hashes = hashes;

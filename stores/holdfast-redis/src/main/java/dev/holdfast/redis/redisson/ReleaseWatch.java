@@ -7,7 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes a claim when Redisson may have deleted the hash. Confined to the session's dispatcher. */
+/**
+ * Wakes a request when Redisson may have deleted the hash. Confined to the session's dispatcher.
+ */
 final class ReleaseWatch {
 
   /** Messages can be lost or forbidden, and a deleted key sends none. */
@@ -36,7 +38,7 @@ final class ReleaseWatch {
     return current.watch(channel, wake).thenRun(wake);
   }
 
-  /** Listens on the link that found the hash busy, and polls. */
+  /** Subscribes on the connection that found the hash busy, and polls. */
   void start(ShardConnection current, Duration busyFor) {
     subscribe(current);
     schedule(wake, busyFor.compareTo(POLL) < 0 ? busyFor.plusMillis(1) : POLL);

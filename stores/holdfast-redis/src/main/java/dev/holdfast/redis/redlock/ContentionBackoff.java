@@ -4,11 +4,12 @@ import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * When a claim tries again. A release of ours is told of by each node, so that nothing needs to be
- * tried before; a release of others is not, so that tries follow what the key has left. Where
- * nobody may have won, they follow at once, by chance, and ever less often.
+ * Computes the delay before a contended request retries. Holdfast clients publish their releases,
+ * so a waiter behind one needs a timer only for the key's expiry. Other programs do not, so a
+ * waiter polls at a fraction of the key's remaining time. After a split vote, the delay is a
+ * jittered exponential backoff.
  *
- * <p>Confined to its claim.
+ * <p>Confined to its request's serial executor.
  */
 final class ContentionBackoff {
 
@@ -31,34 +32,33 @@ final class ContentionBackoff {
     this.createdNanos = redlock.now();
   }
 
-  /** A round begins. */
   void onRoundStart() {
     releasedNodes.clear();
     roundStartNanos = redlock.now();
   }
 
-  /** Whether a request that may not wait for others can try once more where nobody has won. */
+  /** Whether a non-waiting request still has time to retry after a split vote. */
   boolean mayRetrySplitVote() {
     return redlock.now() - createdNanos < redlock.options().nodeTimeout().toNanos();
   }
 
-  /** A node was freed; returns whether so many are that somebody can win. */
+  /** Records a release on a node; returns whether a quorum of nodes has now reported one. */
   boolean onReleased(int node) {
     releasedNodes.set(node);
     return releasedNodes.cardinality() >= redlock.quorum();
   }
 
-  /** When to try although too few nodes have told of a release: messages may be lost. */
+  /** The delay when fewer than a quorum have reported a release, since messages may be lost. */
   long partialReleaseDelayNanos() {
     return PARTIAL_RELEASE_NANOS;
   }
 
-  /** How long to wait after a round that others have won, or nobody. */
+  /** The delay after a round that was lost or split. */
   long delayNanos(QuorumAcquire.Result.Contended result) {
     long remainingNanos =
         result.millisLeft() > 86_400_000 ? Long.MAX_VALUE / 4 : result.millisLeft() * 1_000_000;
     if (redlock.quorum() == 1 && !releasedNodes.isEmpty()) {
-      // Of one node nobody can have a part: it was freed since it was asked, or taken again.
+      // A single node cannot split the vote: the key was released after the request, so retry now.
       return 0;
     }
     if (result.split() || !releasedNodes.isEmpty()) {

@@ -30,7 +30,10 @@ final class CounterScan {
   private final String epoch;
   private final String position;
 
-  /** The cursor has the node, how many were scanned, the link's epoch and the server's cursor. */
+  /**
+   * The cursor holds the node, the number of nodes scanned, the connection's epoch and the SCAN
+   * cursor.
+   */
   CounterScan(RedlockContext redlock, NamePattern pattern, String cursor) {
     String[] fields = (cursor.isEmpty() ? cursor(0, 0, "", START) : cursor).split(" ", -1);
     this.redlock = redlock;

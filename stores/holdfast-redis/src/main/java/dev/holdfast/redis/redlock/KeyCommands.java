@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
  * The commands that extend and release one lease. Once the lease has had a minimum hold, each of
  * them carries it, so that it reaches the nodes that have missed or lost it.
  *
- * <p>Immutable: a node that is away runs the release later, on a network thread.
+ * <p>Immutable, because the release for a disconnected node runs later, on a network thread.
  *
  * @param edition how often the minimum hold was set; 0 for never
- * @param holdEndNanos when it ends
- * @param ceilingMillis how long the key can last at most
+ * @param holdEndNanos when the minimum hold ends
+ * @param ceilingMillis the maximum TTL of the key
  */
 record KeyCommands(
     RedlockContext redlock,

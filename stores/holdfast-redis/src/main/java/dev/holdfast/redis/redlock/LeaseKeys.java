@@ -10,13 +10,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * What one round has set on the nodes, or may have: its value, where, and with which number.
+ * The keys that one round has set, or may have set: their value, their sequence and their nodes.
  *
  * <p>A key that a node has lost is restored after a successful renewal. The command may arrive
  * after another holder has come and gone, so the restored key counts towards a quorum only once a
  * later extension has succeeded without it.
  *
- * <p>Confined to the serial of its claim.
+ * <p>Confined to its request's serial executor.
  */
 final class LeaseKeys {
 
@@ -40,9 +40,9 @@ final class LeaseKeys {
   private boolean released;
 
   /**
-   * Takes over the keys of a round that has ended.
+   * Takes over the keys of a finished round.
    *
-   * @param validity learns for how long the keys are set
+   * @param validity updated after each successful extension
    */
   LeaseKeys(
       RedlockContext redlock,
@@ -70,7 +70,7 @@ final class LeaseKeys {
     return round.value();
   }
 
-  /** The number of the lease, if the round has won. */
+  /** The sequence of the lease, if the round was won. */
   long sequence() {
     return round.sequence();
   }
@@ -122,7 +122,10 @@ final class LeaseKeys {
         });
   }
 
-  /** Adds the nodes that rivals had, so that a bare majority does not last until a renewal. */
+  /**
+   * Sets the key on the nodes that competitors held, so that a bare majority does not last until
+   * the next renewal.
+   */
   void scheduleRepair() {
     if (redlock.nodes().size() > redlock.quorum()) {
       repairTimer.set(
@@ -172,7 +175,7 @@ final class LeaseKeys {
         (node, connection) -> {});
   }
 
-  /** Frees all, and waits for nothing. */
+  /** Deletes all keys without waiting for confirmation. */
   void releaseInBackground() {
     released = true;
     for (RedlockNode node : redlock.nodes()) {
@@ -182,7 +185,7 @@ final class LeaseKeys {
     }
   }
 
-  /** Frees all; completes as {@link QuorumRelease} does. */
+  /** Deletes all keys; completes when {@link QuorumRelease} has confirmed the release. */
   CompletableFuture<ReleaseAnswer> release() {
     released = true;
     repairTimer.cancel();

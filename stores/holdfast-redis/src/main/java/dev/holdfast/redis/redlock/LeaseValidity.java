@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long a lease lasts: as long as its keys were surely set for, by the local clock alone, and
- * not beyond its own bound if it has one.
+ * Computes the validity of a lease from the local clock: the time for which its keys are certainly
+ * set, limited by its lease time if it has one.
  *
- * <p>Belongs to one round, and is confined to the serial of its claim.
+ * <p>Belongs to one round, and is confined to its request's serial executor.
  */
 final class LeaseValidity {
 
@@ -17,7 +17,7 @@ final class LeaseValidity {
 
   private final RedlockContext redlock;
   private final long ttlMillis;
-  // When the last confirmed setting of the keys began, and for how long it set them.
+  // The start of the last confirmed write of the keys, and the TTL that it set.
   private long writtenNanos;
   private long writtenMillis;
   private boolean hasLeaseTime;
@@ -32,7 +32,9 @@ final class LeaseValidity {
     return ttlMillis;
   }
 
-  /** Whether keys that began to be set at a time are still set. */
+  /**
+   * Whether keys written at this time with this TTL are certainly still set, allowing for drift.
+   */
   boolean isUnexpired(long startNanos, long millis) {
     return remainingNanos(startNanos, millis) > 0;
   }
@@ -42,13 +44,13 @@ final class LeaseValidity {
     return startNanos + ttlNanos - ttlNanos / DRIFT_DIVISOR - DRIFT_MIN.toNanos() - redlock.now();
   }
 
-  /** A quorum has the keys, set for so long from then on. */
+  /** Records that a quorum has stored the keys, with a TTL that counts from the given time. */
   void recordWrite(long startNanos, long millis) {
     writtenNanos = startNanos;
     writtenMillis = millis;
   }
 
-  /** The same, unless the keys were set later already. */
+  /** Like {@link #recordWrite}, unless a later write is already recorded. */
   void recordWriteIfNewer(long startNanos, long millis) {
     if (startNanos - writtenNanos > 0) {
       recordWrite(startNanos, millis);
@@ -68,7 +70,7 @@ final class LeaseValidity {
         < TimeUnit.MILLISECONDS.toNanos(writtenMillis) / 2;
   }
 
-  /** Ends it at the latest so long after a time. */
+  /** Limits the lease to a duration that counts from the given time. */
   void setLeaseTime(long fromNanos, Duration time) {
     hasLeaseTime = true;
     leaseEndNanos = fromNanos + time.toNanos();
@@ -78,7 +80,7 @@ final class LeaseValidity {
     return hasLeaseTime;
   }
 
-  /** Whether the keys were set for all of the time that the lease may last. */
+  /** Whether the keys last until the lease time ends. */
   boolean coversLeaseTime() {
     return hasLeaseTime
         && leaseEndNanos - writtenNanos <= TimeUnit.MILLISECONDS.toNanos(writtenMillis);
@@ -92,19 +94,19 @@ final class LeaseValidity {
     return leaseEndNanos - redlock.now();
   }
 
-  /** For how long to set the keys anew; rounded up, so that they outlast the bound. */
+  /** The TTL for the next extension; rounded up, so that the keys outlast the lease time. */
   long extensionMillis() {
     return hasLeaseTime
         ? capAtTtl(TimeUnit.NANOSECONDS.toMillis(untilLeaseEndNanos()) + 1)
         : ttlMillis;
   }
 
-  /** For how long to set the keys first, if the lease has a bound that counts from then on. */
+  /** The TTL for the round itself, given a lease time that starts with it. */
   long initialMillis(Optional<Duration> leaseTime) {
     return leaseTime.map(time -> capAtTtl(time.toMillis())).orElse(ttlMillis);
   }
 
-  /** No key lasts longer than the session. */
+  /** No key lasts longer than the session's TTL. */
   private long capAtTtl(long millis) {
     return Math.max(1, Math.min(ttlMillis, millis));
   }

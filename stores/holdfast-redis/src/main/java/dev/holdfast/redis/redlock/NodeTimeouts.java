@@ -9,18 +9,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells those who wait for answers when nodes have had their time. All wait for the same time and
- * so end in the order in which they began: one timer does for all of them. One for each would wake
- * the timer's thread several times for every lock.
+ * The node timeouts of all quorum calls. They have the same duration and so expire in FIFO order,
+ * which lets one timer serve them all. A timer per call would wake the timer thread several times
+ * for every lock. Thread-safe.
  */
 final class NodeTimeouts {
 
-  /** Somebody who waits. */
+  /** One pending timeout. */
   static final class Timeout {
 
     private final long deadlineNanos;
     private final Serial serial;
-    // Null when nobody waits any more.
+    // Null once cancelled.
     private volatile @Nullable Runnable onTimeout;
 
     private Timeout(long deadlineNanos, Serial serial, Runnable onTimeout) {
@@ -29,7 +29,6 @@ final class NodeTimeouts {
       this.onTimeout = onTimeout;
     }
 
-    /** All answers are there. */
     void cancel() {
       onTimeout = null;
     }
@@ -55,9 +54,9 @@ final class NodeTimeouts {
   }
 
   /**
-   * Begins to wait.
+   * Starts a timeout.
    *
-   * @param onTimeout run on the serial unless the wait has ended by then
+   * @param onTimeout runs on the serial executor, unless the timeout is cancelled first
    */
   Timeout start(Serial serial, Runnable onTimeout) {
     Timeout timeout = new Timeout(redlock.now() + duration.toNanos(), serial, onTimeout);
@@ -85,13 +84,13 @@ final class NodeTimeouts {
       next = firstActive();
     }
     running.set(false);
-    // Somebody may have begun in this moment and seen the timer running.
+    // A timeout that was added just now may have seen the timer as still running.
     if (!timeouts.isEmpty() && running.compareAndSet(false, true)) {
       scheduleCheck(duration.toNanos());
     }
   }
 
-  /** The first who still waits; those before are forgotten. */
+  /** Returns the first timeout that is not cancelled, and drops those before it. */
   private @Nullable Timeout firstActive() {
     Timeout first = timeouts.peek();
     while (first != null && first.onTimeout == null) {

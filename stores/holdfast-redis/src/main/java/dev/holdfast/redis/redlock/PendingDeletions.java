@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Tracks the deletions that a claim has in flight, over all its rounds, so that "not acquired" is
+ * Tracks the deletions that a request has in flight, over all its rounds, so that "not acquired" is
  * reported only after partial grants are released.
  *
- * <p>Confined to the serial of its claim.
+ * <p>Confined to its request's serial executor.
  */
 final class PendingDeletions {
 

@@ -16,33 +16,33 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to take a lock: asks all nodes at once, each for as long as a node may take, and ends
- * as soon as the answers so far decide. Later answers change nothing; what they may mean is freed
- * behind them, over the same connection.
+ * One <i>round</i>: an attempt to acquire a lock. Sends the request to all nodes in parallel, and
+ * finishes as soon as the replies decide the outcome or the node timeout expires. Later replies
+ * change nothing; any key that they set is deleted afterwards on the same connection.
  *
- * <p>Confined to the serial of its claim.
+ * <p>Confined to its request's serial executor.
  */
 final class QuorumAcquire {
 
-  /** How it ended. */
+  /** The outcome of a round. */
   sealed interface Result {
 
-    /** The lock is ours. */
+    /** A quorum granted the lock. */
     record Won() implements Result {}
 
     /**
-     * Others have it, or want it at the same time.
+     * Other clients hold the lock or are competing for it.
      *
-     * @param millisLeft when enough of the nodes that somebody holds will be free, as they say
-     * @param published whether those tell of their releases
-     * @param split whether nobody is seen to have a quorum, so that nobody may have won
+     * @param millisLeft the time until enough of their keys have expired
+     * @param published whether those clients publish their releases
+     * @param split whether no client was seen on a quorum, so that the vote may be split
      */
     record Contended(long millisLeft, boolean published, boolean split) implements Result {}
 
     /**
-     * Too few nodes have answered.
+     * Too few nodes replied.
      *
-     * @param cause what the others did
+     * @param cause describes the failures of the other nodes
      */
     record NoQuorum(HoldfastException cause) implements Result {}
   }
@@ -89,17 +89,17 @@ final class QuorumAcquire {
     return value;
   }
 
-  /** The highest number that was granted. */
+  /** The highest sequence that a node granted. */
   long sequence() {
     return votes.sequence();
   }
 
-  /** When it began: what it sets on any node lasts from then at least. */
+  /** The start of the round. Its keys last for at least {@link #millis} from this time. */
   long startNanos() {
     return startNanos;
   }
 
-  /** For how long. */
+  /** The TTL of the keys. */
   long millis() {
     return millis;
   }
@@ -110,7 +110,7 @@ final class QuorumAcquire {
       voting += canVote(node) ? 1 : 0;
     }
     if (voting < redlock.quorum()) {
-      // Nothing is sent that could only be freed again.
+      // The round cannot win, so set no keys.
       finish(new Result.NoQuorum(redlock.noQuorum(voting, failures, lockName)));
       return;
     }
@@ -169,12 +169,12 @@ final class QuorumAcquire {
     }
     switch (votes.verdict()) {
       case WON -> {
-        // One that has lost its data learns the number as well, and nobody waits for that.
+        // Also updates nodes that have lost their counter, without waiting for them.
         sendRaises();
         finish(new Result.Won());
       }
       case LOST -> {
-        // Who has won, if anybody has, decides what to do next.
+        // The backoff depends on whether another client has won, so wait until that is known.
         if (votes.isComplete() || otherHolderHasQuorum() || votes.reachable() < redlock.quorum()) {
           finish(failureResult());
         }
@@ -238,7 +238,7 @@ final class QuorumAcquire {
     }
     decide();
     if (!ended) {
-      // Nothing is on its way that could change it.
+      // No pending reply can change the outcome.
       finish(failureResult());
     }
   }
@@ -292,12 +292,12 @@ final class QuorumAcquire {
     return stopped;
   }
 
-  /** Gives up; the end is not told. */
+  /** Stops the round without reporting a result. */
   void abandon() {
     stop();
   }
 
-  /** Whether a node had another's key, counting late replies, or has not replied yet. */
+  /** Whether a node had another client's key, counting late replies, or has not replied yet. */
   boolean wasContested() {
     return contested || !inFlight.isEmpty();
   }
@@ -307,7 +307,7 @@ final class QuorumAcquire {
     return inFlight.get(node);
   }
 
-  /** Whether its value may be set on a node, or may be set yet by a command on its way. */
+  /** Whether the value may be set on a node, now or by a command in flight. */
   boolean mayHaveKey(int node) {
     return votes.mayHaveKey(node);
   }

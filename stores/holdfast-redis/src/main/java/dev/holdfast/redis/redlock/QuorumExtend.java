@@ -15,27 +15,27 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Extends a lease on the nodes that still have its key. Ends as soon as a quorum has confirmed, or
- * no longer can.
+ * Extends a lease on the nodes that still have its key. Finishes as soon as a quorum has confirmed,
+ * or no longer can.
  *
- * <p>Confined to the serial of its claim.
+ * <p>Confined to its request's serial executor.
  */
 final class QuorumExtend {
 
-  /** How it ended. */
+  /** The outcome of an extension. */
   sealed interface Result {
 
-    /** A quorum holds the lease for its whole time from the start of this on. */
+    /** A quorum holds the key for the full time, counted from the start of the extension. */
     record Extended() implements Result {}
 
     /** Too few nodes still have the key: another holder may have come and gone. */
     record Lost() implements Result {}
 
     /**
-     * Neither.
+     * The extension was neither confirmed nor denied by enough nodes.
      *
-     * @param cause what the nodes did
-     * @param quorumReplied whether a quorum answered at all
+     * @param cause describes the failures of the nodes
+     * @param quorumReplied whether a quorum replied at all
      */
     record Failed(HoldfastException cause, boolean quorumReplied) implements Result {}
   }
@@ -81,7 +81,7 @@ final class QuorumExtend {
     this.onResult = onResult;
   }
 
-  /** Asks all nodes. */
+  /** Sends the extension to all nodes. */
   void start(KeyCommands commands, long millis) {
     stallDeadlineNanos = redlock.now() + TimeUnit.MILLISECONDS.toNanos(millis) / TIMEOUTS_PER_TTL;
     for (RedlockNode node : redlock.nodes()) {
@@ -169,7 +169,7 @@ final class QuorumExtend {
       finish(new Result.Lost());
     } else if (confirmed + pending.cardinality() < quorum
         && (replies >= quorum || replies + pending.cardinality() < quorum)) {
-      // Whether a quorum answers decides if this lease is lost alone or with its session.
+      // Whether a quorum replies decides if only this lease is lost, or its whole session.
       finish(
           new Result.Failed(
               redlock.noQuorum(replies, failures, lockName), replies >= redlock.quorum()));

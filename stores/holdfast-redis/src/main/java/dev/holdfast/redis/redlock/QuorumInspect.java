@@ -17,10 +17,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Looks who holds a lock: whoever has the same value on a quorum of the nodes. */
+/**
+ * Finds the holder of a lock: the value that is stored on a quorum of the nodes. Confined to its
+ * own serial executor.
+ */
 final class QuorumInspect {
 
-  /** The holder, with the value and number of its lease. */
+  /** The holder, with the value and sequence of its lease. */
   record HeldLock(
       LockView.Holder holder, String value, long sequence, boolean hasHold, boolean leaseEnded) {}
 
@@ -90,7 +93,10 @@ final class QuorumInspect {
     decide();
   }
 
-  /** A quorum is enough then. Nobody waits for a lock here, so that fewer are still waited for. */
+  /**
+   * After the timeout, a quorum of replies suffices. An inspection delays no acquisition, so with
+   * fewer it keeps waiting.
+   */
   private void onTimeout() {
     timedOut = true;
     decide();
@@ -124,7 +130,7 @@ final class QuorumInspect {
   private HeldLock describe(List<LookPlain.Holder> matching) {
     String value = matching.get(0).leaseValue();
     Duration hold = onQuorum(matching, LookPlain.Holder::holdMillis);
-    // A hold stores the lease's own number; a node's counter may be higher.
+    // A hold stores the lease's own sequence; a node's counter may be higher.
     long sequence =
         matching.stream()
             .filter(entry -> hold.isZero() || entry.holdMillis() > 0)

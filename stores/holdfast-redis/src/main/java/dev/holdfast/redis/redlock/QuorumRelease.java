@@ -14,11 +14,12 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees a value on every node that may have it. It is confirmed when a quorum surely has it no
- * more, so that whoever is told of it finds the lock free. Where fewer can answer, it is enough
- * that the others are too few to be in anybody's way; they are left to {@link RedlockNode}.
+ * Deletes a value from every node that may have it. The release is confirmed once a quorum
+ * certainly no longer has the value, so that the next acquirer finds the lock free. If fewer nodes
+ * reply, it suffices that the remaining ones cannot block a quorum; {@link RedlockNode} retries
+ * those later.
  *
- * <p>Confined to the serial of its claim.
+ * <p>Confined to its request's serial executor.
  */
 final class QuorumRelease {
 
@@ -43,7 +44,7 @@ final class QuorumRelease {
     this.unverified = unverified;
   }
 
-  /** Begins; completes when it is confirmed, or exceptionally when it can't be in time. */
+  /** Sends the releases. The result fails if the release cannot be confirmed in time. */
   CompletableFuture<ReleaseAnswer> start(
       BitSet nodes, Function<RedlockNode, CompletionStage<FreePlain.Answer>> release) {
     for (RedlockNode node : redlock.nodes()) {
@@ -83,7 +84,7 @@ final class QuorumRelease {
     boolean finished = timedOut || confirmedAbsent() + failures.size() == sent;
     if (confirmedAbsent() >= redlock.quorum()
         || (finished && nodes - sent + confirmedAbsent() >= redlock.quorum())) {
-      // Had it not been on a quorum, somebody else could have got one.
+      // If the value was no longer on a quorum, another client could have acquired the lock.
       boolean lost = sent - heldByOther - missing < redlock.quorum();
       if (!lost && deleted < redlock.quorum() && !finished) {
         // The remaining replies decide whether the lease was lost.

@@ -5,19 +5,20 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Counts the answers of the nodes to one attempt to take a lock, and decides.
+ * Counts the nodes' replies in one round, and derives the verdict. Each node has a state:
  *
  * <pre>
- *   of a node:  UNASKED --asked--> PENDING --granted--> GRANTED --raise--> RAISING --raised--> RAISED
- *                                     |--held by other--> HELD                 |
- *                                     '--failed, overdue--> FAILED <-----------'
+ * UNSENT --sent--&gt; PENDING --granted--&gt; GRANTED --raise--&gt; RAISING --raised--&gt; RAISED
+ *                    |--held by other--&gt; HELD                 |
+ *                    '--failed, timed out--&gt; FAILED &lt;---------'
  * </pre>
  *
- * <p>The lease's number is the highest that a node has granted. It counts only once a quorum of
- * nodes has it, so that any later lease whose quorum shares a node with this one gets a higher one.
- * Nodes agree as a rule; where they don't, those that granted are raised to it.
+ * <p>The lease's sequence is the highest that any node has granted. It is valid only once a quorum
+ * stores it, so that any later lease, whose quorum overlaps this one, gets a higher sequence. The
+ * nodes usually agree; if not, the counters of the granting nodes are <i>raised</i> to it.
  *
- * <p>What a node without a vote grants raises the number, and counts for nothing else.
+ * <p>A grant from a node without a vote can increase the sequence, but does not count towards the
+ * quorum.
  */
 final class QuorumVotes {
 
@@ -31,22 +32,22 @@ final class QuorumVotes {
     FAILED
   }
 
-  /** What follows from the answers so far. */
+  /** The conclusion from the replies so far. */
   enum Verdict {
-    /** More answers are needed. */
+    /** More replies are needed. */
     UNDECIDED,
-    /** The lock is ours, with the number. */
+    /** A quorum has granted the lock and stores its sequence. */
     WON,
-    /** Nodes are to be raised: see {@link #startRaise}. */
+    /** Some counters must be raised: see {@link #startRaise}. */
     RAISE,
-    /** A quorum can't be had any more. */
+    /** A quorum is no longer possible. */
     LOST
   }
 
   private final int quorum;
   private final State[] states;
   private final boolean[] hasVote;
-  // What each node surely has; and the highest to which it was told to raise.
+  // Per node: the sequence that it certainly stores, and the highest that it was sent in a raise.
   private final long[] sequences;
   private final long[] raiseTargets;
 
@@ -67,12 +68,12 @@ final class QuorumVotes {
     this.raiseTargets = other.raiseTargets.clone();
   }
 
-  /** How many of so many nodes decide. */
+  /** The size of a majority. */
   static int quorum(int nodes) {
     return nodes / 2 + 1;
   }
 
-  /** The same count, to go on from in another way. */
+  /** Returns an independent copy. */
   QuorumVotes copy() {
     return new QuorumVotes(this);
   }
@@ -95,14 +96,14 @@ final class QuorumVotes {
     }
   }
 
-  /** A node has not answered, or with an error; or the raise was refused. */
+  /** A node timed out, returned an error, or refused the raise. */
   void onFailed(int node) {
     if (states[node] == State.PENDING || states[node] == State.RAISING) {
       states[node] = State.FAILED;
     }
   }
 
-  /** A node has raised its number, and our value is set there. */
+  /** A node has raised its counter, and still stores this round's value. */
   void onRaised(int node, long sequence) {
     if (states[node] == State.RAISING) {
       sequences[node] = Math.max(sequences[node], sequence);
@@ -110,7 +111,7 @@ final class QuorumVotes {
     }
   }
 
-  /** Nothing more is waited for. Returns the nodes that had not answered. */
+  /** Marks all pending nodes as failed, and returns them. */
   List<Integer> timeOutPending() {
     List<Integer> timedOut = new ArrayList<>();
     for (int node = 0; node < states.length; node++) {
@@ -148,7 +149,7 @@ final class QuorumVotes {
         || states[node] == State.RAISED;
   }
 
-  /** The nodes that have granted less than the present number, and were not told to raise to it. */
+  /** The granting nodes below the current sequence that were not yet sent a raise to it. */
   private List<Integer> nodesToRaise() {
     long sequence = sequence();
     List<Integer> toRaise = new ArrayList<>();
@@ -161,9 +162,9 @@ final class QuorumVotes {
   }
 
   /**
-   * Tells which nodes are to be raised to the present number. One that is being raised already is
-   * raised once more when a node has granted a higher number since: an earlier lease may have had
-   * that of the node, and this one must not be counted by it with a lower one.
+   * Returns the nodes to raise to the current sequence, and marks them as raising. A node is raised
+   * again if a higher sequence was granted meanwhile: an earlier lease may have had the lower one,
+   * so a confirmation of that must not count.
    */
   List<Integer> startRaise() {
     List<Integer> toRaise = nodesToRaise();
@@ -174,11 +175,11 @@ final class QuorumVotes {
     return toRaise;
   }
 
-  /** The number of the lease, if there is to be one: the highest that was granted so far. */
+  /** The highest sequence granted so far, which the lease gets if the round is won. */
   long sequence() {
     long highest = 0;
     for (int node = 0; node < states.length; node++) {
-      // Also of a node whose raise has failed since.
+      // Includes nodes whose raise has failed since.
       highest = Math.max(highest, sequences[node]);
     }
     return highest;
@@ -193,17 +194,17 @@ final class QuorumVotes {
     return count;
   }
 
-  /** Whether every node that was asked has answered, or will not. */
+  /** Whether no acquire request is pending. */
   boolean isComplete() {
     return !List.of(states).contains(State.PENDING);
   }
 
-  /** How many nodes with a vote have answered, or may still do so in time. */
+  /** The number of voting nodes that have replied, or still may in time. */
   int reachable() {
     return count(State.PENDING, State.GRANTED, State.RAISING, State.RAISED, State.HELD);
   }
 
-  /** How many nodes have granted, with a vote or without. */
+  /** The number of nodes that have granted, with or without a vote. */
   int grants() {
     int grants = 0;
     for (int node = 0; node < states.length; node++) {
@@ -212,7 +213,7 @@ final class QuorumVotes {
     return grants;
   }
 
-  /** Whether the attempt may have left its value on a node, or may still do so. */
+  /** Whether the round's value may be set on a node, now or by a command in flight. */
   boolean mayHaveKey(int node) {
     return states[node] != State.UNSENT && states[node] != State.HELD;
   }

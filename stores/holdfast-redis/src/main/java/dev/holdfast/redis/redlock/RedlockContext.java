@@ -26,12 +26,15 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** What the sessions of a store share: the nodes, the clock, and who waits to hear of releases. */
+/**
+ * State shared by all sessions of a store: the nodes, the clock, the held leases and the waiters
+ * for release notifications. Thread-safe.
+ */
 final class RedlockContext {
 
   private static final Logger LOGGER = System.getLogger(RedlockContext.class.getName());
 
-  /** What tells our values from those of programs that publish nothing. The scripts know it. */
+  /** Marks Holdfast's values, whose releases are published. The Lua scripts check it too. */
   private static final String VALUE_PREFIX = "hf:";
 
   private static final String COUNTER_PREFIX = "holdfast:fence:";
@@ -49,10 +52,10 @@ final class RedlockContext {
   private final Random random = new Random();
   private final AtomicBoolean warnedOfHold = new AtomicBoolean();
 
-  /** By channel, who is to be told of its messages. Changed only within compute. */
+  /** The waiters to notify of each channel's messages. Modified only within {@code compute}. */
   private final Map<String, Set<RetryScheduler>> waitersByChannel = new ConcurrentHashMap<>();
 
-  /** Our leases by their values. */
+  /** This client's held requests, by the value of their keys. */
   private final Map<String, RedlockRequest> heldByValue = new ConcurrentHashMap<>();
 
   RedlockContext(RedlockOptions options, StoreContext context, RedisErrors errors) {
@@ -79,12 +82,11 @@ final class RedlockContext {
     return nodes;
   }
 
-  /** For whoever waits for answers. */
   NodeTimeouts nodeTimeouts() {
     return nodeTimeouts;
   }
 
-  /** The rounds that waiting claims start by themselves. The engine bounds those that it starts. */
+  /** Limits the rounds that waiting requests start by themselves. The engine limits its own. */
   Window<RedlockRequest> retries() {
     return retries;
   }
@@ -110,19 +112,19 @@ final class RedlockContext {
     return context.scheduler().schedule(task, delay.toNanos());
   }
 
-  /** A random time between the halves of one and of three of the given. */
+  /** A random time between 0.5 and 1.5 times the given one. */
   long jittered(long nanos) {
     return nanos / 2 + (long) (random.nextDouble() * nanos);
   }
 
-  /** A text that was never used. */
+  /** A new random id. */
   String nextId() {
     byte[] bytes = new byte[VALUE_BYTES];
     secureRandom.nextBytes(bytes);
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
-  /** A value that was never used, and tells how long its key lasts at most. */
+  /** A unique value for a lock's key, which includes the key's maximum TTL. */
   String nextValue(Duration ttl) {
     return VALUE_PREFIX + ttl.toMillis() + ":" + nextId();
   }
@@ -144,7 +146,7 @@ final class RedlockContext {
     return key;
   }
 
-  /** The key of the numbers of a lock. */
+  /** The key of a lock's sequence counter. */
   String counterKey(String key) {
     return COUNTER_PREFIX + key;
   }
@@ -158,14 +160,14 @@ final class RedlockContext {
     return new HoldPlain.Target(key, counterKey(key), holdStateKey(key), value, sequence);
   }
 
-  // ---- what goes wrong -------------------------------------------------------------------------
+  // ---- errors ----------------------------------------------------------------------------------
 
-  /** What messages call the store. */
+  /** The name of the store in messages. */
   String description() {
     return (options.isPlain() ? "Redis at " : "Redlock at ") + options.redis().hostAndPort();
   }
 
-  /** Too few nodes have answered. */
+  /** Creates the exception for too few replies. */
   HoldfastException noQuorum(int available, List<HoldfastException> reasons, String lockName) {
     if (nodes.size() == 1 && reasons.size() == 1) {
       return reasons.get(0);
@@ -188,7 +190,7 @@ final class RedlockContext {
         : new StoreUnavailableException(message, lockName, options.toString(), null);
   }
 
-  /** One node, in the list of reasons. */
+  /** Creates one of the reasons for {@link #noQuorum}. */
   HoldfastException unavailable(String message) {
     return new StoreUnavailableException(message, "", options.toString(), null);
   }
@@ -197,7 +199,7 @@ final class RedlockContext {
     return errors.forServer(node.index()).translate(failure, nodes.size() == 1 ? lockName : "");
   }
 
-  /** What the format can't carry. */
+  /** Creates the exception for a feature that the format does not support. */
   static StoreRefusedException unsupported(String feature, String lockName, String address) {
     return new StoreRefusedException(
         "Plain and Redlock locks do not support "
@@ -212,14 +214,14 @@ final class RedlockContext {
 
   // ---- nodes -----------------------------------------------------------------------------------
 
-  /** Whether the node is the same server as one named before it: two names are one vote. */
+  /** Whether an earlier node in the address is the same server. A server has only one vote. */
   boolean isDuplicate(RedlockNode node) {
     String runId = node.runId();
     return !runId.isEmpty()
         && nodes.stream().limit(node.index()).anyMatch(other -> other.runId().equals(runId));
   }
 
-  /** Warns if the server that a node turned out to be is known by another name, too. */
+  /** Warns if another node in the address is the same server. */
   void warnIfDuplicate(RedlockNode node) {
     long matches = nodes.stream().filter(each -> each.runId().equals(node.runId())).count();
     if (matches > 1) {
@@ -250,7 +252,10 @@ final class RedlockContext {
 
   // ---- waiting ---------------------------------------------------------------------------------
 
-  /** Tells of releases from the completion on, as far as nodes can be listened to. */
+  /**
+   * Registers a waiter. Completes when all nodes have subscribed or failed, or after the node
+   * timeout.
+   */
   CompletionStage<Void> subscribe(String key, RetryScheduler waiter) {
     String channel = CHANNEL_PREFIX + key;
     AtomicBoolean first = new AtomicBoolean();
@@ -300,7 +305,7 @@ final class RedlockContext {
     return waitersByChannel.containsKey(channel);
   }
 
-  /** A lock was freed on a node. */
+  /** Notifies the waiters that a lock was released on a node. */
   void onReleased(String channel, int node) {
     Set<RetryScheduler> waiters = waitersByChannel.get(channel);
     if (waiters != null) {
@@ -318,7 +323,7 @@ final class RedlockContext {
     heldByValue.remove(value);
   }
 
-  /** Whose value it is; null if it is none of ours. */
+  /** The request that holds a value; null if it belongs to another client. */
   @Nullable RedlockRequest holder(String value) {
     return heldByValue.get(value);
   }

@@ -16,17 +16,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of the servers: its link, its vote, and what is to be freed there once it is back.
+ * One Redis server: its connection, its right to vote, and the releases to retry after it
+ * reconnects. Thread-safe.
  *
- * <p>A server that was restarted may have forgotten what it granted. It has no vote until it has
- * run for longer than any lock can last.
+ * <p>A restarted server may have lost the locks that it granted. It is therefore quarantined: it
+ * has no vote until it has been up for longer than any lock can last.
  */
 final class RedlockNode implements ShardReconnector.Listener {
 
-  /** Two roundings of a second: when it started, and when it was asked. */
+  /** Redis reports its uptime as the difference of two times that are rounded to seconds. */
   private static final Duration UPTIME_ROUNDING = Duration.ofSeconds(1);
 
-  /** What can't be freed expires by itself; this bounds memory while a server is away for long. */
+  /** Bounds memory during a long outage. A key that is never released expires. */
   private static final int DEFERRED_RELEASES_MAX = 10_000;
 
   private static final int RETRIES_IN_FLIGHT_MAX = 32;
@@ -37,7 +38,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   /** Higher, so that acquisitions cannot crowd out extensions. */
   private static final int EXTENSION_BACKLOG_MAX = 2 * BACKLOG_MAX;
 
-  /** A server process, and the latest moment at which it can have started. */
+  /** A server process, and the latest time at which it can have started. */
   private record ServerProcess(String process, String runId, long startedNanos) {}
 
   /** A command that releases one value; idempotent, and may be sent by any thread. */
@@ -55,13 +56,13 @@ final class RedlockNode implements ShardReconnector.Listener {
   /** The values that may still be set on this node, each with its release. */
   private final Map<String, Release> deferredReleases = new ConcurrentHashMap<>();
 
-  /** The releases that are on their way. */
+  /** Releases that await their reply. */
   private final Set<CompletionStage<FreePlain.Answer>> releasesInFlight =
       ConcurrentHashMap.newKeySet();
 
   // Written once before anything is connected.
   private volatile @Nullable ShardReconnector reconnector;
-  // Written by onUp, which the keeper calls for one link after the other.
+  // Written by the connection callback, which runs for one connection at a time.
   private volatile @Nullable ServerProcess server;
   private volatile long lastReplyNanos;
 
@@ -97,18 +98,18 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   /**
-   * The present link.
+   * The current connection.
    *
-   * @throws HoldfastException if there is none, with the reason
+   * @throws HoldfastException with the reason, if there is none
    */
   ShardConnection connection() {
     return reconnector().connection();
   }
 
   /**
-   * The present link, for a command that other nodes can decide without this one.
+   * The current connection, for a command that other nodes can decide without this one.
    *
-   * @throws HoldfastException if there is none, or if the node is too far behind
+   * @throws HoldfastException if there is none, or if the node's backlog is full
    */
   ShardConnection connectionWithCapacity() {
     return connectionIfBacklogBelow(BACKLOG_MAX);
@@ -147,18 +148,18 @@ final class RedlockNode implements ShardReconnector.Listener {
     return subscriptions;
   }
 
-  /** Tells the server process from others; empty before the first connection. */
+  /** Identifies the server process; empty before the first connection. */
   String runId() {
     ServerProcess current = server;
     return current == null ? "" : current.runId();
   }
 
-  /** Whether what it says over a link counts. */
+  /** Whether replies on this connection count towards a quorum. */
   boolean hasVote(ShardConnection connection) {
     return quarantineNanos(connection) <= 0;
   }
 
-  /** Why its answer does not count. */
+  /** Explains why the node has no vote. */
   String noVoteReason(ShardConnection connection) {
     if (redlock.isDuplicate(this)) {
       return name + " is the same server as another node, and has no vote";
@@ -193,7 +194,8 @@ final class RedlockNode implements ShardReconnector.Listener {
       // The uptime may be a proxy's, and the server behind it may just have restarted.
       started = redlock.now();
     } else if (before != null) {
-      // The server's clock may have been stepped meanwhile; what we have seen ourselves has not.
+      // The server's clock may have been stepped, so prefer what the local monotonic clock
+      // observed.
       boolean same = before.process().equals(connection.serverIdentity());
       long known = same ? before.startedNanos() : lastReplyNanos;
       started = same == known - started < 0 ? known : started;
@@ -211,7 +213,7 @@ final class RedlockNode implements ShardReconnector.Listener {
 
   @Override
   public void onDown(ShardConnection connection) {
-    // The next link pays what this one could not.
+    // Failed releases are retried on the next connection.
   }
 
   @Override
@@ -219,7 +221,9 @@ final class RedlockNode implements ShardReconnector.Listener {
     redlock.onReleased(channel, index);
   }
 
-  /** Frees a lock here if the value holds it; later, if the node is away. */
+  /**
+   * Deletes a lock's key if it has this value. If the node is down, retries after the reconnect.
+   */
   CompletionStage<FreePlain.Answer> release(Release release, String value) {
     ShardConnection connection;
     try {
@@ -247,7 +251,7 @@ final class RedlockNode implements ShardReconnector.Listener {
     return released.whenComplete((reply, failure) -> releasesInFlight.remove(released));
   }
 
-  /** Completes when the node has answered to the releases that were sent, or can't any more. */
+  /** Completes when every release that was sent has succeeded or failed. */
   CompletableFuture<Void> awaitReleases() {
     return CompletableFuture.allOf(
             releasesInFlight.stream()
@@ -267,7 +271,7 @@ final class RedlockNode implements ShardReconnector.Listener {
         CompletionStage<FreePlain.Answer> unused = release(current, release, value);
       }
     } catch (HoldfastException unavailable) {
-      // The next link pays it.
+      // The release is retried on the next connection.
     }
   }
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The address of a lock of the published format, checked. */
+/** A validated Redlock or plain Redis address. */
 final class RedlockOptions {
 
   private static final String PREFIX = "prefix";
@@ -87,15 +87,15 @@ final class RedlockOptions {
   }
 
   /**
-   * Checks an address.
+   * Validates an address.
    *
-   * @throws IllegalArgumentException if something is wrong with it; the message has no password
+   * @throws IllegalArgumentException if it is invalid; the message contains no password
    */
   static RedlockOptions of(StoreAddress address, StoreContext context) {
     return new RedlockOptions(address, context);
   }
 
-  /** Where there are no others, nothing can be decided without it. */
+  /** No other node can decide in place of a single one, so it gets the full command timeout. */
   private Duration singleNodeTimeout() {
     Duration commandTimeout = redis.timeout();
     return commandTimeout.compareTo(NODE_TIMEOUT_MAX) > 0 ? NODE_TIMEOUT_MAX : commandTimeout;
@@ -116,9 +116,9 @@ final class RedlockOptions {
   }
 
   /**
-   * Refuses a time to live that the other clients do not reckon with.
+   * Rejects a TTL that the restart quarantine would not cover.
    *
-   * @throws IllegalArgumentException if it is longer than the longest of the fleet
+   * @throws IllegalArgumentException if it exceeds {@code longestTtl}
    */
   void checkTtl(Duration ttl) {
     if (!longestTtl.isZero() && ttl.compareTo(longestTtl) > 0) {
@@ -133,7 +133,7 @@ final class RedlockOptions {
     return Optional.ofNullable(address.options().get(name));
   }
 
-  /** How the servers are reached. */
+  /** The connection options. */
   RedisOptions redis() {
     return redis;
   }
@@ -142,7 +142,7 @@ final class RedlockOptions {
     return address.scheme().endsWith("-plain");
   }
 
-  /** What keys begin with; nothing, unless it is asked for. */
+  /** The prefix of all lock keys; empty by default. */
   String prefix() {
     return prefix;
   }
@@ -152,7 +152,7 @@ final class RedlockOptions {
     return nodeTimeout;
   }
 
-  /** The longest time to live of any client; zero if nodes are trusted right after a restart. */
+  /** The longest TTL of any client; zero if nodes may vote right after a restart. */
   Duration longestTtl() {
     return longestTtl;
   }

@@ -20,20 +20,26 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a session, from the first asking to its release.
+ * One lock request of a session, from its first round to its release.
  *
  * <pre>
- *   IDLE --asked--> TRYING --won--> HELD --released--> RELEASING --confirmed--> ENDED
- *    ^                | ^ '--won, but a renewal was sent since--> SETTLING --extended--> HELD
- *    |--no quorum-----' |                                            '--failed--> as if lost
- *    |          contended| message, timer
- *    '                  v |
- *                      WAITING --released--> ENDED
+ * IDLE --acquire--&gt; ACQUIRING --won--&gt; HELD --release--&gt; RELEASING --confirmed--&gt; ENDED
+ *  ^                 | | ^ |            ^
+ *  '----no quorum----' | | |            | extended
+ *                      | | |            |
+ *            contended | | '--won*--&gt; EXTENDING
+ *                      | |              |
+ *                      v | retry        | failed
+ *                    WAITING &lt;----------'
  * </pre>
  *
- * <p>While nodes can't be reached the engine asks again; while others have the lock this does.
+ * <p>(*) The session sent a renewal after the round started. A retry follows a release notification
+ * or a timer. Releasing an IDLE or WAITING request ends it directly, as does contention if it may
+ * not wait.
  *
- * <p>Everything is confined to the serial, except where noted.
+ * <p>The engine retries outages; this class retries contention.
+ *
+ * <p>Confined to its serial executor, except where noted.
  */
 final class RedlockRequest {
 
@@ -47,7 +53,7 @@ final class RedlockRequest {
     ENDED
   }
 
-  /** Of a renewal. */
+  /** The result of a renewal. */
   enum RenewResult {
     /** The keys last for a TTL from the renewal or until the lease time ends, or none are held. */
     DONE,
@@ -55,7 +61,7 @@ final class RedlockRequest {
     LOST
   }
 
-  /** A quorum granted, but what it granted is over. */
+  /** A quorum granted the lock, but the keys may already have expired. */
   private static final QuorumAcquire.Result.Contended GRANT_EXPIRED =
       new QuorumAcquire.Result.Contended(0, false, true);
 
@@ -68,13 +74,13 @@ final class RedlockRequest {
   private final List<CompletableFuture<RequestAnswer>> pendingCalls = new ArrayList<>();
   private Phase phase = Phase.IDLE;
   private @Nullable QuorumAcquire round;
-  // Replaced with each round, so that no bound outlives the keys that it was set for.
+  // Replaced with each round, so that a lease time never outlives the keys that it was set for.
   private LeaseValidity validity;
-  // Of the last round that has ended.
+  // The keys of the last finished round.
   private @Nullable LeaseKeys keys;
   private boolean waited;
   private boolean retryQueued;
-  // Written before the value is made known to others; read by who looks at the lock.
+  // Written before the lease is registered as held; read by inspections on any thread.
   private volatile long acquiredWallMillis;
 
   RedlockRequest(RedlockContext redlock, RedlockSession session, Request request) {
@@ -95,7 +101,7 @@ final class RedlockRequest {
     return acquiredWallMillis;
   }
 
-  // ---- asking ----------------------------------------------------------------------------------
+  // ---- acquiring -------------------------------------------------------------------------------
 
   CompletableFuture<RequestAnswer> acquire() {
     CompletableFuture<RequestAnswer> answer = new CompletableFuture<>();
@@ -115,11 +121,11 @@ final class RedlockRequest {
   }
 
   private RequestAnswer grantedAnswer() {
-    // Programs that wait don't say so, and count as if they did.
+    // Waiters are not stored on the nodes, so always assume that there are some.
     return new RequestAnswer.Granted(new Grant(keys().sequence(), true));
   }
 
-  /** It tries again by itself; to be asked too is only a safeguard. */
+  /** The request retries by itself; the engine's polling is only a fallback. */
   private RequestAnswer queuedAnswer() {
     return new RequestAnswer.Queued(0, session.ttl().dividedBy(3));
   }
@@ -230,8 +236,8 @@ final class RedlockRequest {
   }
 
   /**
-   * A renewal of the session speaks for every lease: one that was won by a round which began before
-   * the renewal was sent is extended first.
+   * A session renewal covers every lease. If one was sent after the winning round started, the keys
+   * must be extended before the lease is granted.
    */
   private void settle() {
     if (validity.wasWrittenSince(session.renewalSentNanos()) || validity.coversLeaseTime()) {
@@ -278,7 +284,7 @@ final class RedlockRequest {
     return calls;
   }
 
-  /** The engine asks again after a pause, as it does of any store. */
+  /** The engine retries after a backoff, as with any store. */
   private void onUnavailable(HoldfastException cause) {
     phase = Phase.IDLE;
     retryScheduler.stop();
@@ -291,7 +297,7 @@ final class RedlockRequest {
 
   private void onContended(QuorumAcquire.Result.Contended cause) {
     if (!request.mayWait() && cause.split() && retryScheduler.mayRetrySplitVote()) {
-      // Several may have asked at once and none have won; somebody should.
+      // Concurrent requests may have split the vote; retry so that one of them wins.
       phase = Phase.WAITING;
       retryScheduler.scheduleAfter(cause);
       return;
@@ -343,7 +349,7 @@ final class RedlockRequest {
     }
   }
 
-  /** Bounds the lease of a request that had to wait, and stores the bound as the keys' expiry. */
+  /** Applies the lease time of a request that had to wait, and stores it as the keys' expiry. */
   CompletableFuture<SettleAnswer> settle(Duration leaseTime) {
     CompletableFuture<RenewResult> stored = new CompletableFuture<>();
     serial.run(

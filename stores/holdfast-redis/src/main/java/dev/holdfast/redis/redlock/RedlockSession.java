@@ -33,9 +33,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases that one client has at one time. The nodes know of no sessions: each lock expires by
- * itself, and a renewal of the session extends every lease of it. It is confirmed only when each
- * was extended on a quorum, or is reported as lost, so that the session's validity is that of all.
+ * A client-side session. The nodes have no sessions: each key expires by itself, so a renewal
+ * extends every lease. It succeeds only when each lease was extended on a quorum or reported as
+ * lost, so the session's validity applies to all of them. Thread-safe.
  */
 final class RedlockSession implements StoreSession {
 
@@ -47,7 +47,7 @@ final class RedlockSession implements StoreSession {
   private final KeyRenewals<RedlockRequest> renewals;
   private final AtomicLong renewalSentNanos;
 
-  /** When the last renewal was sent that is confirmed. */
+  /** When the last confirmed renewal was sent. */
   private final AtomicLong renewedNanos;
 
   RedlockSession(RedlockContext redlock, String id, Duration ttl, SessionListener listener) {
@@ -77,7 +77,7 @@ final class RedlockSession implements StoreSession {
     return renewalSentNanos.get();
   }
 
-  /** Whether it is over: closed, or not renewed for its whole time, and then it stays so. */
+  /** Whether the session was closed, or went a whole TTL without a renewal. Both are final. */
   private boolean hasEnded() {
     if (redlock.now() - renewedNanos.get() > ttl.toNanos()) {
       // Keys that cannot be released expire.
@@ -155,7 +155,7 @@ final class RedlockSession implements StoreSession {
         requests.computeIfAbsent(request.id(), same -> new RedlockRequest(redlock, this, request));
     CompletableFuture<RequestAnswer> answer = tracked.acquire();
     if (events.hasEnded()) {
-      // It was closed meanwhile and may not have seen this one.
+      // A concurrent close may have missed this request.
       var unused = tracked.release();
     }
     return answer;
@@ -238,9 +238,7 @@ final class RedlockSession implements StoreSession {
     events.onRefused(request);
   }
 
-  /**
-   * The answer about a request that was taken back: by its caller, or because the session ended.
-   */
+  /** The answer to a request that was cancelled by its caller, or by the end of the session. */
   RequestAnswer cancelledAnswer() {
     return events.hasEnded() ? new RequestAnswer.Gone() : new RequestAnswer.Refused();
   }

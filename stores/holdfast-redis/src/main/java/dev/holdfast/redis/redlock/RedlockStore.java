@@ -30,17 +30,20 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Locks of the published format, in one Redis or in independent ones by the Redlock algorithm. */
+/**
+ * A lock store in the standard {@code SET NX PX} format: on one Redis server, or on several
+ * independent ones with the Redlock algorithm.
+ */
 final class RedlockStore implements LockStore {
 
   private static final Logger LOGGER = System.getLogger(RedlockStore.class.getName());
   private static final String LAYOUT_KEY = "holdfast:redlock:layout";
   private static final String LAYOUT_VERSION = "1";
 
-  /** Several rounds, raises and extensions may follow each other in one call. */
+  /** One call may run several rounds, counter raises and extensions in sequence. */
   private static final int NODE_TIMEOUTS_PER_CALL = 4;
 
-  /** How long a client that closes waits at most for nodes which its releases do not need. */
+  /** The longest that closing waits for releases on nodes beyond the quorum. */
   private static final Duration CLOSE_WAIT_MAX = Duration.ofSeconds(1);
 
   private final RedlockOptions options;
@@ -88,7 +91,7 @@ final class RedlockStore implements LockStore {
     return call.compareTo(connectionTimeout) > 0 ? call : connectionTimeout;
   }
 
-  /** Leases end with their session, which speaks for each of them. */
+  /** Leases end with their session, whose renewal extends each of them. */
   @Override
   public Optional<Duration> recordTtl() {
     return Optional.empty();
@@ -137,7 +140,7 @@ final class RedlockStore implements LockStore {
     return connected.copy();
   }
 
-  /** Counts the first attempts to connect. Confined to a serial. */
+  /** Counts the results of the first connection attempts. Confined to a serial executor. */
   private final class InitialConnect {
 
     private int up;
@@ -154,13 +157,14 @@ final class RedlockStore implements LockStore {
       if (up + failed == nodes) {
         finish();
       } else if (up == redlock.quorum() || failed == nodes - redlock.quorum() + 1) {
-        // It is decided; but the others are likely to come in a moment, and are counted too.
+        // The outcome is known, but the remaining nodes probably follow shortly and should be
+        // counted.
         var unused = redlock.schedule(this::finish, options.nodeTimeout());
       }
     }
 
     private void warn(RedlockNode node, HoldfastException cause) {
-      // Closing ends the attempts that are left, which is no fault of the nodes.
+      // Closing aborts the remaining attempts, which is not a node failure.
       if (redlock.nodes().size() > 1 && !closed) {
         LOGGER.log(
             Level.WARNING,
@@ -177,7 +181,7 @@ final class RedlockStore implements LockStore {
     }
   }
 
-  /** Names the nodes that are not connected, if those that are make no quorum. */
+  /** Names the disconnected nodes, if the connected ones do not form a quorum. */
   @Override
   public Optional<HoldfastException> missing(Duration waited) {
     List<HoldfastException> missing = new ArrayList<>();
@@ -204,7 +208,7 @@ final class RedlockStore implements LockStore {
           new StoreRefusedException(String.valueOf(tooLong.getMessage()), "", address(), tooLong));
     }
     Duration millis = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
-    // Nothing is opened anywhere; but what is asked before there is any link would fail.
+    // Sessions are local, but requests would fail before the first connection.
     return connected.handle(
         (done, failure) -> new RedlockSession(redlock, redlock.nextId(), millis, listener));
   }
@@ -240,7 +244,7 @@ final class RedlockStore implements LockStore {
     return CompletableFuture.failedFuture(RedlockContext.unsupported(feature, lockName, address()));
   }
 
-  /** What a quorum has confirmed as free may still be on its way to others. */
+  /** Releases that a quorum has confirmed may still be in flight to the other nodes. */
   @Override
   public CompletionStage<Void> close() {
     closed = true;

@@ -7,8 +7,8 @@ import dev.holdfast.spi.StoreContext;
 import java.util.Set;
 
 /**
- * Keeps locks in the format that other programs use too: in independent Redis servers by the
- * Redlock algorithm, or plainly in one.
+ * Provides locks in the {@code SET NX PX} format that other programs also use: on independent Redis
+ * servers with the Redlock algorithm, or on a single server.
  *
  * <p>Addresses: {@code redlock://user:password@host1:port1,host2:port2,host3:port3/database} and
  * {@code redis-plain://user:password@host:port/database}; with TLS, {@code redlocks} and {@code
@@ -16,7 +16,7 @@ import java.util.Set;
  */
 public final class RedlockStoreProvider implements LockStoreProvider {
 
-  /** For {@link java.util.ServiceLoader}. */
+  /** Called by {@link java.util.ServiceLoader}. */
   public RedlockStoreProvider() {}
 
   @Override

@@ -4,10 +4,10 @@ import dev.holdfast.spi.Serial;
 import java.time.Duration;
 
 /**
- * When a claim that others are in the way of tries again: as soon as it hears of a release, and
- * otherwise after a pause.
+ * Schedules the retries of a contended request: immediately after a release notification, and
+ * otherwise after a backoff.
  *
- * <p>Confined to the serial of its claim, except where noted.
+ * <p>Confined to its request's serial executor, except where noted.
  */
 final class RetryScheduler {
 
@@ -22,9 +22,9 @@ final class RetryScheduler {
   private boolean subscribed;
 
   /**
-   * Plans nothing yet.
+   * Creates an idle scheduler.
    *
-   * @param attempt tries again; it says so by {@link #onAttemptStart}
+   * @param attempt starts a retry, which must call {@link #onAttemptStart}
    */
   RetryScheduler(RedlockContext redlock, Serial serial, String key, Runnable attempt) {
     this.redlock = redlock;
@@ -35,7 +35,7 @@ final class RetryScheduler {
     this.backoff = new ContentionBackoff(redlock);
   }
 
-  /** An attempt begins, planned or not. */
+  /** Called at the start of every attempt, scheduled or not. */
   void onAttemptStart() {
     cancelTimer();
     backoff.onRoundStart();
@@ -46,12 +46,12 @@ final class RetryScheduler {
     timer.cancel();
   }
 
-  /** Whether a request that may not wait for others can try once more where nobody has won. */
+  /** Whether a non-waiting request still has time to retry after a split vote. */
   boolean mayRetrySplitVote() {
     return backoff.mayRetrySplitVote();
   }
 
-  /** Plans the next attempt behind one that others were in the way of. */
+  /** Schedules the next attempt after a contended one. */
   void scheduleAfter(QuorumAcquire.Result.Contended result) {
     schedule(backoff.delayNanos(result));
   }
@@ -68,16 +68,16 @@ final class RetryScheduler {
     }
   }
 
-  /** Hears of releases from now on. */
+  /** Subscribes to release notifications. */
   void subscribe() {
     if (!subscribed) {
       subscribed = true;
-      // What was freed before anybody listened is found by one more try.
+      // One more attempt detects a release that preceded the subscription.
       redlock.subscribe(key, this).thenRun(() -> serial.run(this::retryNow));
     }
   }
 
-  /** The lock was freed on a node. May be called by any thread. */
+  /** The lock was released on a node. May be called by any thread. */
   void onReleased(int node) {
     serial.run(
         () -> {
@@ -91,7 +91,7 @@ final class RetryScheduler {
         });
   }
 
-  /** There is no next attempt, and nothing to hear of. */
+  /** Cancels the next attempt and unsubscribes. */
   void stop() {
     cancelTimer();
     if (subscribed) {

@@ -5,7 +5,7 @@ import dev.holdfast.spi.Serial;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** One timer at a time, whose task runs on a serial. Confined to that serial. */
+/** A resettable timer whose task runs on a serial executor. Confined to that executor. */
 final class SerialTimer {
 
   private final RedlockContext redlock;
@@ -17,7 +17,7 @@ final class SerialTimer {
     this.serial = serial;
   }
 
-  /** Sets it, instead of what was set before. */
+  /** Schedules a task, and cancels the previous one. */
   void set(Duration delay, Runnable task) {
     cancel();
     timer = redlock.schedule(() -> serial.run(task), delay);

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Keeps one node subscribed to the channels that have waiters, with few commands in flight. Each
- * task checks for waiters when its turn comes, so the order of the calls does not matter.
+ * task checks for waiters when it runs, so the order of the calls does not matter.
  *
  * <p>Thread-safe.
  */
@@ -81,7 +81,7 @@ final class Subscriptions {
                     }));
   }
 
-  /** Completes with whether the channel is subscribed to; throws if the node has no link. */
+  /** Completes with whether the channel is subscribed to; throws if the node is disconnected. */
   private CompletionStage<Boolean> update(String channel) {
     // Added before the check, so that a concurrent remove() sees it.
     subscribed.add(channel);
@@ -92,7 +92,8 @@ final class Subscriptions {
     }
     subscribed.remove(channel);
     ShardConnection connection = node.connection();
-    // Unsubscribing reports no reply, so a redundant subscription now and then sets the pace.
+    // Unsubscribing reports no reply, so an occasional redundant subscription provides
+    // backpressure.
     CompletionStage<?> pace =
         ++unsubscribes % UNSUBSCRIBES_PER_REPLY == 0
             ? node.track(connection.subscribe(channel))

@@ -5,7 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Says what is wrong with a set of nodes before any of them fails. */
+/** Warns about sets of nodes that tolerate fewer failures than their size suggests. */
 final class TopologyCheck {
 
   private static final int NODES_MIN = 3;

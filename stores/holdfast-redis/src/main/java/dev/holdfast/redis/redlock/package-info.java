@@ -1,6 +1,6 @@
 /**
- * Locks of the published format, {@code SET name value NX PX ttl}, in one Redis or in several that
- * know nothing of each other: shared with programs in other languages.
+ * Locks in the standard format, {@code SET name value NX PX ttl}, on one Redis server or on several
+ * independent ones (Redlock). Programs in other languages can share them.
  */
 @NullMarked
 package dev.holdfast.redis.redlock;

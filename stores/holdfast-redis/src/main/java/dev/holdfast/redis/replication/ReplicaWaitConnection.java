@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** A connection on which nothing but the replicas is waited for. It never connects again. */
+/** A connection that is dedicated to {@code WAIT}. It never reconnects. */
 public final class ReplicaWaitConnection {
 
   /**
@@ -35,15 +35,15 @@ public final class ReplicaWaitConnection {
   private final boolean sharded;
   private final Consumer<Throwable> onServerChanged;
 
-  // Written once, before the line is handed out.
+  // Written once, before the connection is published.
   private volatile String replicationId = "";
 
   /**
-   * Takes over a connection that has just been made.
+   * Wraps a newly opened connection.
    *
-   * @param silenceLimit how long an answer may take, the waiting included
+   * @param silenceLimit how long a reply may take, including the time in {@code WAIT}
    * @param sharded which form of the scripts the server has loaded
-   * @param onServerChanged told when what was written over other connections may be gone
+   * @param onServerChanged called when the writes of other connections may have been lost
    */
   public ReplicaWaitConnection(
       StatefulRedisConnection<String, String> connection,
@@ -68,7 +68,7 @@ public final class ReplicaWaitConnection {
     }
   }
 
-  /** Sees that the process answers to which the locks are written. */
+  /** Verifies that this connection leads to the server process that the locks are written to. */
   public CompletionStage<ReplicaWaitConnection> verifyIdentity(String serverIdentity) {
     return channel
         .send(() -> commands.info())
@@ -90,15 +90,15 @@ public final class ReplicaWaitConnection {
     return cause;
   }
 
-  /** Writes something; whoever has it has everything that was written before. */
+  /** Writes a marker. A replica that has it also has every earlier write. */
   CompletableFuture<MarkWrite.Answer> writeMarker(Marker marker) {
     return MarkWrite.call(new MarkerRunner(marker.asking()), marker.key()).toCompletableFuture();
   }
 
   /**
-   * What the server tells of its replicas.
+   * Queries the server's replication state.
    *
-   * @return exceptionally if it is no primary any more, or has other data now
+   * @return a future that fails if the server is no longer a primary, or has another data set
    */
   CompletableFuture<ServerInfo> replicationInfo() {
     return channel
@@ -113,7 +113,7 @@ public final class ReplicaWaitConnection {
             });
   }
 
-  /** Waits until so many replicas have what was written; tells how many have. */
+  /** Sends {@code WAIT}; completes with the number of replicas that have the marker. */
   CompletableFuture<Long> waitForReplicas(int replicas, long millis) {
     return channel.send(() -> commands.waitForReplication(replicas, millis));
   }
@@ -122,7 +122,7 @@ public final class ReplicaWaitConnection {
     return channel.isDown();
   }
 
-  /** Ends the line. Only the first call counts. */
+  /** Closes the connection. Only the first call has an effect. */
   public void fail(Throwable cause) {
     CompletableFuture<Void> unused = channel.close(cause);
   }

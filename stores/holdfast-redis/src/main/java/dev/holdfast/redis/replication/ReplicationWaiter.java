@@ -23,31 +23,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees that enough replicas have what was written to a server, for all links of a wire.
+ * Waits until enough replicas have the writes to a server, for all shards on one node connection.
  *
- * <p>{@code WAIT} is about the last write of the connection that calls it, and stops all that comes
- * behind it there. So it has a connection of its own, on which something is written first. Replicas
- * take all writes in one order: whoever has this one has every earlier one of any connection. It
- * must be a write. Newer servers note the place of a connection's last write and not of its last
- * command, so that a {@code WAIT} without one would be content with anything.
+ * <p>{@code WAIT} covers only the last write of its own connection, and blocks the commands behind
+ * it. It therefore runs on a separate connection, after a marker write. Replication is ordered, so
+ * a replica with the marker has every earlier write of any connection. The marker must be a write:
+ * newer servers track a connection's last write rather than its last command, so without one {@code
+ * WAIT} would succeed trivially.
  *
- * <p>One {@code WAIT} is on its way; what comes meanwhile is collected and goes with the next. It
- * lasts until the oldest of those that it is for has no time left. Then the others go on with the
- * next one, so that each is answered within the time-out and a round trip.
+ * <p>One round is in flight at a time, and new waiters join the next. A round lasts until its
+ * oldest waiter times out. The others continue in the next round, so each completes within the
+ * timeout plus a round trip.
  *
- * <p>When too few replicas are connected, nothing is to be waited for, and the server would wait
- * all the same. So it is asked how many are. While all is well the question goes together with
- * {@code WAIT}; if the answer is bad, the connection is given up, and from then on until a success
- * {@code WAIT} is sent only after a good answer.
+ * <p>{@code WAIT} blocks even when too few replicas are connected, so each round also queries their
+ * number. Normally that query is pipelined with {@code WAIT}. If too few are connected, the
+ * connection is closed, and until the next success {@code WAIT} is sent only after the query
+ * reports enough.
  *
- * <p>The state is one immutable record in an atomic reference. What is not in it belongs to the
- * round that is on its way.
+ * <p>The state is one immutable record in an atomic reference. The other mutable fields belong to
+ * the round in flight.
  */
 public final class ReplicationWaiter {
 
   private static final Logger LOGGER = System.getLogger(ReplicationWaiter.class.getName());
 
-  /** So little time left is none. */
+  /** A waiter with less time left than this has timed out. */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private record Waiter(
@@ -58,14 +58,16 @@ public final class ReplicationWaiter {
     }
   }
 
-  /** How many replicas are connected, and how many have what was written. */
+  /** How many replicas are connected, and how many have confirmed the marker. */
   private record ReplicaCount(int connected, long confirmed) {}
 
   /**
-   * @param queued those for whom the next round is
-   * @param inFlight those for whom the round on its way is; empty if there is none
-   * @param connection the connection; null if there is none
-   * @param closeCause why nothing is asked any more; null while it is
+   * The waiters and the connection.
+   *
+   * @param queued the waiters of the next round
+   * @param inFlight the waiters of the round in flight; empty if there is none
+   * @param connection null if there is none
+   * @param closeCause null until closed
    */
   private record State(
       List<Waiter> queued,
@@ -112,14 +114,14 @@ public final class ReplicationWaiter {
   private final AtomicReference<State> state =
       new AtomicReference<>(new State(List.of(), List.of(), null, null));
 
-  // Volatile: handed from round to round, which may run on different threads.
+  // Volatile, because successive rounds may run on different threads.
   private volatile boolean checkReplicasFirst = true;
   private volatile boolean warned;
 
   /**
-   * Asks nothing yet.
+   * Does not connect yet.
    *
-   * @param connector makes a connection to the same server process
+   * @param connector opens a connection to the same server process
    */
   public ReplicationWaiter(
       RedisOptions options,
@@ -131,7 +133,7 @@ public final class ReplicationWaiter {
     this.connector = connector;
   }
 
-  /** Completes when enough replicas have all that was answered before. */
+  /** Completes when enough replicas have every write that the server has acknowledged so far. */
   public CompletableFuture<Void> awaitReplication(ReplicaWaitConnection.Marker marker) {
     Waiter waiter = new Waiter(marker, time.nanos(), new CompletableFuture<>());
     Throwable closeCause = state.updateAndGet(current -> current.with(waiter)).closeCause();
@@ -142,7 +144,7 @@ public final class ReplicationWaiter {
     return waiter.result();
   }
 
-  /** Begins a round for all that wait, unless one is on its way. */
+  /** Starts a round for all queued waiters, unless one is in flight. */
   private void startRound() {
     State before = state.getAndUpdate(State::startingRound);
     if (!before.inFlight().isEmpty() || before.queued().isEmpty()) {
@@ -173,7 +175,7 @@ public final class ReplicationWaiter {
                 return;
               }
               checkReplicasFirst = true;
-              // The time is for the replicas, not for the connection.
+              // Connecting does not count against the replicas' timeout.
               long nowNanos = time.nanos();
               sendRound(
                   created, waiters.stream().map(waiter -> waiter.restartedAt(nowNanos)).toList());
@@ -237,7 +239,7 @@ public final class ReplicationWaiter {
     return timeout.toNanos() - (time.nanos() - waiter.sinceNanos());
   }
 
-  /** The round is over: ends what it was for, or lets it go on with the next. */
+  /** Completes the waiters of a round, or carries them over to the next. */
   private void finishRound(
       List<Waiter> waiters,
       Map<ReplicaWaitConnection.Marker, CompletableFuture<MarkWrite.Answer>> writes,
@@ -255,7 +257,7 @@ public final class ReplicationWaiter {
       } else if (count.connected() < required) {
         waiter.result().completeExceptionally(tooFew(count));
       } else if (write.isDone() && count.confirmed() >= required) {
-        // A sign that the server did not know how to write at first was written after WAIT.
+        // The write must be done: one that was resent after NOSCRIPT ran after WAIT.
         waiter.result().complete(null);
       } else if (remainingNanos(waiter) < SLACK_NANOS) {
         waiter.result().completeExceptionally(tooFew(count));
@@ -313,7 +315,7 @@ public final class ReplicationWaiter {
     }
   }
 
-  /** Asks nothing any more. What waits fails. */
+  /** Closes the connection and fails all waiters. */
   public void close(Throwable cause) {
     State before = state.getAndUpdate(current -> current.close(cause));
     if (before.closeCause() != null) {

@@ -10,17 +10,17 @@ public final class AcknowledgeRevocation {
 
   private AcknowledgeRevocation() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** No note about the request is left. */
+    /** The revocation is removed. */
     ACKNOWLEDGED,
     /** The session has ended. */
     GONE,
-    /** A newer connection has taken over. */
+    /** The call came from an outdated connection. */
     STALE
   }
 
-  /** Forgets the note about a request. */
+  /** Removes the pending revocation of a request. */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, ShardKeys keys, Caller caller, String request) {
     return runner

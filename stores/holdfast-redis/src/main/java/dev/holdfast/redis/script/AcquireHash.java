@@ -10,12 +10,12 @@ public final class AcquireHash {
 
   private AcquireHash() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
-    /** Another holder has the hash, for that long unless it renews. */
+    /** Another holder has the hash, which expires after {@code remaining} unless renewed. */
     record Busy(Duration remaining) implements Answer {}
 
-    /** The answers without data. */
+    /** The replies without data. */
     enum Plain implements Answer {
       /** The request holds the hash. */
       ACQUIRED,

@@ -10,7 +10,7 @@ public final class AwaitLatch {
 
   private AwaitLatch() {}
 
-  /** Tells the count of a latch, and remembers whom to tell of the end of its round. */
+  /** Returns the state of a latch, and registers a waiter for the end of its round. */
   public static CompletionStage<LatchReply> call(
       ScriptRunner runner, LatchKeys keys, Caller caller, String request) {
     return runner

@@ -10,7 +10,7 @@ public final class BatchLocks {
   /** Keeps an uncontended batch below a millisecond of server time. */
   public static final int OPERATIONS_MAX = 64;
 
-  /** Session and epoch, which all operations of a batch share. */
+  /** The number of leading arguments that all operations share: session and epoch. */
   private static final int COMMON_ARGUMENTS = 2;
 
   private final List<String> keys = new ArrayList<>();

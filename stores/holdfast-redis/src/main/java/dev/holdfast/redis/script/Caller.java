@@ -1,9 +1,9 @@
 package dev.holdfast.redis.script;
 
 /**
- * Who calls a script: a session over a connection.
+ * The identity with which a script is called.
  *
- * @param session the session's id
- * @param epoch the number of the connection
+ * @param session the session id
+ * @param epoch the number of the session's current connection
  */
 public record Caller(String session, String epoch) {}

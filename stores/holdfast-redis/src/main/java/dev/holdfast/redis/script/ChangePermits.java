@@ -11,50 +11,50 @@ public final class ChangePermits {
 
   private ChangePermits() {}
 
-  /** What to do. */
+  /** The kind of change. */
   public enum Action {
-    /** Set a number, if none is set. */
+    /** Sets the permits, unless they are set. */
     SET,
-    /** Add a number, which may be negative. */
+    /** Adds permits; the number may be negative. */
     ADD,
-    /** Forget the number. */
+    /** Deletes the permits. */
     DELETE
   }
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
-    /** The change is made; so many permits there are now. */
+    /** The change is applied; {@code permits} is the new total. */
     record Changed(int permits) implements Answer {}
 
-    /** So many are set already. */
+    /** The permits were already set. */
     record AlreadySet(int permits) implements Answer {}
 
-    /** So many are set; with the change there would be too few or too many. */
+    /** The new total would be out of range; {@code permits} is the unchanged total. */
     record OutOfRange(int permits) implements Answer {}
 
-    /** An answer that is one word. */
+    /** The replies without data. */
     enum Plain implements Answer {
       /** No permits are set. */
       NOT_SET,
-      /** Whether it was made by an earlier call can't be told. */
+      /** It is unknown whether an earlier call applied the change. */
       UNKNOWN,
-      /** The change is made, and there is more to hand on; the call is to be repeated. */
+      /** The change is applied, but handoffs remain; repeat the call. */
       MORE,
       /** The session has ended. */
       GONE,
-      /** A newer connection has taken over. */
+      /** The call came from an outdated connection. */
       STALE
     }
   }
 
-  /** The age of a change that is known to be made. */
+  /** The age to send for a change that is known to be applied. */
   public static final long ALREADY_APPLIED = -1;
 
   /**
    * Changes the permits of a semaphore.
    *
-   * @param ageMillis since when it may have been made; 0 if it was never sent before
+   * @param ageMillis the time since the change was first sent; 0 on the first attempt
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner,

@@ -10,13 +10,13 @@ public final class CloseSession {
 
   private CloseSession() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** It was open. */
+    /** The session was open. */
     CLOSED,
-    /** It had ended before. */
+    /** The session had already ended. */
     GONE,
-    /** A newer connection has taken over. */
+    /** The call came from an outdated connection. */
     STALE
   }
 
@@ -26,9 +26,9 @@ public final class CloseSession {
   }
 
   /**
-   * Ends a session of which another one of the same client takes the place.
+   * Closes a session that another session of the same client replaces.
    *
-   * @param successor the other one
+   * @param successor the replacement, which inherits the pending revocations
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, ShardKeys keys, Caller caller, String successor) {

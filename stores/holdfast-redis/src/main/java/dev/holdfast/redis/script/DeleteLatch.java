@@ -10,7 +10,7 @@ public final class DeleteLatch {
 
   private DeleteLatch() {}
 
-  /** Forgets a latch whose last round is the given one. */
+  /** Deletes a latch if its last round is the given one. */
   public static CompletionStage<LatchReply> call(
       ScriptRunner runner, LatchKeys keys, Caller caller, long round) {
     return runner

@@ -9,7 +9,7 @@ public final class ExpireHash {
 
   private ExpireHash() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
     /** The request held the hash. */
     DONE,

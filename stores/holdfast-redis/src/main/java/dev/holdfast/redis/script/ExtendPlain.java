@@ -9,15 +9,15 @@ public final class ExtendPlain {
 
   private ExtendPlain() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** The lease goes on. */
+    /** The lease is extended. */
     EXTENDED,
-    /** The node had lost it, and has it again. */
+    /** The key was missing and has been recreated. */
     RESTORED,
-    /** The key is missing, and stays so. */
+    /** The key is missing and was not recreated. */
     NONE,
-    /** Somebody else holds the lock there. */
+    /** Another owner holds the lock on this node. */
     OTHER
   }
 

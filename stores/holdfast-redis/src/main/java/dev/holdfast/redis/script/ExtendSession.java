@@ -14,38 +14,37 @@ public final class ExtendSession {
 
   private ExtendSession() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
     /**
-     * The session lives its full time again.
+     * The session is renewed for its full TTL.
      *
-     * @param serverMillis the server's time, milliseconds since 1970
-     * @param missing the places of those that are not held although they were said to be, 0 being
-     *     the first
-     * @param notes what operators have taken away from it
+     * @param serverMillis the server time, in Unix milliseconds
+     * @param missing the zero-based indexes of the checked requests that no longer hold their locks
+     * @param notes the pending revocations
      */
     record Extended(long serverMillis, List<Integer> missing, List<String> notes)
         implements Answer {}
 
-    /** An answer that is one word. */
+    /** The replies without data. */
     enum Plain implements Answer {
       /** The session has ended. */
       GONE,
-      /** A newer connection has taken over. */
+      /** The call came from an outdated connection. */
       STALE
     }
   }
 
-  /** Extends a session, and takes it over for the caller's connection. */
+  /** Renews a session and attaches it to the caller's connection. */
   public static CompletionStage<Answer> call(ScriptRunner runner, ShardKeys keys, Caller caller) {
     return call(runner, keys, caller, List.of());
   }
 
   /**
-   * Extends a session, takes it over for the caller's connection, and looks after some requests.
+   * Renews a session, attaches it to the caller's connection, and verifies held locks.
    *
-   * @param held what is held as far as the client knows
+   * @param held the requests that the client believes to hold a lock
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, ShardKeys keys, Caller caller, List<Known> held) {

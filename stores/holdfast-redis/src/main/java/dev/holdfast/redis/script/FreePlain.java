@@ -9,17 +9,17 @@ public final class FreePlain {
 
   private FreePlain() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** It was held with the value. */
+    /** The key had the value and was deleted. */
     FREED,
     /** Another value is set. */
     OTHER,
-    /** Nobody holds it. */
+    /** The key is missing. */
     NONE
   }
 
-  /** Frees a lock if the value holds it. */
+  /** Releases a lock if its key has the given value. */
   public static CompletionStage<Answer> call(ScriptRunner runner, String key, String value) {
     return runner.run(SCRIPT, new String[] {key}, value).thenApply(FreePlain::parse);
   }

@@ -10,7 +10,7 @@ public final class HoldLock {
 
   private HoldLock() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
     /** The minimum hold is set or removed. */
     STORED,
@@ -18,7 +18,7 @@ public final class HoldLock {
     NOT_HOLDING,
     /** The session has ended. */
     GONE,
-    /** A newer connection has taken over. */
+    /** The call came from an outdated connection. */
     STALE
   }
 

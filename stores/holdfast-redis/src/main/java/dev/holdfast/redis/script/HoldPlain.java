@@ -9,7 +9,7 @@ public final class HoldPlain {
 
   private HoldPlain() {}
 
-  /** The keys of a lock, and the value and number of the lease that is meant. */
+  /** The keys of a lock, and the value and sequence number that identify a lease. */
   public record Target(String key, String counter, String state, String value, long number) {}
 
   /**

@@ -10,7 +10,7 @@ public final class InspectLatch {
 
   private InspectLatch() {}
 
-  /** Tells the count of a latch. */
+  /** Returns the state of a latch. */
   public static CompletionStage<LatchReply> call(
       ScriptRunner runner, LatchKeys keys, Caller caller) {
     return runner

@@ -15,29 +15,29 @@ public final class InspectLock {
   private InspectLock() {}
 
   /**
-   * A part of what the script tells about a lock.
+   * One page of a lock's holders and waiters.
    *
-   * @param more whether others are left behind these
-   * @param capacity the units that there are
-   * @param rows the live holder of all units, if asked from the beginning, then live sharers, then
-   *     live waiters in order
+   * @param more whether another page follows
+   * @param capacity the total number of units
+   * @param rows the live exclusive holder (first page only), then live sharers, then live waiters
+   *     in order
    */
   public record Page(boolean more, int capacity, List<Row> rows) {}
 
   /**
    * A holder or waiter.
    *
-   * @param remaining how long it lives if nobody renews it
-   * @param text its text in the record, or among the waiters
-   * @param request the request's id; empty for the holder of all units
-   * @param description what is known of its client; may be empty
+   * @param remaining the time until it expires unless renewed
+   * @param text its lock record or waiter entry
+   * @param request the request id; empty for the exclusive holder
+   * @param description the description of its client; may be empty
    */
   public record Row(Duration remaining, String text, String request, String description) {}
 
   /**
-   * Looks at a lock.
+   * Reads one page.
    *
-   * @param skipped how many to leave out of those that share and, behind them, wait
+   * @param skipped the number of sharers and waiters to skip
    */
   public static CompletionStage<Page> call(ScriptRunner runner, LockKeys keys, int skipped) {
     return runner

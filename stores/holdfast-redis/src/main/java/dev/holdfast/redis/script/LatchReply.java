@@ -2,28 +2,28 @@ package dev.holdfast.redis.script;
 
 import dev.holdfast.spi.LatchState;
 
-/** What the scripts about a latch answer. */
+/** The reply of a latch script. */
 public sealed interface LatchReply {
 
-  /** What was asked for is so. */
+  /** The request is applied. */
   record Applied(LatchState state) implements LatchReply {}
 
-  /** Nothing was changed, because of the round. */
+  /** Nothing changed, because the request names another round. */
   record Other(LatchState state) implements LatchReply {}
 
-  /** An answer that is one word. */
+  /** The replies without data. */
   enum Plain implements LatchReply {
-    /** Some who await the latch were told; the call is to be repeated. */
+    /** Waiters remain to be notified; repeat the call. */
     MORE,
-    /** No number is left for a round. */
+    /** The round numbers are exhausted. */
     EXHAUSTED,
     /** The session has ended. */
     GONE,
-    /** A newer connection has taken over. */
+    /** The call came from an outdated connection. */
     STALE
   }
 
-  /** Reads a line of a script. */
+  /** Parses a reply. */
   static LatchReply parse(Script script, String line) {
     if (line.startsWith("applied ")) {
       return new Applied(state(script, line));

@@ -10,19 +10,19 @@ public final class LeaveLatch {
 
   private LeaveLatch() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** It was to be told, and is no more. */
+    /** The waiter was removed. */
     LEFT,
-    /** It was not to be told. */
+    /** The waiter was not registered. */
     ABSENT,
     /** The session has ended. */
     GONE,
-    /** A newer connection has taken over. */
+    /** The call came from an outdated connection. */
     STALE
   }
 
-  /** Takes an await back. */
+  /** Removes a latch waiter. */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, LatchKeys keys, Caller caller, String request) {
     return runner

@@ -16,10 +16,10 @@ public final class LookPlain {
   private LookPlain() {}
 
   /**
-   * Who holds a lock on a node.
+   * The holder of a lock on one node.
    *
-   * @param millisLeft how long it lasts; negative for no end
-   * @param number the last number that was given for it there; 0 for none
+   * @param millisLeft the key's remaining TTL; negative for none
+   * @param number the node's last sequence number for the lock; 0 for none
    * @param value the holder's value
    * @param leaseEnded whether only the minimum hold is left
    * @param holdMillis the rest of the minimum hold; 0 for none
@@ -34,7 +34,7 @@ public final class LookPlain {
     }
   }
 
-  /** Looks at a lock. Only one with a minimum hold takes a second call, for its state. */
+  /** Reads the holder. A lock with a minimum hold needs a second call, for its state. */
   public static CompletionStage<Optional<Holder>> call(
       ScriptRunner runner, String key, String counter, String state) {
     return read(runner, key, counter)

@@ -9,13 +9,13 @@ public final class MarkWrite {
 
   private MarkWrite() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** The sign is written. */
+    /** The marker was written. */
     MARKED
   }
 
-  /** Writes a sign under a key. */
+  /** Performs a write without a lasting effect, for {@code WAIT} to confirm. */
   public static CompletionStage<Answer> call(ScriptRunner runner, String key) {
     return runner.run(SCRIPT, new String[] {key}).thenApply(MarkWrite::parse);
   }

@@ -10,13 +10,13 @@ public final class OpenSession {
 
   private OpenSession() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
     /**
      * The session is open.
      *
-     * @param serverMillis the server's time, milliseconds since 1970
+     * @param serverMillis the server time, in Unix milliseconds
      * @param sweepDue whether the sweep has work
      */
     record Opened(long serverMillis, boolean sweepDue) implements Answer {}
@@ -25,9 +25,9 @@ public final class OpenSession {
     record Exists() implements Answer {}
 
     /**
-     * Something else is stored under the prefix.
+     * The prefix holds data of another layout.
      *
-     * @param version its layout
+     * @param version that layout's version
      */
     record OtherLayout(String version) implements Answer {}
   }
@@ -36,7 +36,7 @@ public final class OpenSession {
    * Opens a session under a fresh id.
    *
    * @param seen the highest sequence that the client has seen; 0 for none
-   * @param description for people
+   * @param description the human-readable description of the client
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner,

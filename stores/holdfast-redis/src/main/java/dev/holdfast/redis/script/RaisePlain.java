@@ -9,17 +9,17 @@ public final class RaisePlain {
 
   private RaisePlain() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** The lease holds here, and the node has its number. */
+    /** The lease holds this node, whose counter is now at least its number. */
     RAISED,
     /** Another value is set. */
     OTHER,
-    /** Nobody holds it. */
+    /** The key is missing. */
     NONE
   }
 
-  /** Raises the number where the value is set. */
+  /** Raises the counter if the key has the given value. */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, String key, String counter, String value, long number) {
     return runner

@@ -10,7 +10,7 @@ public final class ReadLatch {
 
   private ReadLatch() {}
 
-  /** Tells how often a latch is still to be counted down. */
+  /** Returns the remaining count of a latch. */
   public static CompletionStage<Long> call(ScriptRunner runner, LatchKeys keys) {
     return runner.run(SCRIPT, keys.forReading()).thenApply(ReadLatch::parse);
   }

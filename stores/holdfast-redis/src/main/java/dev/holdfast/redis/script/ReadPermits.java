@@ -12,14 +12,14 @@ public final class ReadPermits {
   private ReadPermits() {}
 
   /**
-   * What the script answers, if permits are set.
+   * The permits of a semaphore.
    *
-   * @param permits how many there are
-   * @param free how many of them nobody holds; negative after a reduction
+   * @param permits the total
+   * @param free the available permits; negative after a reduction
    */
   public record Answer(int permits, int free) {}
 
-  /** Looks at the permits of a semaphore. */
+  /** Reads the permits; empty if they are not set. */
   public static CompletionStage<Optional<Answer>> call(ScriptRunner runner, LockKeys keys) {
     return runner.run(SCRIPT, keys.forHolders()).thenApply(ReadPermits::parse);
   }

@@ -11,23 +11,23 @@ public final class RebaseLock {
 
   private RebaseLock() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
-    /** It holds some units, under the caller's session now. */
+    /** The request is a sharer, now in the caller's session. */
     record Shared(int units) implements Answer {}
 
-    /** An answer that is one word. */
+    /** The replies without data. */
     enum Plain implements Answer {
-      /** It holds all units, under the caller's session now. */
+      /** The request is the exclusive holder, now in the caller's session. */
       HELD,
-      /** It waits, under the caller's session now. */
+      /** The request is a waiter, now in the caller's session. */
       QUEUED,
-      /** The store has nothing of it. */
+      /** The store has no record of the request. */
       MISSING,
       /** The session has ended. */
       GONE,
-      /** A newer connection has taken over. */
+      /** The call came from an outdated connection. */
       STALE
     }
   }

@@ -10,37 +10,37 @@ public final class ReleaseLock {
 
   private ReleaseLock() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
     /**
-     * The request holds and waits no more.
+     * The request no longer holds or waits.
      *
      * @param found whether it did before
-     * @param after what became of the lock
+     * @param after the resulting state of the lock
      */
     record Done(boolean found, After after) implements Answer {}
 
-    /** An answer that is one word. */
+    /** The replies without data. */
     enum Plain implements Answer {
       /** The session has ended. */
       GONE,
-      /** A newer connection has taken over. */
+      /** The call came from an outdated connection. */
       STALE
     }
   }
 
-  /** What became of the lock. */
+  /** The state of the lock after a release. */
   public enum After {
-    /** Nobody holds it. */
+    /** The lock is free. */
     FREE,
     /** Another request holds it. */
     HELD,
-    /** There is more to clear away or to hand on; the call is to be repeated. */
+    /** Cleanup or handoffs remain; repeat the call. */
     MORE
   }
 
-  /** Takes a request back. */
+  /** Releases or cancels a request. */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, LockKeys keys, Caller caller, String request) {
     return runner

@@ -12,13 +12,13 @@ public final class RequestLock {
 
   private RequestLock() {}
 
-  /** How long a request is willing to stay. */
+  /** Whether and how a request may be queued. */
   public enum WaitMode {
     /** It is granted at once or refused. */
     ONCE("once"),
     /** It may be queued. */
     WAIT("wait"),
-    /** It may be queued, and is never passed over. */
+    /** It may be queued, and is never skipped. */
     FAIR("fair");
 
     private final String word;
@@ -28,13 +28,13 @@ public final class RequestLock {
     }
   }
 
-  /** How many units are asked for. */
+  /** The number of units requested. */
   public static final class Units {
 
-    /** All of a lock. */
+    /** Exclusive ownership of a lock. */
     public static final Units ALL = new Units("all");
 
-    /** Whatever is free of a semaphore. */
+    /** All available permits of a semaphore. */
     public static final Units FREE = new Units("free");
 
     private final String word;
@@ -43,13 +43,13 @@ public final class RequestLock {
       this.word = word;
     }
 
-    /** A number of them, 1 or more. */
+    /** A positive number of units. */
     public static Units of(int number) {
       return new Units(Integer.toString(number));
     }
   }
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
     /** It holds all units. */
@@ -58,35 +58,34 @@ public final class RequestLock {
     /** It holds some units. */
     record Shared(long sequence, boolean othersWait, int units) implements Answer {}
 
-    /** There are not so many permits. */
+    /** The request exceeds the total number of permits. */
     record TooLarge(int permits) implements Answer {}
 
     /** It waits. */
     record Queued(int place, Duration holderRemaining) implements Answer {}
 
-    /** An answer that is one word. */
+    /** The replies without data. */
     enum Plain implements Answer {
       /** It may not wait, and left no trace. */
       REFUSED,
       /** No permits are set. */
       NOT_SET,
-      /** There is more to clear away or to hand on; the call is to be repeated. */
+      /** Cleanup or handoffs remain; repeat the call. */
       MORE,
       /** No sequence is left. */
       EXHAUSTED,
       /** The session has ended. */
       GONE,
-      /** A newer connection has taken over. */
+      /** The call came from an outdated connection. */
       STALE
     }
   }
 
   /**
-   * Asks for units, or asks again.
+   * Requests units, or polls an earlier request.
    *
-   * @param units how many; all only of a lock
-   * @param leaseMillis the bound of the lease if it is granted at once; 0 for none
-   * @param description for people
+   * @param leaseMillis the lease time if granted immediately; 0 for none
+   * @param description the human-readable thread name and note
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner,

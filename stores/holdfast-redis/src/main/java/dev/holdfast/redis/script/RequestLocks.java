@@ -11,7 +11,7 @@ public final class RequestLocks {
 
   private RequestLocks() {}
 
-  /** How many locks are to be taken. */
+  /** How many of the locks to acquire. */
   public enum Goal {
     /** All, or none. */
     ALL("all"),
@@ -26,16 +26,16 @@ public final class RequestLocks {
   }
 
   /**
-   * One of the locks, and the request for it.
+   * The request for one of the locks.
    *
-   * @param record the key of its record
-   * @param request the request's id
-   * @param leaseMillis the bound of the lease; 0 for none
-   * @param description for people
+   * @param record the key of the lock record
+   * @param request the request id
+   * @param leaseMillis the lease time; 0 for none
+   * @param description the human-readable thread name and note
    */
   public record Part(String record, String request, long leaseMillis, String description) {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
     /**
@@ -48,28 +48,28 @@ public final class RequestLocks {
     /**
      * One of the locks was not granted.
      *
-     * @param place which, 0 being the first
-     * @param held whether it has a live holder; otherwise it is to be asked for alone
-     * @param sequences of the grants before it, in order
+     * @param place its zero-based index
+     * @param held whether it has a live holder; otherwise it must be requested alone
+     * @param sequences the sequences of the grants before it, in order
      */
     record Stopped(int place, boolean held, List<Long> sequences) implements Answer {}
 
-    /** An answer that is one word. */
+    /** The replies without data. */
     enum Plain implements Answer {
       /** No sequence is left. */
       EXHAUSTED,
       /** The session has ended. */
       GONE,
-      /** A newer connection has taken over. */
+      /** The call came from an outdated connection. */
       STALE
     }
   }
 
   /**
-   * Asks for locks.
+   * Requests several locks without waiting.
    *
    * @param sessions the key of the session table
-   * @param parts the locks in the order in which they are taken
+   * @param parts the locks in acquisition order
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, String sessions, Caller caller, Goal goal, List<Part> parts) {

@@ -10,23 +10,23 @@ public final class RevokeLease {
 
   private RevokeLease() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** The holder's client is told, until it acknowledges. */
+    /** The revocation is recorded, and is repeated to the holder until acknowledged. */
     NOTED,
-    /** The same was noted before; the client is told once more. */
+    /** The revocation was already recorded; the holder is notified again. */
     PENDING,
-    /** More is noted for this client than is kept. */
+    /** The session has too many pending revocations. */
     FULL,
     /** The session has ended. */
     GONE
   }
 
   /**
-   * Notes a revocation with the session of the holder.
+   * Records a revocation in the holder's session.
    *
    * @param session the holder's session
-   * @param note what its client is told
+   * @param note the encoded revocation
    */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, ShardKeys keys, String session, String note) {

@@ -10,7 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A script as it is sent to Redis. Its file is named after what it does and its number of keys. */
+/**
+ * A linked Lua script as it is sent to Redis. The number in its file name counts its fixed keys.
+ * Immutable.
+ */
 public final class Script {
 
   static final Script ACKNOWLEDGE_REVOCATION = new Script("acknowledge-revocation-1.lua");
@@ -52,7 +55,7 @@ public final class Script {
   static final Script SWEEP_LOCK = new Script("sweep-lock-5.lua");
   static final Script TAKE_PLAIN = new Script("take-plain-2.lua");
 
-  /** Those of our own layout, so that a new connection can load them all at once. */
+  /** The scripts of the native layout, which a new connection loads at once. */
   public static final List<Script> NATIVE =
       List.of(
           ACKNOWLEDGE_REVOCATION,
@@ -85,7 +88,7 @@ public final class Script {
           SWEEP_LATCH,
           SWEEP_LOCK);
 
-  /** Those of the published format, in which other programs keep locks too. */
+  /** The scripts of the plain format, which other Redis lock clients use too. */
   public static final List<Script> PLAIN =
       List.of(EXTEND_PLAIN, FREE_PLAIN, HOLD_PLAIN, LOOK_PLAIN, RAISE_PLAIN, TAKE_PLAIN);
 
@@ -96,7 +99,7 @@ public final class Script {
   public static final List<Script> ALL =
       Stream.of(NATIVE, PLAIN, REDISSON).flatMap(List::stream).toList();
 
-  /** Redis names a script in an error by its digest, and the line in its whole text. */
+  /** A script error contains the script's digest and a line number in its linked text. */
   private static final Pattern ERROR_LOCATION =
       Pattern.compile("([0-9a-f]{40}).*?user_script:(\\d+)", Pattern.DOTALL);
 
@@ -112,17 +115,17 @@ public final class Script {
     this.sharded = Variant.of(toSharded(text.text()));
   }
 
-  /** With the commands for messages that stay within a shard. */
+  /** Replaces the pub/sub commands by their sharded equivalents. */
   private static String toSharded(String text) {
     return text.replace("call('PUBLISH', ", "call('SPUBLISH', ")
         .replace("call('PUBSUB', 'NUMSUB', ", "call('PUBSUB', 'SHARDNUMSUB', ");
   }
 
   /**
-   * A script as a kind of server takes it.
+   * The standard or sharded variant of a script.
    *
-   * @param text the whole text
-   * @param digest the name that Redis gives to the text
+   * @param text the linked text
+   * @param digest the SHA-1 of the text, for {@code EVALSHA}
    */
   public record Variant(String text, String digest) {
 
@@ -131,26 +134,25 @@ public final class Script {
     }
   }
 
-  /** The name of its file. */
+  /** Returns the name of the resource file. */
   public String file() {
     return file;
   }
 
-  /** The whole text, as a server outside of a Cluster takes it. */
+  /** Returns the text of the standard variant. */
   public String text() {
     return standard.text();
   }
 
-  /** The name that Redis gives to {@link #text}. */
+  /** Returns the SHA-1 of {@link #text}. */
   public String digest() {
     return standard.digest();
   }
 
   /**
-   * The form for a server.
+   * Returns the variant for a server. The variants differ only in their pub/sub commands.
    *
-   * @param shardedMessages whether it keeps messages within the shard; then they are published by
-   *     another command, and nothing else differs
+   * @param shardedMessages whether the server uses sharded pub/sub
    */
   public Variant variant(boolean shardedMessages) {
     return shardedMessages ? sharded : standard;
@@ -160,7 +162,7 @@ public final class Script {
     return standard.digest().equals(digest) || sharded.digest().equals(digest);
   }
 
-  /** The command, file and line of a script that the error of a server is about. */
+  /** Finds the command, source file and line that a server's error message refers to. */
   public static Optional<String> errorLocation(String error) {
     Matcher location = ERROR_LOCATION.matcher(error);
     if (!location.find()) {

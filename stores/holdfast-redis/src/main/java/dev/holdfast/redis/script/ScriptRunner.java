@@ -3,20 +3,14 @@ package dev.holdfast.redis.script;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Whatever can carry out scripts: a connection. */
+/**
+ * Executes scripts on a connection. A returned stage fails on a connection error or an error reply.
+ */
 public interface ScriptRunner {
 
-  /**
-   * Runs a script that answers a line of words.
-   *
-   * @return the line; exceptionally what the connection or the server had against it
-   */
+  /** Runs a script whose reply is one string. */
   CompletionStage<String> run(Script script, String[] keys, String... arguments);
 
-  /**
-   * Runs a script that answers a list of texts.
-   *
-   * @return the list; exceptionally what the connection or the server had against it
-   */
+  /** Runs a script whose reply is an array of strings. */
   CompletionStage<List<String>> list(Script script, String[] keys, String... arguments);
 }

@@ -59,7 +59,7 @@ final class ScriptText {
     lines.addAll(statement.lines());
   }
 
-  /** What is sent to Redis. */
+  /** Returns the text to send to Redis. */
   String text() {
     return lines.stream().map(LuaSource.Line::text).collect(Collectors.joining("\n", "", "\n"));
   }

@@ -10,19 +10,19 @@ public final class SettleLock {
 
   private SettleLock() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** The lease is bounded. */
+    /** The lease time is set. */
     SETTLED,
     /** The request does not hold the lock. */
     NOT_HOLDING,
     /** The session has ended. */
     GONE,
-    /** A newer connection has taken over. */
+    /** The call came from an outdated connection. */
     STALE
   }
 
-  /** Bounds the lease of a request from now. */
+  /** Starts the lease time of a granted request. */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, LockKeys keys, Caller caller, String request, long leaseMillis) {
     return runner

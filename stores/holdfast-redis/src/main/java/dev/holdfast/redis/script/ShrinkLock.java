@@ -10,21 +10,21 @@ public final class ShrinkLock {
 
   private ShrinkLock() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public enum Answer {
-    /** It holds no more than it is to keep. */
+    /** The request holds at most the units to keep. */
     SHRUNK,
     /** It does not hold. */
     NOT_HOLDING,
-    /** It is shrunk, and there is more to hand on; the call is to be repeated. */
+    /** The units are released, but handoffs remain; repeat the call. */
     MORE,
     /** The session has ended. */
     GONE,
-    /** A newer connection has taken over. */
+    /** The call came from an outdated connection. */
     STALE
   }
 
-  /** Lets a request keep fewer units. */
+  /** Releases all but {@code kept} of a request's units. */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, LockKeys keys, Caller caller, String request, int kept) {
     return runner

@@ -9,7 +9,7 @@ public final class TakePlain {
 
   private TakePlain() {}
 
-  /** What the script answers. */
+  /** The script's reply. */
   public sealed interface Answer {
 
     /**
@@ -20,22 +20,22 @@ public final class TakePlain {
     record Granted(long number) implements Answer {}
 
     /**
-     * Somebody else holds it.
+     * Another owner holds the lock.
      *
-     * @param published whether the holder is of those who publish their releases
-     * @param millisLeft how long it lasts; negative for no end
-     * @param value what the holder's value begins with, enough to tell holders apart
+     * @param published whether the holder publishes its release
+     * @param millisLeft the key's remaining TTL; negative for none
+     * @param value a prefix of the holder's value, long enough to distinguish holders
      */
     record Held(boolean published, long millisLeft, String value) implements Answer {}
 
-    /** An answer that is one word. */
+    /** The replies without data. */
     enum Plain implements Answer {
       /** No number is left. */
       EXHAUSTED
     }
   }
 
-  /** Tries to take a lock. */
+  /** Tries to acquire a lock. */
   public static CompletionStage<Answer> call(
       ScriptRunner runner, String key, String counter, String value, long millis) {
     return runner

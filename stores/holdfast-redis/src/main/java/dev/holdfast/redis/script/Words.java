@@ -2,12 +2,12 @@ package dev.holdfast.redis.script;
 
 import dev.holdfast.spi.Token;
 
-/** Takes the answer of a script apart, a line of words. */
+/** Parses a script reply of space-separated words. */
 final class Words {
 
   private Words() {}
 
-  /** Splits a line that has at least so many words; more are left in the last one. */
+  /** Splits a reply into {@code count} words; the last one contains the remainder. */
   static String[] split(Script script, String line, int count) {
     String[] words = line.split(" ", count);
     if (words.length < count) {
@@ -16,7 +16,6 @@ final class Words {
     return words;
   }
 
-  /** The number that a word is. */
   static long number(Script script, String line, String word) {
     try {
       return Long.parseLong(word);
@@ -34,7 +33,6 @@ final class Words {
     return sequence;
   }
 
-  /** The number of units that a word is. */
   static int units(Script script, String line, String word) {
     long number = number(script, line, word);
     if (number != (int) number) {
@@ -43,7 +41,7 @@ final class Words {
     return (int) number;
   }
 
-  /** Whether a word says that others wait. */
+  /** Parses whether other requests are waiting. */
   static boolean others(Script script, String line, String word) {
     return switch (word) {
       case "alone" -> false;
@@ -52,7 +50,7 @@ final class Words {
     };
   }
 
-  /** The answer is none of those that the script is known to give. */
+  /** Creates the exception for a reply that the script cannot give. */
   static IllegalStateException unknown(Script script, String line) {
     return new IllegalStateException(
         "The script " + script + " returned an unexpected reply: " + line);

@@ -1,6 +1,5 @@
 /**
- * The scripts that change the state in Redis, each in a resource file of its own, and one typed
- * caller for each.
+ * The Lua scripts that read and change the state in Redis, with their arguments and reply parsing.
  */
 @NullMarked
 package dev.holdfast.redis.script;

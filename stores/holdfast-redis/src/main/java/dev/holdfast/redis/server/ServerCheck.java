@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Looks whether a server can hold locks, and is one of those that the address is about. */
+/** Verifies that a server can hold locks and matches the topology of the address. */
 public final class ServerCheck {
 
   private final RedisOptions options;
@@ -22,13 +22,13 @@ public final class ServerCheck {
     this.errors = errors;
   }
 
-  /** The same check, whose messages name the server that is looked at. */
+  /** Returns a check whose messages name the given server. */
   public ServerCheck forServer(Endpoint server) {
     return new ServerCheck(options, errors.forServer(server));
   }
 
   /**
-   * Throws what is wrong with a server.
+   * Throws if the server is unsuitable.
    *
    * @param singleChannel whether commands and messages share one connection
    * @return warnings about settings that are tolerated but unsafe

@@ -8,20 +8,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a server tells of itself.
+ * A server's reply to {@code INFO}.
  *
- * @param version as it calls itself
- * @param identity tells server processes and their data sets apart: another value after a restart,
- *     or after the server has taken its data from another one
- * @param runId tells server processes apart
- * @param replicationId tells data sets apart
- * @param uptimeSeconds how long it runs, by its own clock
+ * @param version the reported Redis version
+ * @param identity identifies the process and its data set; changes after a restart, or after the
+ *     server has copied another server's data
+ * @param runId identifies the process
+ * @param replicationId identifies the data set
+ * @param uptimeSeconds the uptime, by the server's clock
  * @param mode {@code standalone}, {@code cluster} or {@code sentinel}
- * @param replica whether it only follows another server
- * @param replicas how many servers follow it, have its data, and take what is added
+ * @param replica whether the server is a replica
+ * @param replicas the number of its replicas that are online
  * @param unlimitedMemory whether it reports that it has no memory limit
- * @param evictionPolicy what it does at the limit; empty if it does not report that
- * @param fields all that it reports
+ * @param evictionPolicy its {@code maxmemory-policy}; empty if it is not reported
+ * @param fields all reported fields
  */
 public record ServerInfo(
     String version,
@@ -39,7 +39,7 @@ public record ServerInfo(
   private static final Pattern REPLICA = Pattern.compile("ip=([^,]+),port=([1-9]\\d{0,4}),");
   private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
 
-  /** Reads the answer to {@code INFO}, or a part of it. */
+  /** Parses the reply to {@code INFO}, or one section of it. */
   public static ServerInfo parse(String info) {
     Map<String, String> fields = new HashMap<>();
     info.lines()
@@ -96,7 +96,7 @@ public record ServerInfo(
     return fields.getOrDefault("redis_mode", fields.getOrDefault("server_mode", implied));
   }
 
-  /** Such as {@code slave0:ip=10.0.0.7,port=6379,state=online,offset=4711,lag=0}. */
+  /** Matches fields such as {@code slave0:ip=10.0.0.7,port=6379,state=online,offset=4711,lag=0}. */
   private static boolean isOnlineReplica(Map.Entry<String, String> field) {
     return field.getKey().matches("slave\\d+") && field.getValue().contains(",state=online,");
   }
@@ -116,7 +116,7 @@ public record ServerInfo(
         || (actualMajor == major && Integer.parseInt(matcher.group(2)) >= minor);
   }
 
-  /** Whether messages are to be kept within the shard: what a Cluster can from Redis 7 on. */
+  /** Whether to use sharded pub/sub, which a Cluster supports from Redis 7. */
   public boolean usesShardedPubSub() {
     return mode.equals("cluster") && isAtLeast(7, 0);
   }

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The calls of a session that ask for several locks in one step. One script decides while it finds
- * only locks that are free or have a live holder; at one that is in use in another way it stops,
- * that one is asked for alone, and the script goes on with the others.
+ * Acquires several locks in one round trip. One script handles locks that are free or have a live
+ * holder. It stops at a lock in any other state; that lock is requested individually, and the
+ * script continues with the rest.
  */
 final class BatchAcquire {
 
@@ -33,12 +33,12 @@ final class BatchAcquire {
     return new Batch(requests, allOrNone ? Goal.ALL : Goal.SOME).acquireRemaining();
   }
 
-  /** One call, until every request has its answer. Its steps follow each other. */
+  /** The progress of one call. Its steps run sequentially. */
   private final class Batch {
 
     private final List<Request> requests;
     private final Goal goal;
-    // By place in requests; the open places are those without an answer, in order.
+    // Parallel to requests. The pending indexes are those without an answer, in order.
     private final List<RequestAnswer> answers;
     private final List<Integer> pendingIndexes = new ArrayList<>();
 
@@ -119,7 +119,7 @@ final class BatchAcquire {
               });
     }
 
-    /** Ends at a request that was not granted; of all or none, none is left. */
+    /** Stops at a request that was not granted. An all-or-none batch releases its grants. */
     private CompletionStage<List<RequestAnswer>> stopAt(int index) {
       CompletionStage<Boolean> released = CompletableFuture.completedFuture(true);
       for (int i = 0; goal == Goal.ALL && i < requests.size(); i++) {

@@ -7,9 +7,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the server's wall clock, by which sessions end, against our monotonic one: a step forward
- * can end sessions early, a step back can keep dead ones for longer. Nothing can be done about it
- * but to say so.
+ * Logs a warning when the server's wall clock jumps relative to the local monotonic clock. Sessions
+ * expire by the server's clock, so a forward step can end them early and a backward step can
+ * prolong dead ones. The client cannot prevent either.
  */
 public final class ClockStepDetector {
 
@@ -17,14 +17,14 @@ public final class ClockStepDetector {
   private static final long STEP_MIN_MILLIS = 1_000;
 
   /**
-   * How far the server's clock is ahead of ours, for one server process: somewhere between the two,
-   * since the server looked at its clock between our sending and our receiving.
+   * Bounds on how far one server's clock is ahead of ours. The server read its clock between the
+   * sending of a call and the receipt of its reply.
    */
   private record Offset(String serverIdentity, long lowMillis, long highMillis) {}
 
   private final AtomicReference<@Nullable Offset> last = new AtomicReference<>();
 
-  /** Looks at an answer: when its call was sent, when it came, and the server's time in it. */
+  /** Compares the server time in a reply with that in the previous one. */
   void observe(ShardConnection connection, long serverMillis, long sentNanos, long receivedNanos) {
     String serverIdentity = connection.serverIdentity();
     Offset current =

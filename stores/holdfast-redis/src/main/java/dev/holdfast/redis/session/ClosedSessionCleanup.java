@@ -23,18 +23,18 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cleans up after locks that were freed by closing their session instead of one by one.
+ * Removes the keys of locks that were released by closing their session instead of one by one.
  *
  * <p>A short-lived session releases them, because no other client may ever sweep their keys. That
  * also serves requests that queued during the close. The time may not suffice for all locks, so
- * those named by the latest notifications of waiters come first.
+ * those named in recent {@code wait} messages come first.
  *
- * <p>Runs on network threads; the ring and its position are atomic.
+ * <p>Runs on network threads; the ring buffer and its position are atomic.
  */
 public final class ClosedSessionCleanup {
   private static final Logger LOGGER = System.getLogger(ClosedSessionCleanup.class.getName());
 
-  /** Less than a closing client waits for its sessions. */
+  /** Shorter than the time that a closing client waits for its sessions. */
   private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
 
   private static final int NOTIFICATIONS_KEPT = 1024;
@@ -44,7 +44,7 @@ public final class ClosedSessionCleanup {
       new AtomicReferenceArray<>(NOTIFICATIONS_KEPT);
   private final AtomicInteger position = new AtomicInteger();
 
-  /** Sees every message of the shard, including those to a session that is closing. */
+  /** Receives every message of the shard, including those to a session that is closing. */
   public void observe(String message) {
     if (message.startsWith(WAIT_PREFIX)) {
       recentWaitMessages.set(

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * Sweeps a server that refuses a call for lack of memory, then retries the call once. All calls of
- * a store share at most one round of sweeping per server and second.
+ * a store share at most one sweep per server and second.
  *
  * <p>Runs on network threads and the timer thread, and never blocks.
  */
@@ -27,7 +27,7 @@ public final class OutOfMemoryRetry {
   /**
    * One sweep of a server.
    *
-   * @param ended completes with the value that its end gave to {@code endedRounds}
+   * @param ended completes with the value of {@code endedRounds} at the end of this round
    */
   private record Round(long startedNanos, CompletableFuture<Long> ended) {}
 
@@ -40,7 +40,7 @@ public final class OutOfMemoryRetry {
   private final Map<String, Round> rounds = new ConcurrentHashMap<>();
 
   /**
-   * Creates the recovery of one store.
+   * Creates the instance that all shards of a store share.
    *
    * @param timeout the command timeout
    * @param sweep sweeps all shards of the named server
@@ -52,7 +52,7 @@ public final class OutOfMemoryRetry {
     this.sweep = sweep;
   }
 
-  /** Makes an idempotent call of a session. */
+  /** Runs a call, which must be idempotent. */
   <T> CompletionStage<T> callWithRetry(RedisSession session, Supplier<CompletionStage<T>> call) {
     long endedBefore = endedRounds.get();
     return call.get()

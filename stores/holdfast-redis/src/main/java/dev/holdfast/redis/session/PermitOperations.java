@@ -14,7 +14,10 @@ import dev.holdfast.spi.ShrinkAnswer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The calls of a session that are about numbers of units. Repeated while there is more to do. */
+/**
+ * Releases part of a grant's units, and changes the permits of semaphores. A script is repeated
+ * while it reports remaining work.
+ */
 final class PermitOperations {
 
   private final ShardContext shard;
@@ -25,7 +28,7 @@ final class PermitOperations {
     this.session = session;
   }
 
-  /** How many units a request asks for, as the scripts are told. */
+  /** Converts a request's units to their script argument. */
   static Units unitsOf(Request request) {
     if (request.units() == Request.WHAT_IS_FREE) {
       return Units.FREE;
@@ -110,7 +113,9 @@ final class PermitOperations {
     };
   }
 
-  /** Not set behind a call that has changed it: that call deleted it, or somebody did since. */
+  /**
+   * If the permits are unset after a call that changed them, that call or a later one deleted them.
+   */
   private static PermitsAnswer afterPartialChange(PermitsAnswer last) {
     return last.outcome() == Outcome.NOT_SET ? new PermitsAnswer(Outcome.CHANGED, 0) : last;
   }

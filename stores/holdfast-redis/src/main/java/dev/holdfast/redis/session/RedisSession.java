@@ -44,10 +44,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
- * A session in Redis: sends the calls about it over the link that it is attached to.
+ * A session in Redis. It sends its calls over the shard connection that it is attached to.
  *
- * <p>Nothing but an attachment is sent while it is not attached. Every call carries the number of
- * its link, so that one which arrives after a newer link was attached is refused by the script.
+ * <p>While it is not attached, only the reattachment is sent. Every call carries its connection's
+ * epoch, so the scripts reject a call that arrives after a newer connection was attached.
+ *
+ * <p>Thread-safe: the state is one immutable record in an atomic reference.
  */
 public final class RedisSession implements StoreSession {
 
@@ -262,7 +264,7 @@ public final class RedisSession implements StoreSession {
     return answerReleaseOfEndedSession(resource);
   }
 
-  /** What hung on the session has no force; it is left to tell whether somebody else has it. */
+  /** The request ended with the session. Only whether another client holds the lock is unknown. */
   private CompletionStage<ReleaseAnswer> answerReleaseOfEndedSession(ResourceId resource) {
     return shard
         .inspectHead(resource)
@@ -390,7 +392,7 @@ public final class RedisSession implements StoreSession {
                 closed -> shard.closedSessionCleanup.cleanUp(shard, connection, unreleased)));
   }
 
-  /** Calls over the present link; when the session has ended, the answer is known. */
+  /** Runs a call on the current connection, or returns {@code ifEnded} if the session has ended. */
   public <T> CompletionStage<T> call(
       String lockName, T ifEnded, Function<SessionState, CompletionStage<T>> call) {
     SessionState current = state();
@@ -417,12 +419,13 @@ public final class RedisSession implements StoreSession {
     return Objects.requireNonNull(state.get());
   }
 
-  /** Moves on from a state if it still is the present one. */
   public boolean compareAndSetState(SessionState from, SessionState to) {
     return state.compareAndSet(from, to);
   }
 
-  /** The store has said that the session which was asked about has ended. */
+  /**
+   * Ends the session because the store reported it gone, unless its id has changed since the call.
+   */
   public void markGone(SessionState stateAtSend) {
     while (true) {
       SessionState current = state();
@@ -439,7 +442,7 @@ public final class RedisSession implements StoreSession {
     }
   }
 
-  /** A link is up. */
+  /** Starts reattaching the session to a newer connection. */
   public void onConnected(ShardConnection connection) {
     while (true) {
       SessionState current = state();
@@ -459,7 +462,7 @@ public final class RedisSession implements StoreSession {
     }
   }
 
-  /** A link is down. */
+  /** Detaches the session if it uses this connection. */
   public void onDisconnected(ShardConnection connection) {
     while (true) {
       SessionState current = state();

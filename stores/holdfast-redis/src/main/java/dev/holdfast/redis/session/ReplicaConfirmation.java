@@ -29,21 +29,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets grants and renewals of a session count only when enough replicas have them. Does nothing
- * when none are asked for.
+ * Accepts a session's grants and renewals only once enough replicas have them. Does nothing unless
+ * the address sets {@code minReplicas}.
  *
- * <p>A grant that was pushed is not told: the store is asked for the request again, and the answer
- * is confirmed and told. So what a server has pushed that is the primary no more is never confirmed
- * by its successor. A grant that too few replicas have is released before the client hears of the
- * refusal.
+ * <p>A pushed grant is withheld until replicas confirm it: the request is polled, and that reply is
+ * confirmed and reported. A grant pushed by a former primary is therefore never confirmed by its
+ * successor. A grant that too few replicas have is released before the refusal is reported.
  *
- * <p>The engine does not know of that poll, so its release can overtake it, and the poll then
- * enters the request again. Such an orphan is released here: at once, and after a failure with each
- * reconnect and renewal. Only polls that were sent can leave one, and a window bounds those.
+ * <p>The engine does not know of that poll, so its release can overtake the poll, which then
+ * re-creates the request. Such an orphan is released here: immediately, and after a failure on each
+ * reconnect and renewal. Only polls that were sent can leave an orphan, and their number is
+ * bounded.
  *
- * <p>A renewal that is not confirmed fails, though it has extended the session where it arrived.
- * Replicas take all writes in one order, so that whoever has a grant has the renewals before it:
- * the session lives there as long as the last confirmed renewal says.
+ * <p>An unconfirmed renewal fails, although it has extended the session on the primary. Replication
+ * is ordered, so a replica that has a grant also has all earlier renewals, and the session lives
+ * there at least as long as the last confirmed renewal guarantees.
  */
 public final class ReplicaConfirmation {
 
@@ -55,18 +55,18 @@ public final class ReplicaConfirmation {
   private final Map<RequestId, TrackedRequest> requests = new ConcurrentHashMap<>();
   private final Map<RequestId, Supplier<CompletionStage<?>>> orphans = new ConcurrentHashMap<>();
 
-  /** Polls by their mark, and releases of orphans by their id. */
+  /** Polls, keyed by tracked request, and releases of orphans, keyed by request id. */
   private final Window<Object> calls = new Window<>(CALLS_IN_FLIGHT_MAX);
 
   private final AtomicLong confirmedRenewalNanos;
 
   /**
-   * Whether a request's grant counts. Several confirmations of it can be in flight, one for a push
-   * and one for the client's own call, and the first to finish decides for all: a grant is never
-   * both handed out and released here.
+   * Whether a request's grant is accepted. Two confirmations can be in flight, for a push and for
+   * the engine's own call. The first to finish decides for both, so a grant is never both reported
+   * and released here.
    *
-   * @param sequence of the confirmed grant; 0 if there is none
-   * @param rejection why the request is being released; null unless it is
+   * @param sequence the sequence of the confirmed grant; 0 if there is none
+   * @param rejection the reason for releasing the request; null unless it is being released
    */
   private record Decision(long sequence, @Nullable Throwable rejection) {
     static final Decision UNDECIDED = new Decision(0, null);
@@ -83,17 +83,16 @@ public final class ReplicaConfirmation {
     }
   }
 
-  /** What is known of a request that was made and not released. */
+  /** The state of a request that was sent and not yet released. */
   private static final class TrackedRequest {
 
     private final Supplier<CompletionStage<?>> poll;
     private final AtomicReference<Decision> decision = new AtomicReference<>(Decision.UNDECIDED);
 
-    // Each written by one thread at a time, in the order of the answers and messages.
+    // Each is written by one thread at a time, in the order of replies and messages.
     private volatile boolean othersWait;
     private volatile @Nullable Throwable refusal;
 
-    /** Asks the store again, for what it says now. */
     private TrackedRequest(Supplier<CompletionStage<?>> poll) {
       this.poll = poll;
     }
@@ -103,7 +102,7 @@ public final class ReplicaConfirmation {
     }
   }
 
-  /** For a session that is about to be opened. */
+  /** Must be created before the session is opened, because validity initially counts from now. */
   public ReplicaConfirmation(ShardContext shard) {
     this.shard = shard;
     this.confirmedRenewalNanos = new AtomicLong(shard.context.time().nanos());
@@ -111,7 +110,7 @@ public final class ReplicaConfirmation {
 
   // ---- renewals ----------------------------------------------------------------------------
 
-  /** A renewal was answered; it counts when it is confirmed. */
+  /** Waits for the replicas to confirm a successful renewal. */
   CompletionStage<RenewAnswer> confirmRenewal(
       SessionState state, long sentNanos, RenewAnswer answer) {
     if (!shard.requiresReplicas || answer != RenewAnswer.RENEWED) {
@@ -128,7 +127,7 @@ public final class ReplicaConfirmation {
             });
   }
 
-  /** From when the session's validity counts after an attachment, which nobody has confirmed. */
+  /** Returns when validity starts after a reattachment, which replicas do not confirm. */
   public long validityStartNanos(long sentNanos) {
     return shard.requiresReplicas ? confirmedRenewalNanos.get() : sentNanos;
   }
@@ -136,9 +135,9 @@ public final class ReplicaConfirmation {
   // ---- grants ------------------------------------------------------------------------------
 
   /**
-   * Asks for a request.
+   * Sends a request, and tracks it until it is released.
    *
-   * @param send sends it, with a lease time in milliseconds or 0, and has the answer confirmed
+   * @param send sends the request with a lease time in milliseconds, or 0, and confirms the reply
    */
   CompletionStage<RequestAnswer> track(
       RedisSession session,
@@ -154,14 +153,15 @@ public final class ReplicaConfirmation {
             id -> new TrackedRequest(() -> pollPushedGrant(session, request, () -> send.apply(0))));
     Throwable refusal = tracked.refusal;
     if (refusal != null) {
-      // What was granted meanwhile was refused and released.
+      // A pushed grant was refused and released in the meantime.
       tracked.refusal = null;
       return CompletableFuture.failedFuture(refusal);
     }
     return send.apply(leaseMillis)
         .thenApply(
             answer -> {
-              // Only the engine's own call ends a request, so one without a mark has no owner.
+              // Only the engine's own calls stop the tracking, so an untracked request has no
+              // owner.
               if (!isGrantedOrQueued(answer)) {
                 untrack(request.id());
               }
@@ -169,7 +169,7 @@ public final class ReplicaConfirmation {
             });
   }
 
-  /** A message says that the request was granted. */
+  /** Polls a request whose grant was pushed, and reports the confirmed result. */
   private CompletionStage<?> pollPushedGrant(
       RedisSession session, Request request, Supplier<CompletionStage<RequestAnswer>> send) {
     SessionState stateAtSend = session.state();
@@ -217,7 +217,7 @@ public final class ReplicaConfirmation {
         id,
         () -> {
           Supplier<CompletionStage<?>> release = orphans.get(id);
-          // With a mark, the request was made again and has an owner.
+          // If it is tracked, the request was sent again and has an owner.
           if (release == null || requests.containsKey(id)) {
             orphans.remove(id);
             return CompletableFuture.completedFuture(true);
@@ -235,7 +235,7 @@ public final class ReplicaConfirmation {
         });
   }
 
-  /** The request is being released. */
+  /** Stops tracking a request that is being released. */
   void untrack(RequestId id) {
     TrackedRequest tracked = requests.remove(id);
     if (tracked != null) {
@@ -244,9 +244,9 @@ public final class ReplicaConfirmation {
   }
 
   /**
-   * The store has answered; a grant counts when it is confirmed.
+   * Waits for the replicas to confirm a grant. Other answers pass through.
    *
-   * @param state what answered
+   * @param state the session state in which the request was sent
    * @param release releases the request
    */
   CompletionStage<RequestAnswer> confirmGrant(
@@ -257,7 +257,7 @@ public final class ReplicaConfirmation {
     TrackedRequest tracked = requests.get(id);
     Throwable rejection = tracked == null ? null : tracked.decision().rejection();
     if (rejection != null) {
-      // This call may have entered the request again.
+      // This call may have re-created the request.
       return releaseIfUnconfirmed(rejection, release);
     }
     if (!shard.requiresReplicas || !(answer instanceof RequestAnswer.Granted granted)) {
@@ -294,14 +294,14 @@ public final class ReplicaConfirmation {
         && !(decision.sequence() == grant.sequence() && isTooFewReplicas(failure))) {
       return CompletableFuture.failedFuture(failure);
     }
-    // Somebody may have begun to wait meanwhile, and it is told only once.
+    // A waiter may have arrived in the meantime, and that is reported only once.
     return CompletableFuture.completedFuture(
         new RequestAnswer.Granted(
             new Grant(grant.sequence(), grant.othersWait() || tracked.othersWait),
             granted.units()));
   }
 
-  /** What too few replicas have is given back. When nobody can tell, the client asks again. */
+  /** Releases a grant that too few replicas have. If the outcome is unknown, the engine retries. */
   private static CompletionStage<RequestAnswer> releaseIfUnconfirmed(
       Throwable failure, Supplier<CompletionStage<?>> release) {
     Throwable cause = Futures.cause(failure);
@@ -312,7 +312,7 @@ public final class ReplicaConfirmation {
         .get()
         .handle(
             (released, releaseFailure) -> {
-              // If it is not released, the client releases it again when it hears of the refusal.
+              // If this release fails, the engine releases the request when it sees the refusal.
               throw new CompletionException(cause);
             });
   }
@@ -323,7 +323,7 @@ public final class ReplicaConfirmation {
 
   // ---- messages ----------------------------------------------------------------------------
 
-  /** Stands before a listener, and tells it of no grant that is not confirmed. */
+  /** Wraps a listener so that it receives only confirmed grants. */
   public SessionListener withholdingUnconfirmedGrants(SessionListener listener) {
     return shard.requiresReplicas ? new UnconfirmedGrantFilter(listener) : listener;
   }
@@ -338,7 +338,7 @@ public final class ReplicaConfirmation {
     public void onGrant(RequestId id, ResourceId resource, Grant grant) {
       TrackedRequest tracked = requests.get(id);
       if (tracked == null || tracked.decision().sequence() != 0) {
-        // To whoever does not wait for it, it is a grant to give back, or nothing new.
+        // Not awaited: the engine either has this grant already or releases it.
         super.onGrant(id, resource, grant);
         return;
       }

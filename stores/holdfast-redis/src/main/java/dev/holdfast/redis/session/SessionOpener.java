@@ -6,12 +6,12 @@ import dev.holdfast.redis.script.OpenSession;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** Opens a session in the store under a fresh id. That also works when Redis is out of memory. */
+/** Opens a session in the store under a new id. This works even when Redis is out of memory. */
 public final class SessionOpener {
 
   private SessionOpener() {}
 
-  /** Completes when the store has opened it. When the outcome is unknown, the id is given up. */
+  /** Completes once the session is open. If the outcome is unknown, the id must not be reused. */
   public static CompletionStage<Void> open(
       ShardContext shard, ShardConnection connection, String id, Duration ttl) {
     long sentNanos = shard.context.time().nanos();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The renewals of a session. */
+/** Renews a session, and reports the revocations and missing grants that the reply lists. */
 final class SessionRenewal {
 
   private static final int SILENCE_LIMITS_PER_TTL = 6;
@@ -76,7 +76,7 @@ final class SessionRenewal {
     if (result instanceof ExtendSession.Answer.Extended extended) {
       shard.clockStepDetector.observe(
           state.connection(), extended.serverMillis(), sentNanos, shard.context.time().nanos());
-      // First, because a lease that was taken away by force is missing, too.
+      // Reported first, because a forcibly revoked lease is also listed as missing.
       session.messages().reportRevocations(extended.notes());
       if (!extended.missing().isEmpty()) {
         session

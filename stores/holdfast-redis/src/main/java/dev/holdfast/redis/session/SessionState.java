@@ -6,22 +6,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where a session stands. Immutable; changed by compare-and-set in {@link RedisSession} only.
+ * The state of a session. Immutable; only {@link RedisSession} replaces it, by compare-and-set.
  *
  * <pre>
- *   OPENING --opened--> ATTACHED --link down--> DETACHED --link up--> ATTACHING --.
- *      |                   ^                       ^                    |   ^     | link up
- *      |                   '------- answered -----------------------------'   '-----'
- *      |                                           '---- link down -----'
- *      '--link down, refused--> ENDED
- *   ATTACHED, DETACHED, ATTACHING --gone or closed--> ENDED   (final)
+ * OPENING   --opened-------------&gt; ATTACHED
+ * OPENING   --disconnected-------&gt; ENDED
+ * ATTACHED  --disconnected-------&gt; DETACHED
+ * ATTACHING --disconnected-------&gt; DETACHED
+ * ATTACHING --renewed, recovered-&gt; ATTACHED
+ * ATTACHED, DETACHED, ATTACHING --newer connection--&gt; ATTACHING
+ * ATTACHED, DETACHED, ATTACHING --gone or closed----&gt; ENDED (final)
  * </pre>
  *
- * @param phase the phase
- * @param id the session's id in the store; another one after a re-base
- * @param connection the link that it is attached to, being attached to, or was attached to last
- * @param serverIdentity the server process that has last confirmed it
- * @param recoveryIds ids of sessions to which its requests may have been moved since
+ * @param phase the life-cycle phase
+ * @param id the session's id in the store, which a failover recovery changes
+ * @param connection the connection that it is attached to, is attaching to, or was last attached to
+ * @param serverIdentity the server process and data set that last confirmed the session
+ * @param recoveryIds sessions to which unfinished recoveries may have moved its requests
  */
 public record SessionState(
     Phase phase,
@@ -30,20 +31,20 @@ public record SessionState(
     String serverIdentity,
     List<String> recoveryIds) {
 
-  /** A longer outage than so many tries takes is longer than any session lives. */
+  /** This many recovery attempts take longer than any session lives. */
   private static final int RECOVERY_IDS_MAX = 100;
 
-  /** What a session is doing. */
+  /** The phases of a session's life cycle. */
   public enum Phase {
-    /** The store was asked to open it. */
+    /** The call that opens the session is in flight. */
     OPENING,
     /** Calls are sent. */
     ATTACHED,
-    /** There is no link; calls fail. */
+    /** There is no connection; calls fail. */
     DETACHED,
-    /** The store was asked to take it over for a new link; calls fail. */
+    /** The session is being reattached to a new connection; calls fail. */
     ATTACHING,
-    /** It is no more. */
+    /** The session has expired or was closed. */
     ENDED
   }
 
@@ -51,7 +52,7 @@ public record SessionState(
     return connection.caller(id);
   }
 
-  /** All ids that the store may know it by. */
+  /** Returns all session ids that its requests may be stored under. */
   public List<String> allIds() {
     List<String> ids = new ArrayList<>(recoveryIds);
     ids.add(id);
@@ -66,7 +67,7 @@ public record SessionState(
     return new SessionState(Phase.ATTACHING, id, next, serverIdentity, recoveryIds);
   }
 
-  /** Its requests are about to be moved to a fresh session. */
+  /** Records the session that a recovery is about to move the requests to. */
   public SessionState withRecoveryId(String newId) {
     List<String> all = new ArrayList<>(recoveryIds);
     all.add(newId);
@@ -79,7 +80,7 @@ public record SessionState(
         Phase.ATTACHED, sessionId, connection, connection.serverIdentity(), List.of());
   }
 
-  /** Whether it is attached to the same link, without a break. */
+  /** Whether the session is attached, and to the same connection as in the other state. */
   boolean isAttachedToSameConnection(SessionState other) {
     return phase == Phase.ATTACHED && connection == other.connection;
   }

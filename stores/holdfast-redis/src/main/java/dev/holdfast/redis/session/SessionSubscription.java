@@ -32,7 +32,7 @@ public final class SessionSubscription {
         shard.keys.channel(id), () -> reportMissedMessages(connection, id, beforeAttachNanos));
   }
 
-  /** Adapts an answer of the server if the session may miss messages. */
+  /** Adjusts an answer if the session may be missing messages. */
   RequestAnswer compensateIfUnsubscribed(ShardConnection connection, RequestAnswer answer) {
     if (!connection.hasDeferredSubscriptions()) {
       return answer;
@@ -50,7 +50,7 @@ public final class SessionSubscription {
 
   /**
    * Reports the gap in the messages as a reconnect, so that the engine repeats all waiting
-   * requests. An attachment that is still in progress will do that itself.
+   * requests. A reattachment that is still in progress does that itself.
    */
   private void reportMissedMessages(ShardConnection connection, String id, long beforeAttachNanos) {
     long renewedNanos = session.replicaConfirmation().validityStartNanos(beforeAttachNanos);

@@ -28,7 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** What the sessions of a shard share. */
+/** The configuration and state that the sessions of a shard share. Thread-safe. */
 public final class ShardContext {
 
   public final ShardKeys keys;
@@ -36,7 +36,7 @@ public final class ShardContext {
   public final StoreContext context;
   final Duration timeout;
 
-  /** Whether grants and renewals count only when replicas have them. */
+  /** Whether replicas must confirm grants and renewals. */
   final boolean requiresReplicas;
 
   final ClockStepDetector clockStepDetector;
@@ -45,7 +45,7 @@ public final class ShardContext {
   public final ClosedSessionCleanup closedSessionCleanup = new ClosedSessionCleanup();
   public final SessionIds sessionIds = new SessionIds();
 
-  /** Who is to be told of what comes over a channel: every session that has not ended. */
+  /** Every session that has not ended, by the name of its channel. */
   public final Map<String, RedisSession> sessionsByChannel = new ConcurrentHashMap<>();
 
   private final Supplier<CompletionStage<ShardConnection>> currentConnection;
@@ -71,33 +71,31 @@ public final class ShardContext {
     this.currentConnection = currentConnection;
   }
 
-  /** The highest sequence that was seen. */
+  /** Returns the highest sequence that this client has seen in the shard. */
   long highestSequence() {
     return highestSequence.get();
   }
 
-  /** A sequence was seen. */
+  /** Records a sequence, so that a server that has lost data continues above it. */
   public void observeSequence(long sequence) {
     if (sequence > highestSequence.get()) {
       highestSequence.accumulateAndGet(sequence, Math::max);
     }
   }
 
-  /** Looks at a lock, semaphore or latch over the present link. */
   public CompletionStage<LockView> inspect(ResourceId resource) {
     return currentConnection
         .get()
         .thenCompose(connection -> new InspectOperation(this, connection, resource).readAll());
   }
 
-  /** Reads the head of a queue over the present link. */
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
     return currentConnection
         .get()
         .thenCompose(connection -> new InspectOperation(this, connection, resource).readHead());
   }
 
-  /** Why a call could not be sent for a session that is attached to no link. */
+  /** Returns the error for a call that was not sent because its session is not attached. */
   StoreUnavailableException detachedError(String lockName) {
     StoreUnavailableException notVerified =
         errors.unavailable(
@@ -115,7 +113,6 @@ public final class ShardContext {
         .getNow(notVerified);
   }
 
-  /** Looks at the permits of a semaphore over the present link. */
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
     return currentConnection
         .get()
@@ -132,14 +129,12 @@ public final class ShardContext {
                         }));
   }
 
-  /** Lists locks over the present link. */
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
     return currentConnection
         .get()
         .thenCompose(connection -> new ListOperation(this, connection, pattern).readPage(cursor));
   }
 
-  /** Has the holder of a lock give its lease up, over the present link. */
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return currentConnection
@@ -149,7 +144,7 @@ public final class ShardContext {
                 new RevokeOperation(this, connection, resource).run(sequence, token, force));
   }
 
-  /** This client, for people. */
+  /** Returns the human-readable description of this client. */
   public String clientDescription() {
     return PartyText.ofClient(context.pid(), context.host(), context.clientName());
   }

@@ -35,9 +35,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One part of the store, with sessions, a counter and a link of its own: what happens to the server
- * that keeps it concerns no other part. A single server has one; a Cluster has many, so that its
- * servers share the locks.
+ * One partition of the store, with its own sessions, sequence counter and connection, so that a
+ * server failure affects only the shards on that server. A single server has one shard; a Cluster
+ * has many, which spreads the locks over its primaries.
  */
 public final class RedisShard {
 
@@ -76,7 +76,7 @@ public final class RedisShard {
     return reconnector.awaitConnection();
   }
 
-  /** Sees that there is a link. */
+  /** Completes when the shard is connected. */
   public CompletionStage<Void> connect() {
     return reconnector.connect();
   }
@@ -113,7 +113,7 @@ public final class RedisShard {
   }
 
   public CompletionStage<StoreSession> openSession(Duration ttl, SessionListener listener) {
-    // A part of a millisecond counts as a whole one: the session lives at least as long as asked.
+    // Rounds up, so that the session lives at least as long as requested.
     Duration roundedTtl = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
     return connection().thenCompose(connection -> openSession(connection, roundedTtl, listener));
   }
@@ -152,7 +152,7 @@ public final class RedisShard {
             });
   }
 
-  /** The store is closed. */
+  /** Drops all sessions after the store has closed. */
   public void clearSessions() {
     shardContext.sessionsByChannel.clear();
   }

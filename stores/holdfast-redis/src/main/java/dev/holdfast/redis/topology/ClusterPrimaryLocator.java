@@ -21,11 +21,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The primaries of a Cluster, as its servers name them.
+ * Locates the primaries of a Cluster with {@code CLUSTER SLOTS}.
  *
- * <p>Any server can tell, the replicas too, but each only what it has heard. So nothing is kept: it
- * is asked anew for each attempt to connect, and the one that answers a command says itself when it
- * does not keep the slot. What it says then comes first, once.
+ * <p>Any server can respond, but its view may be outdated. The slot map is therefore fetched for
+ * each connection attempt, and a wrong server corrects it with {@code MOVED}. The target of that
+ * redirect is used for the next attempt only.
  */
 public final class ClusterPrimaryLocator implements PrimaryLocator {
 
@@ -37,10 +37,10 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   private final List<Endpoint> seeds;
   private final Map<Integer, Integer> slotByShard = new ConcurrentHashMap<>();
 
-  /** Where shards are by the word of who kept them before. */
+  /** Targets of {@code MOVED} redirects, by shard. */
   private final Map<Integer, Endpoint> redirectTargets = new ConcurrentHashMap<>();
 
-  /** The inquiry that is under way, so that all shards share it. */
+  /** The latest query, which all shards share while it is in flight. */
   private final AtomicReference<@Nullable CompletableFuture<SlotMap>> queryInFlight =
       new AtomicReference<>();
 
@@ -91,7 +91,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
     return true;
   }
 
-  /** Asks a server for the current slot map. */
+  /** Fetches the current slot map from any server. */
   public CompletableFuture<SlotMap> fetchSlotMap() {
     CompletableFuture<SlotMap> candidate = new CompletableFuture<>();
     CompletableFuture<SlotMap> current =
@@ -115,7 +115,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
     return current;
   }
 
-  /** In no order, so that no server is asked more than others, nor first again if it is wrong. */
+  /** Shuffled, to spread the load and to avoid always querying the same outdated server first. */
   private List<Endpoint> candidates() {
     Set<Endpoint> all = new LinkedHashSet<>(knownServers);
     all.addAll(seeds);
@@ -130,7 +130,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
 
   private static CompletionStage<SlotMap> clusterSlots(
       RedisAsyncCommands<String, String> commands, Endpoint server) {
-    // The driver's own type of future never completes a stage of a method that came after Java 8.
+    // Lettuce's own future type never completes stages of methods that were added after Java 8.
     return commands
         .clusterSlots()
         .toCompletableFuture()

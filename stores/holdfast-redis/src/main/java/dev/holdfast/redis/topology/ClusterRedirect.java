@@ -7,18 +7,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a server of a Cluster answers about a slot that another one keeps.
+ * A Cluster's {@code MOVED} or {@code ASK} reply.
  *
- * @param permanent whether the slot is there for good; else only keys of it that are not here any
- *     more
- * @param server the other server
+ * @param permanent true for {@code MOVED}; false for {@code ASK}, which covers only migrated keys
+ * @param server the target of the redirect
  */
 public record ClusterRedirect(boolean permanent, Endpoint server) {
 
-  /** The host of an IPv6 address has colons of its own; an empty one is that of who was asked. */
+  /** An IPv6 host contains colons. An empty host means the server that replied. */
   private static final Pattern ERROR = Pattern.compile("(MOVED|ASK) \\d+ (\\S*):(\\d{1,5})");
 
-  /** Reads the error of a server, if it is a redirection. */
+  /** Parses an error reply; returns empty if it is not a redirect. */
   public static Optional<ClusterRedirect> of(Throwable failure, Endpoint source) {
     Optional<String> error = RedisErrors.serverError(failure);
     if (error.isEmpty()) {

@@ -5,35 +5,35 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Tells where the primary of a shard is. */
+/** Finds the server that is currently the primary of a shard. */
 public interface PrimaryLocator {
 
-  /** A shard is to be found by its slot. Called before anything is asked. */
+  /** Registers a shard's Cluster slot. Called before any lookup. */
   default void registerShard(int shard, int slot) {}
 
-  /** Asks anew, for one attempt to connect. */
+  /** Locates the primary for a new connection attempt. */
   CompletionStage<Endpoint> locate(int shard);
 
-  /** Asks anew while an attempt lasts. */
+  /** Locates the primary again while an attempt is in progress. */
   default CompletionStage<Endpoint> recheck(int shard) {
     return locate(shard);
   }
 
-  /** Whether it can ever be another one. */
+  /** Whether the primary can change. */
   boolean canFailOver();
 
-  /** The former primary has named another one. */
+  /** Records the target of a {@code MOVED} redirect. */
   default void onMoved(int shard, Endpoint server) {}
 
-  /** Asks nobody any more; completes when all is freed. */
+  /** Stops all lookups; completes when their resources are released. */
   CompletionStage<Void> close();
 
-  /** A single server, which is always the same. */
+  /** Returns a locator for a single server. */
   static PrimaryLocator fixed(Endpoint server) {
     return fixedPerShard(List.of(server));
   }
 
-  /** A server for each shard, which is always the same. */
+  /** Returns a locator with one fixed server for each shard. */
   static PrimaryLocator fixedPerShard(List<Endpoint> servers) {
     return new PrimaryLocator() {
       @Override

@@ -17,11 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens to one sentinel for the news that another server has become the primary. A connection to
- * the former one may live on, when it was only cut off from the sentinels, so that nothing else
- * would tell.
+ * Subscribes to one sentinel's failover announcements. A former primary that was only partitioned
+ * from the sentinels keeps its client connections, so nothing else would reveal the failover.
  *
- * <p>Connects again whenever the connection has ended. What was missed meanwhile is asked for.
+ * <p>It reconnects after a disconnect, and then reports a possible failover, because it may have
+ * missed an announcement.
  */
 final class SentinelFailoverListener {
 
@@ -41,8 +41,8 @@ final class SentinelFailoverListener {
   /**
    * Does not connect yet.
    *
-   * @param connector opens a connection
-   * @param onPossibleFailover called when the primary may be another one by now
+   * @param connector opens a connection to the sentinel
+   * @param onPossibleFailover called when the primary may have changed
    */
   SentinelFailoverListener(
       Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> connector,
@@ -55,7 +55,7 @@ final class SentinelFailoverListener {
     this.onPossibleFailover = onPossibleFailover;
   }
 
-  /** Listens from now on. Only the first call counts. */
+  /** Starts listening. Only the first call has an effect. */
   void start() {
     if (started.compareAndSet(false, true)) {
       connect();
@@ -128,7 +128,7 @@ final class SentinelFailoverListener {
             });
   }
 
-  /** Listens no more. */
+  /** Stops listening. */
   void close() {
     closed = true;
     StatefulRedisPubSubConnection<String, String> connection = current.get();

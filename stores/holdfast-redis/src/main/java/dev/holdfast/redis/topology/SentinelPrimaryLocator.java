@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** The primary that sentinels name. It is followed when they make another server the primary. */
+/** Locates the primary through Sentinel, and reports failovers as the sentinels announce them. */
 public final class SentinelPrimaryLocator implements PrimaryLocator {
 
   private static final Logger LOGGER = System.getLogger(SentinelPrimaryLocator.class.getName());
@@ -26,9 +26,9 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
   private final Consumer<Endpoint> onPrimary;
 
   /**
-   * Asks and listens to nobody yet.
+   * Does not connect yet.
    *
-   * @param onPrimary told which server is the primary, whenever there may be news about it
+   * @param onPrimary receives the current primary whenever it may have changed
    */
   public SentinelPrimaryLocator(
       SentinelQuorumQuery query,

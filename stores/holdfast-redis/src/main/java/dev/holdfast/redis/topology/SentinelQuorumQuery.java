@@ -20,12 +20,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks all sentinels where the primary is.
+ * Queries all sentinels for the primary.
  *
- * <p>Sentinels that were cut off, or have not heard of a fail-over yet, name the former primary. So
- * all are asked at once, and among the answers of a majority the one of the highest configuration
- * epoch counts, the number that they give to each fail-over. When no majority answers, what there
- * is has to do: a wrong answer costs a vain attempt.
+ * <p>A sentinel that is partitioned, or has not yet learned of a failover, reports the former
+ * primary. All are therefore queried in parallel, and once a majority has replied, the reply with
+ * the highest configuration epoch wins. Without a majority the best available reply is used,
+ * because a wrong one costs only a failed connection attempt.
  */
 public final class SentinelQuorumQuery {
 
@@ -35,16 +35,16 @@ public final class SentinelQuorumQuery {
   private final String master;
   private final RedisOptions options;
 
-  /** What one sentinel says. */
+  /** The primary and configuration epoch that one sentinel reports. */
   private record SentinelReply(Endpoint primary, long epoch) {}
 
   /**
-   * What was said so far.
+   * The replies so far.
    *
-   * @param succeeded how many have answered, whether they know the primary or not
-   * @param failed how many will not answer
-   * @param best the answer of the highest epoch
-   * @param failure why the last of those failed
+   * @param succeeded how many sentinels have replied, whether or not they know the primary
+   * @param failed how many queries have failed
+   * @param best the reply with the highest epoch
+   * @param failure the cause of the last failed query
    */
   private record Replies(
       int succeeded, int failed, @Nullable SentinelReply best, @Nullable Throwable failure) {
@@ -70,7 +70,7 @@ public final class SentinelQuorumQuery {
     this.master = options.master();
   }
 
-  /** Completes with the primary; exceptionally when no sentinel names one. */
+  /** Completes with the primary, or exceptionally if no sentinel reports one. */
   CompletionStage<Endpoint> findPrimary() {
     CompletableFuture<Endpoint> result = new CompletableFuture<>();
     AtomicReference<Replies> replies = new AtomicReference<>(new Replies(0, 0, null, null));
@@ -125,8 +125,8 @@ public final class SentinelQuorumQuery {
   }
 
   /**
-   * While a sentinel carries a fail-over out, {@code SENTINEL MASTER} shows its new epoch beside
-   * the old address, and only the other command the new one.
+   * While a sentinel performs a failover, {@code SENTINEL MASTER} reports the new epoch with the
+   * old address. Only {@code GET-MASTER-ADDR-BY-NAME} has the new address.
    */
   private CompletionStage<Optional<SentinelReply>> querySentinel(
       RedisAsyncCommands<String, String> sentinel) {
@@ -139,7 +139,7 @@ public final class SentinelQuorumQuery {
 
   private CompletionStage<List<String>> sendSentinelCommand(
       RedisAsyncCommands<String, String> sentinel, String subcommand) {
-    // The driver's own type of future never completes a stage of a method that came after Java 8.
+    // Lettuce's own future type never completes stages of methods that were added after Java 8.
     return sentinel
         .dispatch(
             CommandType.SENTINEL,

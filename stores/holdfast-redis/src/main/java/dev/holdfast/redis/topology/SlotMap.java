@@ -9,27 +9,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which server keeps which slots, as one server of a Cluster sees it.
+ * The assignment of slots to primaries, as one Cluster server sees it.
  *
- * @param ranges the slots that are kept by somebody
- * @param servers all servers that were named, replicas too
+ * @param ranges the assigned slots
+ * @param servers all listed servers, including replicas
  */
 public record SlotMap(List<Range> ranges, Set<Endpoint> servers) {
 
   /**
-   * Slots in a row.
+   * A range of consecutive slots.
    *
-   * @param first the first
-   * @param last the last, included
-   * @param primary who keeps them
+   * @param first the first slot
+   * @param last the last slot, inclusive
+   * @param primary the server that owns them
    */
   public record Range(int first, int last, Endpoint primary) {}
 
   /**
-   * Reads the answer to {@code CLUSTER SLOTS}: for each range its first and last slot, its primary
+   * Parses the reply to {@code CLUSTER SLOTS}: for each range its first and last slot, its primary
    * and its replicas.
    *
-   * @param source who has answered; it is meant where no host is named
+   * @param source the server that replied, whose host replaces a missing one
    */
   static SlotMap parse(List<?> reply, Endpoint source) {
     List<Range> ranges = new ArrayList<>();
@@ -47,7 +47,7 @@ public record SlotMap(List<Range> ranges, Set<Endpoint> servers) {
     return new SlotMap(List.copyOf(ranges), Set.copyOf(servers));
   }
 
-  /** A question mark is the host of a server whose name is not known yet. */
+  /** A question mark stands for a host that is not known yet. */
   private static Optional<Endpoint> endpoint(List<?> fields, Endpoint source) {
     @Nullable Object host = fields.get(0);
     String name = host == null || host.toString().isEmpty() ? source.host() : host.toString();
@@ -59,7 +59,7 @@ public record SlotMap(List<Range> ranges, Set<Endpoint> servers) {
     return Integer.parseInt(field.toString());
   }
 
-  /** Who keeps a slot. */
+  /** Returns the owner of a slot. */
   public Optional<Endpoint> primary(int slot) {
     return ranges.stream()
         .filter(range -> range.first() <= slot && slot <= range.last())

@@ -18,7 +18,7 @@ class SilenceDetectorTest {
   private final SilenceDetector detector =
       new SilenceDetector(time, new PausableTime(), TIMEOUT, silences::incrementAndGet);
 
-  /** A clock that has gone on while nothing ran. */
+  /** A clock that can jump ahead without running timers, as in a process pause. */
   private final class PausableTime implements TimeSource {
     @Override
     public long nanos() {

@@ -9,7 +9,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Where names and shards are, for good: a client that looked elsewhere would exclude nobody. */
+/**
+ * Pins the mapping of names to shards and keys; clients that disagree do not exclude each other.
+ */
 class ShardKeysTest {
 
   private static final int SHARDS = ShardKeys.count(true);

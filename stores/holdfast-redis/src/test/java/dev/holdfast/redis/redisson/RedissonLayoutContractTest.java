@@ -11,6 +11,6 @@ import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.redis.redisson.RedissonLayoutUnderTest")
-// These expect a grant to know that nobody waits, but Redisson's waiters are invisible.
+// These expect a grant to report that there are no waiters, but Redisson's waiters are invisible.
 @ExcludeClassNamePatterns(".*\\.(Queue|Request)Contract")
 class RedissonLayoutContractTest {}

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What steps of the wall clocks of five servers do to a lock, and what not. */
+/** The effect of wall-clock steps on a lock over five servers. */
 @Tag("slow")
 class ClockStepTest {
 
@@ -85,13 +85,13 @@ class ClockStepTest {
     }
   }
 
-  /** The overlap that the page about Redlock tells of; what is left then is the token. */
+  /** The documented overlap of two holders, where only the fencing token protects the resource. */
   @Test
   void forwardStepOnAMajority_allowsASecondHolder_withAHigherToken() throws Exception {
     try (LockClient a = nodes.connect("&ttl=12s");
         LockClient b = nodes.connect("&ttl=12s")) {
       Lease lease = a.lock("majority").acquire(Duration.ZERO);
-      // A key that is set behind the step would last for its whole time.
+      // A key that is set after the step would last for its full TTL.
       await().until(() -> nodes.countWithKey("majority") == 5);
       step(3, Duration.ofSeconds(12));
       Optional<Lease> next = b.lock("majority").tryAcquire(Duration.ZERO);
@@ -105,14 +105,14 @@ class ClockStepTest {
   }
 
   /**
-   * One node forgets the lock, and with two that the holder never had it is a quorum. The rule
-   * about votes closes that, and it is seen without.
+   * A node that lost the key forms a quorum with the two that the holder never had. The restart
+   * quarantine prevents this.
    */
   @ParameterizedTest
   @ValueSource(strings = {"60s", "0s"})
   void restartWithoutData_allowsASecondHolder_onlyWithoutQuarantine(String longestTtl)
       throws Exception {
-    // So that all of them seem to have run for long.
+    // Makes all nodes report a long uptime.
     step(5, HOUR);
     String uri = nodes.uri("&ttl=30s").replace("longestTtl=0s", "longestTtl=" + longestTtl);
     String name = "forgotten" + longestTtl;
@@ -126,14 +126,14 @@ class ClockStepTest {
       for (int node : new int[] {3, 4}) {
         nodes.command(node, "DEL", name);
       }
-      // The first renewal would take the lock on the free nodes.
+      // The first renewal would set the key on the free nodes.
       boolean noQuarantine = longestTtl.equals("0s");
       Duration wait = Duration.ofSeconds(noQuarantine ? 8 : 1);
       assertThat(b.lock(name).tryLock(wait) && lease.isHeld()).isEqualTo(noQuarantine);
     }
   }
 
-  /** A key is set until a moment of the wall clock, which then lies an hour further ahead. */
+  /** Redis stores expiry as a wall-clock time, which the step puts an hour further away. */
   @Test
   void backwardStepOnAllNodes_deadHoldersLockIsFreeAfterItsTtl() throws Exception {
     for (int node = 0; node < 5; node++) {

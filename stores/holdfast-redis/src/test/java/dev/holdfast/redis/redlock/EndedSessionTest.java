@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What is asked for when a session ends. */
+/** Requests that are pending when a session ends. */
 class EndedSessionTest {
 
   private static final Request WAITING =
@@ -33,7 +33,9 @@ class EndedSessionTest {
           "main",
           "");
 
-  /** Refused, it would count as answered, and whoever waits without a limit as served. */
+  /**
+   * A refusal would be final, and a caller that waits without a timeout would take it for success.
+   */
   @Test
   void sessionClosed_pendingRequestCompletesAsGone() throws Exception {
     try (RedlockServers nodes = RedlockServers.start(3);

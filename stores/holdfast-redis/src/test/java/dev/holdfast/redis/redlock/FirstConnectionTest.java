@@ -12,10 +12,10 @@ import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients that begin while nodes are away. */
+/** Clients that start while nodes are unavailable. */
 class FirstConnectionTest {
 
-  /** Shorter than an attempt to connect. */
+  /** Shorter than the connect timeout. */
   private static final Duration SHORT_WAIT = Duration.ofSeconds(4);
 
   private final RedlockServers nodes = RedlockServers.start(5);
@@ -25,7 +25,6 @@ class FirstConnectionTest {
     nodes.close();
   }
 
-  /** What is done to the first of the nodes. */
   private void applyToFirstNodes(int count, Consumer<RedisServer> fault) {
     for (int node = 0; node < count; node++) {
       fault.accept(nodes.get(node));
@@ -45,7 +44,6 @@ class FirstConnectionTest {
         .hasMessageNotContainingAny(unreachableMessage(3), unreachableMessage(4));
   }
 
-  /** Makes a client. */
   private interface ClientSupplier {
     LockClient connect();
   }

@@ -8,7 +8,9 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** Takes a lock, prints its token, and whether it is held each time that a line is read. */
+/**
+ * Acquires a lock and prints its token. For each line of input, prints whether it is still held.
+ */
 final class HolderMain {
 
   private HolderMain() {}

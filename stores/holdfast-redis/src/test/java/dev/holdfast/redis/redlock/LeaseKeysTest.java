@@ -186,7 +186,7 @@ class LeaseKeysTest {
     assertThat(nodes.value(2, KEY)).isNull();
   }
 
-  /** A script that the node does not know is sent again, behind the commands that followed it. */
+  /** An unknown script is resent, after the commands that followed it. */
   @Test
   void releaseThatOvertakesItsRequest_leavesNoKey() throws Exception {
     open(3);
@@ -227,7 +227,7 @@ class LeaseKeysTest {
     }
   }
 
-  /** The session stands for a killed holder: it never releases. */
+  /** The session simulates a killed holder: it never releases. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void waiterThatSawTheSessionTtl_acquiresAfterTheLeaseTime(int count) throws Exception {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that are cut off, or come back without what they knew. */
+/** Nodes that are partitioned, slow or dead. */
 @SuppressWarnings("LockNotBeforeTry")
 class LostNodesTest {
 
@@ -71,7 +71,7 @@ class LostNodesTest {
   }
 
   /**
-   * A quorum has confirmed the release by then. A node that forgot the script must be told twice.
+   * A quorum confirms the release first. A node that has lost the script needs a second round trip.
    */
   @Test
   void clientThatClosesAfterARelease_leavesNothingOnSlowNodes() {
@@ -87,7 +87,9 @@ class LostNodesTest {
     await().until(() -> nodes.countWithKey("s") == 0);
   }
 
-  /** While two are dead, a release is confirmed only when the next one finds the lock free. */
+  /**
+   * With two nodes dead, a release is confirmed only once the next client can find the lock free.
+   */
   @Test
   void afterARelease_theLockIsFreeForOthers() {
     try (LockClient a = nodes.connect("&ttl=10s");
@@ -102,7 +104,7 @@ class LostNodesTest {
     }
   }
 
-  /** A release is told to nobody while the connection is down. */
+  /** Release notifications are lost while the connection is down. */
   @Test
   void releaseMissedDuringADisconnect_isDetectedAfterReconnecting() throws Exception {
     for (int node = 0; node < nodes.size(); node++) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the contract leaves out for this format: operators, other programs and node failures. */
+/** Minimum holds beyond the contract suite: revocation, other programs and node failures. */
 class MinimumHoldTest {
 
   private static final Duration HOUR = Duration.ofHours(1);

@@ -36,7 +36,7 @@ class NpmRedlockTest {
 
   private static RedlockServers nodes;
 
-  /** The other program. */
+  /** A Node.js process that uses npm's redlock. */
   private record Peer(Process process, Writer in, BufferedReader out) implements AutoCloseable {
 
     static Peer start(int count) throws IOException {

@@ -39,7 +39,7 @@ class QuorumVotesTest {
     assertThat(votes.sequence()).isEqualTo(5);
   }
 
-  /** Found by the search: counted with its own number, that node would vouch for a lower one. */
+  /** Otherwise the late node would count towards a sequence lower than the one that it granted. */
   @Test
   void higherSequenceDuringARaise_becomesTheNewTarget() {
     QuorumVotes votes = sentToAll(3);

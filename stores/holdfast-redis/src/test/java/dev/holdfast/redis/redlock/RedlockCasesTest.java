@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Failures that users of other Redlocks have met, over three servers. */
+/** Failures that users of other Redlock implementations have reported, tested on three servers. */
 @SuppressWarnings("LockNotBeforeTry")
 class RedlockCasesTest {
 
@@ -149,7 +149,7 @@ class RedlockCasesTest {
     new Thread(task).start();
   }
 
-  /** Returns how often somebody else was inside. */
+  /** Returns how often another client was in the critical section. */
   private static int countOverlaps(LockClient client, AtomicInteger inside) {
     int overlaps = 0;
     DistributedLock lock = client.lock("negative-wait").leaseTime(Duration.ofSeconds(10));
@@ -195,7 +195,9 @@ class RedlockCasesTest {
     }
   }
 
-  /** What is kept in memory is gone with the process; the others must not find the lock free. */
+  /**
+   * A restart without persistence loses the keys; other clients must still not acquire the lock.
+   */
   @Test
   void majorityLosesItsData_lockIsNotGrantedTwice_andTheNextTokenIsHigher() throws Exception {
     for (int node = 0; node < nodes.size(); node++) {

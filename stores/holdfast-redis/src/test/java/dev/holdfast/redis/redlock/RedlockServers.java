@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Independent servers, seen past the library. */
+/** Independent Redis servers, with direct access that bypasses Holdfast. */
 final class RedlockServers implements AutoCloseable {
 
   private final List<RedisServer> servers = new ArrayList<>();
@@ -28,7 +28,7 @@ final class RedlockServers implements AutoCloseable {
     return new RedlockServers(count, () -> RedisServer.start(RedisVersion.EMBEDDED_6_2));
   }
 
-  /** Each has a wall clock of its own. */
+  /** Starts servers whose wall clocks can be stepped independently. */
   static RedlockServers withClocks(int count) {
     return new RedlockServers(count, () -> RedisServer.builder().steppableClock().start());
   }
@@ -42,8 +42,8 @@ final class RedlockServers implements AutoCloseable {
   }
 
   /**
-   * Options are added to those that let fresh servers vote, and a busy machine take its time unless
-   * they say otherwise.
+   * Builds an address without a restart quarantine. Unless the options set one, the node timeout is
+   * long enough for a busy machine.
    */
   String uri(String options) {
     String hosts =
@@ -71,7 +71,7 @@ final class RedlockServers implements AutoCloseable {
     }
   }
 
-  /** The locks that are held on a node, by anybody. */
+  /** The keys of all locks on a node. */
   Stream<String> keys(int node) {
     try (RawRedis raw = servers.get(node).raw()) {
       return ((List<?>) Objects.requireNonNull(raw.command("KEYS", "*")))
@@ -79,7 +79,7 @@ final class RedlockServers implements AutoCloseable {
     }
   }
 
-  /** How many clients wait to be told by a node of the release of a lock. */
+  /** The number of clients subscribed to a lock's releases on a node. */
   int subscribers(int node, String key) {
     try (RawRedis raw = servers.get(node).raw()) {
       List<?> counted =
@@ -88,14 +88,14 @@ final class RedlockServers implements AutoCloseable {
     }
   }
 
-  /** How long a node has run, by its own clock. */
+  /** A node's uptime, by its own clock. */
   long uptimeSeconds(int node) {
     try (RawRedis raw = servers.get(node).raw()) {
       return Long.parseLong(raw.info("server").getOrDefault("uptime_in_seconds", "0"));
     }
   }
 
-  /** On how many running nodes a key is set. */
+  /** The number of running nodes that have a key. */
   long countWithKey(String key) {
     return IntStream.range(0, servers.size())
         .filter(node -> servers.get(node).isAlive())

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Redlock over five servers, some of which are away. */
+/** Redlock over five servers, with and without node failures. */
 @SuppressWarnings("LockNotBeforeTry")
 class RedlockTest {
 
@@ -52,7 +52,8 @@ class RedlockTest {
   @Test
   void acquireAndRelease_costOneCommandEach_onEachNode() {
     try (LockClient client = nodes.connect("&ttl=60s")) {
-      // A quorum is enough for the client; the others are waited for, or they would count later.
+      // The client returns after a quorum. Wait for the other nodes, or their commands would be
+      // counted.
       client.lock("warm").lock();
       await().until(() -> nodes.countWithKey("warm") == 5);
       client.lock("warm").unlock();
@@ -87,7 +88,7 @@ class RedlockTest {
                       .command(0, "PUBSUB", "NUMSUB", "holdfast:free:n")
                       .equals("[holdfast:free:n, 1]"));
       first.close();
-      // Without word of the release it would look again after a third of the TTL.
+      // Without a release notification, the waiter would poll only after a third of the TTL.
       try (Lease second = waiting.get(10, TimeUnit.SECONDS)) {
         assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
       }
@@ -112,7 +113,7 @@ class RedlockTest {
     }
   }
 
-  /** By the published algorithm they may share the nodes out, so that nobody has it. */
+  /** In the basic algorithm, concurrent requests can split the vote so that none of them wins. */
   @Test
   void concurrentTryLocks_exactlyOneSucceeds() throws Exception {
     List<LockClient> clients = new ArrayList<>();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Locks of the published format for the contract suite, seen through plain connections. */
+/** Plain and Redlock stores for the contract suite, inspected through direct connections. */
 public abstract sealed class RedlockUnderTest implements StoreUnderTest {
 
   /** One Redis. */
@@ -25,7 +25,7 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
     }
   }
 
-  /** Five independent ones. */
+  /** Five independent servers. */
   public static final class Five extends RedlockUnderTest {
 
     /** Called by the suite. */
@@ -54,7 +54,7 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
     return EnumSet.of(Capability.FORGET);
   }
 
-  /** The last numbers of locks are documented to stay for a day. */
+  /** Excludes the sequence counters, which are documented to remain for a day. */
   @Override
   public List<String> leftovers() {
     return IntStream.range(0, nodes.size())
@@ -63,13 +63,13 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
         .toList();
   }
 
-  /** Whoever waits listens to the releases. */
+  /** Every waiting client subscribes to the lock's releases. */
   @Override
   public int waiting(ResourceId lock) {
     return nodes.subscribers(0, lock.name());
   }
 
-  /** There are none, and so none is left. */
+  /** The nodes store no sessions. */
   @Override
   public List<String> sessions() {
     return List.of();
@@ -77,7 +77,7 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
 
   @Override
   public void endSession(String sessionId) {
-    throw new UnsupportedOperationException("the format knows of no sessions");
+    throw new UnsupportedOperationException("the format has no sessions");
   }
 
   @Override

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the real scripts do to a node, in numbers small enough to search all of them: a script's
- * answer depends on nothing but who holds the lock and the number there, so that each combination
- * is carried out once by a real server.
+ * Computes the effect of the real scripts on a node, for the exhaustive search. A script's reply
+ * depends only on the node's value and sequence, so each combination runs once on a real server and
+ * is then cached.
  *
- * <p>Numbers lie ahead of the server's clock. Without one, as after a loss of data, the clock
- * decides; it counts as 1, the worst that there can be.
+ * <p>The model's small sequences are mapped to values ahead of the server's clock. Without a
+ * counter, as after data loss, a script uses the clock; that maps to 1, the worst case.
  */
 final class ScriptOracle implements AutoCloseable {
 
@@ -22,12 +22,12 @@ final class ScriptOracle implements AutoCloseable {
   private static final String KEY = "n";
   private static final String COUNTER = "c";
 
-  /** Changes the number whoever holds the lock: the obvious rule, read literally. */
+  /** A faulty variant, which raises the counter regardless of the key's value. */
   private static final String RAISE_ANYWHERE =
       "if tonumber(redis.call('GET', KEYS[2]) or 0) < tonumber(ARGV[2]) then"
           + " redis.call('SET', KEYS[2], ARGV[2]) end return 'raised'";
 
-  /** Extends and takes again, and leaves the number as it is. */
+  /** A faulty variant, which extends or restores the key without raising the counter. */
   private static final String EXTEND_WITHOUT_SEQUENCE =
       "local held = redis.call('GET', KEYS[1])"
           + " if held and held ~= ARGV[1] then return 'other' end"
@@ -45,7 +45,7 @@ final class ScriptOracle implements AutoCloseable {
     RELEASE
   }
 
-  /** A node: the value that is set, empty for none, and its number, 0 for none. */
+  /** A node's value, empty if none, and its sequence, 0 if none. */
   record State(String holder, int sequence) {
     /** Part of the search's keys, for which the generated method is too slow. */
     @Override
@@ -62,7 +62,7 @@ final class ScriptOracle implements AutoCloseable {
     }
   }
 
-  /** What came of it: the first word of the answer, the number in it, and the node. */
+  /** The first word of the reply, the sequence in it, and the node's new state. */
   record Step(String reply, int sequence, State after) {}
 
   private record Case(State before, Command command) {}

@@ -5,7 +5,7 @@ import dev.holdfast.redis.redlock.ScriptOracle.State;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A state that {@link TokenSearch} comes to: nodes, clients, and what is on its way. */
+/** One state in {@link TokenSearch}: the nodes, the clients and the messages in flight. */
 final class SearchState {
 
   static final int NODES = 3;
@@ -18,10 +18,12 @@ final class SearchState {
     ENDED
   }
 
-  /** A lease that was given: its number, and on which nodes that kept their data since. */
+  /**
+   * A finished lease: its sequence, and a bit mask of its nodes that have kept their data since.
+   */
   record PastLease(int sequence, int nodes) {}
 
-  /** One of the clients: what it is about, and its messages to each node. */
+  /** A client's state, and its messages in flight to each node. */
   static final class Client {
     Phase phase = Phase.NEW;
     String value = "";
@@ -30,10 +32,10 @@ final class SearchState {
     int confirmed;
     boolean extended;
 
-    /** Whether the extension under way began behind the restart. */
+    /** Whether the current extension started after the restart. */
     boolean extendingSinceRestart;
 
-    /** Of a wrong variant: nodes that have said they were raised. */
+    /** A bit mask of the nodes that have confirmed an extension, or a faulty variant's raise. */
     int raised;
 
     boolean raising;
@@ -83,7 +85,10 @@ final class SearchState {
   int lossesLeft = 1;
   int restartsLeft;
 
-  /** Who held or tried when the node was restarted, and has not proved its lease since. */
+  /**
+   * A bit mask of the clients that were active at the restart, and have not extended their lease
+   * since.
+   */
   int unverifiedClients;
 
   SearchState copy() {

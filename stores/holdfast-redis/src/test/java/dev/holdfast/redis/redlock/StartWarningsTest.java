@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Sets of nodes that are worse than they look are told of at the start. */
+/** Startup warnings about sets of nodes that tolerate fewer failures than their size suggests. */
 class StartWarningsTest {
 
   private static final Logger LOGGER = Logger.getLogger("dev.holdfast.redis.redlock");

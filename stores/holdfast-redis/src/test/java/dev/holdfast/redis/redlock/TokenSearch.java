@@ -17,13 +17,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Breadth first through every order in which the messages of two clients can reach three nodes, of
- * which one message may be lost, or one node may restart without its data. Messages between a
- * client and a node keep their order. No time passes: no key expires.
+ * A breadth-first search over every order in which the messages of two clients can reach three
+ * nodes. One message may be lost, or one node may restart without its data. Messages between a
+ * client and a node keep their order. Time does not pass, so no key expires.
  */
 final class TokenSearch {
 
-  /** What is searched: the rules, or a wrong one. */
+  /** The algorithm to check: the correct one, or a deliberately faulty variant. */
   enum Variant {
     CORRECT,
     HIGHEST_OF_THE_MAJORITY,
@@ -66,7 +66,7 @@ final class TokenSearch {
     return this;
   }
 
-  /** The first client has a lease of nodes 0 and 1; its request to node 2 is on its way. */
+  /** Starts with the first client holding nodes 0 and 1, and its request to node 2 in flight. */
   TokenSearch withInitialLease() {
     startAcquire(initial, 0);
     deliver(initial, 0, 0);
@@ -78,7 +78,7 @@ final class TokenSearch {
     return seen.size();
   }
 
-  /** What is wrong, at the first place where something is. */
+  /** Returns the first violation that is found. */
   Optional<String> run() {
     try {
       add(initial);
@@ -252,7 +252,7 @@ final class TokenSearch {
     client.confirmed = nodesWithValue(state, client.value);
     for (Client other : state.clients) {
       if (other != client && (other.phase == Phase.HELD || other.phase == Phase.EXTENDING)) {
-        throw new Violation("two hold: " + state);
+        throw new Violation("two holders: " + state);
       }
     }
     for (PastLease before : state.pastLeases) {
@@ -303,7 +303,7 @@ final class TokenSearch {
     }
   }
 
-  /** Gives up, or gives back: frees whatever may be set. */
+  /** Abandons the attempt or releases the lease: deletes the value on every node. */
   private static void release(SearchState state, int clientIndex) {
     Client client = state.clients[clientIndex];
     if (client.phase != Phase.ACQUIRING) {

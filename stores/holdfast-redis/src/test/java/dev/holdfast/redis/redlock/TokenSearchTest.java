@@ -9,9 +9,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every order of a few messages between two clients and three nodes, over the real scripts and the
- * real {@link QuorumVotes}: tokens rise over leases that share a node which kept its data. The
- * variants that look as good are caught.
+ * Model-checks two clients and three nodes, with the real scripts and the real {@link QuorumVotes}.
+ * Tokens must increase between leases that share a node which has kept its data. Plausible but
+ * faulty variants must be caught.
  */
 @Tag("slow")
 class TokenSearchTest {

@@ -37,7 +37,10 @@ class BatchLocksScriptTest {
     fixture.close();
   }
 
-  /** An operation is a name and the arguments from the request on. The name m is a semaphore. */
+  /**
+   * An operation is a resource name followed by the script arguments after session and epoch. The
+   * resource {@code m} is a semaphore.
+   */
   private static String[] keys(String operation) {
     String name = operation.split(" ", 2)[0];
     ResourceKind kind = name.equals("m") ? ResourceKind.SEMAPHORE : ResourceKind.LOCK;
@@ -81,7 +84,10 @@ class BatchLocksScriptTest {
             arguments);
   }
 
-  /** Replies, keys and index, without times. The counter is ahead of the clock, so it repeats. */
+  /**
+   * Returns the replies, keys and index, with times masked. The counter is ahead of the clock, so
+   * sequences are deterministic.
+   */
   private String outcome(Supplier<List<String>> run) {
     fixture.redis().command("FLUSHALL");
     fixture.session("s").counter(8_000_000_000_000_000L);

@@ -41,7 +41,7 @@ class ExtendSessionScriptTest {
     return (String) fixture.run(Script.EXTEND_SESSION, keys, session, epoch);
   }
 
-  /** Extends session s, and looks after requests, each said to hold a lock. */
+  /** Renews session {@code s} and verifies the given pairs of request id and lock name. */
   private String extendAndVerify(String... requestsAndLocks) {
     List<ResourceId> locks = new ArrayList<>();
     List<String> arguments = new ArrayList<>(List.of("s", "3"));
@@ -98,7 +98,7 @@ class ExtendSessionScriptTest {
     assertThat(extendAndVerify("r", "n")).matches("extended [0-9]{13} 1");
     fixture.placeholder();
     assertThat(extendAndVerify("r", "n"))
-        .as("not given to another yet")
+        .as("not yet granted to another request")
         .matches("extended [0-9]{13}");
   }
 

@@ -11,7 +11,9 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The key {@code n} as the hash of a Redisson lock, on each server version. */
+/**
+ * Base class for tests of the scripts that use the key {@code n} as the hash of a Redisson lock.
+ */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 abstract class HashScriptTestBase {
@@ -38,7 +40,7 @@ abstract class HashScriptTestBase {
     fixture.redis().command("PEXPIRE", "n", "900000");
   }
 
-  /** Asserts a script's answer for each kind of application data, and that the data is intact. */
+  /** Asserts a script's reply for each kind of application data, and that the data is intact. */
   void assertOnApplicationData(Supplier<Object> script, String reply) {
     for (String write :
         List.of(

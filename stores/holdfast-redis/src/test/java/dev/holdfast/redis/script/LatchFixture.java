@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * A stage for the scripts about one latch, on which session {@code s} lives and is attached by
- * connection 3, {@code other} lives too, and {@code over} has ended.
+ * A fixture for the scripts of one latch. The sessions {@code s} and {@code other} are live, with
+ * epoch 3, and {@code over} has expired.
  */
 final class LatchFixture implements AutoCloseable {
 
@@ -30,7 +30,7 @@ final class LatchFixture implements AutoCloseable {
     return base;
   }
 
-  /** The round 7 of a series that began with 5, with what has counted in it. */
+  /** Stores round 7 of a series that began with round 5, and the ids of its count-downs. */
   LatchFixture openRound(int total, String... countDowns) {
     latch("7", "5", total);
     if (countDowns.length > 0) {
@@ -39,7 +39,7 @@ final class LatchFixture implements AutoCloseable {
     return this;
   }
 
-  /** The same round when it has ended. */
+  /** Stores the same round as ended. */
   LatchFixture endedRound() {
     latch("7", "5", 0);
     base.redis().command("PEXPIRE", KEYS[1], ScriptFixture.DAY_MILLIS);
@@ -75,12 +75,12 @@ final class LatchFixture implements AutoCloseable {
     return (String) base.run(script, keys, arguments);
   }
 
-  /** What those without a session are told. */
+  /** Reads the latch without a session. */
   String read() {
     return (String) base.run(Script.READ_LATCH, LATCH.forReading());
   }
 
-  /** The record of the latch. */
+  /** Returns the latch record. */
   String latch() {
     return base.text(KEYS[1]);
   }
@@ -101,7 +101,6 @@ final class LatchFixture implements AutoCloseable {
     return base.snapshot();
   }
 
-  /** The text of the next message. */
   static String nextMessage(RawRedis subscriber) {
     return String.valueOf(subscriber.awaitPush(Duration.ofSeconds(10)).orElseThrow().get(2));
   }

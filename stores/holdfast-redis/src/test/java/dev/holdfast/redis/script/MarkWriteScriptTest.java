@@ -34,7 +34,7 @@ class MarkWriteScriptTest {
         .isEqualTo("marked");
   }
 
-  /** Without a write there is nothing that replicas could have. */
+  /** Without a write, {@code WAIT} would have nothing to confirm. */
   @Test
   void eachCall_isAWrite() {
     long before = changes();

@@ -46,7 +46,7 @@ class ReleaseLockScriptTest {
     return (String) fixture.run(Script.RELEASE_LOCK, keys, session, epoch, request);
   }
 
-  /** Sees that the second time the request is not found and nothing is changed. */
+  /** Asserts that a release does not find the request and changes nothing. */
   private void assertReleaseIsANoOp(String session, String request, String after) {
     Map<String, String> before = fixture.snapshot();
     assertThat(release(session, request)).isEqualTo("not-holding " + after);

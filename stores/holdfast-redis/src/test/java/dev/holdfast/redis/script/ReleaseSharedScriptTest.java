@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@code release-lock} where several hold beside each other: readers, and permits. */
+/** {@code release-lock} for shared holders: readers and semaphore permits. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class ReleaseSharedScriptTest {

@@ -60,7 +60,7 @@ class RequestLockScriptTest {
             lease);
   }
 
-  /** Asks twice, and sees that the second time nothing has changed and the answer is the same. */
+  /** Sends a request twice, and asserts that the second call is idempotent. */
   private String requestTwice(String session, String request, String waitMode) {
     String reply = request(session, request, waitMode);
     Map<String, String> after = fixture.snapshot();

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Three locks: a, the lock of the stage, and z. */
+/** Requests three locks: {@code a}, the fixture's lock, and {@code z}. */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class RequestLocksScriptTest {

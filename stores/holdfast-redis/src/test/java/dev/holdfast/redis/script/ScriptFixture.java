@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A server on which single scripts are tried: what is stored is written and read by plain commands,
- * so that a script is judged by what it leaves and not by another one.
+ * A real server for testing one script at a time. State is written and read with plain commands, so
+ * that a test does not depend on other scripts.
  */
 final class ScriptFixture implements AutoCloseable {
 
@@ -36,7 +36,10 @@ final class ScriptFixture implements AutoCloseable {
     this.redis = server.raw();
   }
 
-  /** An empty stage. Servers are shared by all tests of this JVM, with which they end. */
+  /**
+   * Returns a fixture on an empty server. The tests of a JVM share one server per version, which
+   * stops when the JVM exits.
+   */
   static synchronized ScriptFixture on(RedisVersion version) {
     RedisServer server = SERVERS.computeIfAbsent(version, RedisServer::start);
     ScriptFixture fixture = new ScriptFixture(server);
@@ -57,7 +60,7 @@ final class ScriptFixture implements AutoCloseable {
     return KEYS.lock(resource);
   }
 
-  /** From now on it is about the semaphore of the same name. */
+  /** Switches the fixture from the lock to the semaphore of the same name. */
   ScriptFixture semaphore() {
     resource = new ResourceId(ResourceKind.SEMAPHORE, LOCK);
     return this;
@@ -69,7 +72,7 @@ final class ScriptFixture implements AutoCloseable {
         + Long.parseLong(time.get(1).toString()) / 1_000;
   }
 
-  /** A session of 30 s that has the given time left, attached by connection 3. */
+  /** Stores a session with a TTL of 30 s, the given remaining time, and epoch 3. */
   ScriptFixture session(String id, long remainingMillis) {
     return session(id, remainingMillis, 30_000);
   }
@@ -88,7 +91,7 @@ final class ScriptFixture implements AutoCloseable {
     return session(id, -1);
   }
 
-  /** What operators have taken away from a session. */
+  /** Stores pending revocations for a session. */
   ScriptFixture revoked(String session, String... revocations) {
     String text = (nowMillis() + 86_400_000) + "\n" + String.join("\n", revocations);
     redis.command("HSET", KEYS.sessions(), "!" + session, text);
@@ -99,7 +102,7 @@ final class ScriptFixture implements AutoCloseable {
     return field(KEYS.sessions(), "!" + session);
   }
 
-  /** An index entry of a record that was last used this long ago. */
+  /** Stores a sweep index entry for a record that was last used {@code ageMillis} ago. */
   ScriptFixture indexed(String record, long ageMillis) {
     redis.command("HSET", KEYS.sessions(), record, "9" + (nowMillis() - ageMillis) + "000");
     return this;
@@ -109,7 +112,7 @@ final class ScriptFixture implements AutoCloseable {
     return redis.command("HEXISTS", KEYS.sessions(), record).equals(1L);
   }
 
-  /** The records that a step of the sweep would check. */
+  /** Returns the records that a sweep step would check. */
   List<String> dueForSweep() {
     return ((List<?>) run(Script.SAMPLE_INDEX, KEYS.forClosing()))
         .stream().map(String::valueOf).toList();
@@ -120,7 +123,7 @@ final class ScriptFixture implements AutoCloseable {
     return this;
   }
 
-  /** A record whose lease has no bound. */
+  /** Stores an exclusive holder without a lease time. */
   ScriptFixture holder(String request, String session) {
     return holder(request, session, 0);
   }
@@ -134,7 +137,9 @@ final class ScriptFixture implements AutoCloseable {
     return this;
   }
 
-  /** The place of a queue whose lock nobody holds. */
+  /**
+   * Stores the placeholder record of a lock that has waiters or sharers but no exclusive holder.
+   */
   ScriptFixture placeholder() {
     redis.command("SET", record(), "w 0000000000000 0000000000000000   ", "PX", DAY_MILLIS);
     return this;
@@ -172,7 +177,7 @@ final class ScriptFixture implements AutoCloseable {
     return this;
   }
 
-  /** Somebody has a part of the units, and stands there by the true end of its session. */
+  /** Stores a sharer whose expiry is its session's deadline. */
   ScriptFixture sharer(String request, String session, int units) {
     Object entry = redis.command("HGET", KEYS.sessions(), session);
     long expiry =
@@ -193,7 +198,7 @@ final class ScriptFixture implements AutoCloseable {
     return this;
   }
 
-  /** The semaphore has permits. */
+  /** Sets the semaphore's permits. */
   ScriptFixture permits(int count) {
     redis.command("SET", record(), count + " 1000000000000:change-0");
     return this;
@@ -203,13 +208,13 @@ final class ScriptFixture implements AutoCloseable {
     return resource.kind() == ResourceKind.LOCK;
   }
 
-  /** No memory is left for whatever Redis counts as needing more. */
+  /** Makes the server reject every command that needs memory. */
   ScriptFixture outOfMemory() {
     redis.command("CONFIG", "SET", "maxmemory", "1");
     return this;
   }
 
-  /** A second connection that listens to a session's channel over RESP3. */
+  /** Opens a RESP3 connection that is subscribed to a session's channel. */
   RawRedis subscribe(String session) {
     RawRedis subscriber = server.raw();
     subscriber.command("HELLO", "3");
@@ -245,7 +250,7 @@ final class ScriptFixture implements AutoCloseable {
     return lock().holders();
   }
 
-  /** Who shares: request and units. */
+  /** Returns the units of each sharer, by request id. */
   Map<String, Integer> sharers() {
     Map<String, Integer> sharers = new TreeMap<>();
     for (Object request : (List<?>) redis.command("ZRANGE", holders(), "0", "-1")) {
@@ -267,7 +272,7 @@ final class ScriptFixture implements AutoCloseable {
     return (Long) redis.command("PTTL", key);
   }
 
-  /** The holder's request and session, or nothing. */
+  /** Returns the holder's request and session, or {@code "nobody"}. */
   String currentHolder() {
     Object text = redis.command("GET", record());
     if (text == null) {
@@ -277,13 +282,13 @@ final class ScriptFixture implements AutoCloseable {
     return words[3] + " " + words[4];
   }
 
-  /** The requests that wait, in order. */
+  /** Returns the queued requests in order. */
   List<String> queued() {
     return ((List<?>) redis.command("ZRANGE", queue(), "0", "-1"))
         .stream().map(String::valueOf).toList();
   }
 
-  /** All that is stored except the sweep's index: key to content. */
+  /** Returns the content of every key, omitting the sweep index. */
   Map<String, String> snapshot() {
     Map<String, String> all = new TreeMap<>();
     for (Object found : (List<?>) redis.command("KEYS", "*")) {

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Headers of scripts are read by people and by nothing else, so that they would rot. */
+/**
+ * Checks each script's header comment against its code, so that the header cannot become outdated.
+ */
 class ScriptHeaderTest {
 
   private static final Path SOURCES = Path.of("src/main/resources/dev/holdfast/redis/script");
@@ -63,7 +65,10 @@ class ScriptHeaderTest {
     return names;
   }
 
-  /** The names that the first lines bind to an array's elements, in the order of the elements. */
+  /**
+   * Returns the local names that the script binds to the elements of {@code KEYS} or {@code ARGV},
+   * in order.
+   */
   private static List<String> boundNames(Script script, String array) {
     Matcher line =
         Pattern.compile("(?m)^local ([\\w, ]+) = (.*(?:KEYS|ARGV)\\[.*)$").matcher(script.text());
@@ -130,7 +135,10 @@ class ScriptHeaderTest {
     }
   }
 
-  /** The lines of answers in the header, alternatives taken one by one, with 7 for each number. */
+  /**
+   * Returns the replies that the header lists, with alternatives expanded and 7 for each
+   * placeholder.
+   */
   private static Set<String> documentedReplies(Script script) {
     Set<String> replies = new LinkedHashSet<>();
     Matcher line = Pattern.compile("(?m)^(?:Returns|       ) '([^']+)'").matcher(header(script));

@@ -16,7 +16,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the server does for each step does not grow with the number of those who hold or wait. */
+/**
+ * The number of Redis commands per operation does not grow with the number of holders or waiters.
+ */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class SharedCostTest {
@@ -42,7 +44,7 @@ class SharedCostTest {
     }
   }
 
-  /** Calls of Redis inside a script, by name. */
+  /** Runs a script and counts the Redis commands that it calls, by name. */
   private Map<String, Long> calls(Script script, String... arguments) {
     fixture.redis().resetStats();
     fixture.run(script, fixture.lock().forRequests(), arguments);
@@ -84,7 +86,7 @@ class SharedCostTest {
     assertThat(sum(release("s", "p"))).isEqualTo(6);
   }
 
-  /** The same table, for a lock that goes from one holder to the next. */
+  /** The same table, for an exclusive handoff. */
   @Test
   void handoff_matchesTheDocumentedCommandCounts() {
     fixture.session("s").session("w");

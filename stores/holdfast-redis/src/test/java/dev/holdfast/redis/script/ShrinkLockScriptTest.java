@@ -37,7 +37,7 @@ class ShrinkLockScriptTest {
     return (String) fixture.run(Script.SHRINK_LOCK, keys, session, epoch, request, kept);
   }
 
-  /** Shrinks twice, and sees that the second time nothing has changed. */
+  /** Shrinks twice, and asserts that the second call changes nothing. */
   private void shrinkTwice(String request, String kept) {
     assertThat(shrink("s", "3", request, kept)).isEqualTo("shrunk");
     Map<String, String> after = fixture.snapshot();

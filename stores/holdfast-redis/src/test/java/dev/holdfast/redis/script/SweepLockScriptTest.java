@@ -29,7 +29,7 @@ class SweepLockScriptTest {
     fixture.close();
   }
 
-  /** Always without memory, which is when the sweep is needed most. */
+  /** Always runs out of memory, which is when the sweep is needed most. */
   private Object sweep() {
     fixture.indexed(fixture.record(), 61_000).outOfMemory();
     Object reply = fixture.run(Script.SWEEP_LOCK, fixture.lock().forRequests());

@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The commands that a store sends by itself are bounded and cost no lease. Runs in virtual time,
- * with the default timeouts.
+ * The commands that a store sends in the background are bounded and cause no lease loss. Runs in
+ * virtual time, with the default timeouts.
  */
 @Tag("slow")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A model of the plain format's scripts, without minimum holds. Keys must expire in virtual time,
- * which a real server cannot do. {@link PlainServerModelTest} compares it with one.
+ * which a real server cannot do. {@link PlainServerModelTest} compares the model with a real
+ * server.
  */
 final class PlainServerModel extends SimulatedServer {
 

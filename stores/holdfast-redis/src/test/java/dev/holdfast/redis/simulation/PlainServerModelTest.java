@@ -15,7 +15,7 @@ class PlainServerModelTest {
   private static final List<String> KEYS = List.of("lock", "counter");
   private static final String MILLIS = "600000";
 
-  /** Ahead of both clocks, so that neither decides a number. */
+  /** Ahead of both clocks, so that neither affects the sequence numbers. */
   private static final long NUMBER = 8_000_000_000_000_000L;
 
   private final PlainServerModel model = new PlainServerModel("model", new VirtualTime());

@@ -77,7 +77,7 @@ final class RedisSimulation implements AutoCloseable {
                     .callbackExecutor(time)
                     .shutdownHook(false)
                     .lazyConnect(true));
-    // Request ids decide the order of hash maps.
+    // Request ids determine the iteration order of hash maps.
     PrivateFields.set(PrivateFields.get(locks, "requestIds"), "prefix", name + ".");
     Client client = new Client(name, locks, routes);
     clients.add(client);
@@ -109,7 +109,7 @@ final class RedisSimulation implements AutoCloseable {
     return random.nextDouble() < probability;
   }
 
-  /** A time up to a bound; short ones are more likely. */
+  /** Returns a random duration up to a bound, biased towards short ones. */
   Duration randomDuration(Duration bound) {
     double fraction = random.nextDouble();
     return Duration.ofNanos((long) (bound.toNanos() * fraction * fraction));
@@ -135,7 +135,7 @@ final class RedisSimulation implements AutoCloseable {
     logger.setUseParentHandlers(true);
   }
 
-  /** Key values decide the order of hash maps too. */
+  /** Lock values also determine the iteration order of hash maps. */
   private static final class SeededSecrets extends SecureRandom {
     private static final long serialVersionUID = 1L;
 

@@ -33,7 +33,10 @@ class RedisSimulationTest {
     }
   }
 
-  /** In this seed, a claim that keeps its lease time after a failed extension gives two holders. */
+  /**
+   * With this seed, a request that kept its lease time after a failed extension would cause two
+   * holders.
+   */
   @Test
   void failedExtensionBeforeAGrant_keepsTheGuarantees() {
     assertThat(redlock(192).grants()).isPositive();
@@ -81,7 +84,9 @@ class RedisSimulationTest {
     }
   }
 
-  /** Sessions must outlive every fault, because a real server does not expire them in time. */
+  /**
+   * Sessions must outlive every fault, because a real server does not expire them in virtual time.
+   */
   private static Workload minReplicas(long seed, RedisServer redis) {
     try (RedisSimulation sim = new RedisSimulation(seed, time -> List.of(new RealServer(redis)))) {
       for (int clients = 2 + sim.random.nextInt(2); clients > 0; clients--) {

@@ -19,22 +19,22 @@ public final class Route {
   final SimulatedServer server;
   final List<SimulatedConnection> connections = new ArrayList<>();
 
-  /** In each direction; a message takes between half of it and all of it. */
+  /** The maximum one-way latency; a message takes at least half of it. */
   Duration latency = Duration.ofMillis(1);
 
-  /** For each connection and direction. */
+  /** The bandwidth of each connection, per direction. */
   long bytesPerSecond = Long.MAX_VALUE;
 
   /** The longest time that the replica takes to acknowledge a write. */
   Duration replicaLag = Duration.ZERO;
 
-  /** How likely the server has forgotten a script, so that later commands overtake its resend. */
+  /** The probability of a {@code NOSCRIPT} reply, which lets later commands overtake the resend. */
   double noScriptRate;
 
-  /** How likely a command breaks its connection before the reply. */
+  /** The probability that the connection drops between a command and its reply. */
   double disconnectRate;
 
-  /** Sees each message that reaches the client. */
+  /** Called for each pub/sub message that reaches the client. */
   Consumer<String> onMessage = message -> {};
 
   long commands;

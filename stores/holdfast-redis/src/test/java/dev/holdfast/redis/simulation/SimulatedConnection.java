@@ -33,7 +33,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A RESP3 connection over a route, behind the parts of the driver's interface that stores use. */
+/**
+ * A simulated RESP3 connection. It implements, as a dynamic proxy, the parts of Lettuce's
+ * interfaces that the stores use.
+ */
 // Proxies have no type arguments, and commands are compared by identity.
 @SuppressWarnings({"unchecked", "CollectionUndefinedEquality"})
 final class SimulatedConnection implements InvocationHandler {
@@ -198,7 +201,7 @@ final class SimulatedConnection implements InvocationHandler {
     }
   }
 
-  /** Replies are lost. Commands on their way may still arrive. */
+  /** Drops pending replies. Commands in flight may still reach the server. */
   void close() {
     if (!open) {
       return;

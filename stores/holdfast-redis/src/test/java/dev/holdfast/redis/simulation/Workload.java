@@ -28,7 +28,7 @@ final class Workload {
   private final List<Lease> leases = new ArrayList<>();
   private final Map<String, Long> tokens = new HashMap<>();
   private final List<CompletableFuture<?>> calls = new ArrayList<>();
-  // By the name of their lock, and by that of their client.
+  // Keyed by both lock name and client name.
   private final Map<String, List<CompletableFuture<?>>> requests = new HashMap<>();
   private final List<String> events = new ArrayList<>();
   private int grants;
@@ -36,7 +36,7 @@ final class Workload {
   /**
    * Prepares a run.
    *
-   * @param leaseTimeShare the share of acquisitions that have a lease time
+   * @param leaseTimeShare the fraction of acquisitions that have a lease time
    */
   Workload(RedisSimulation sim, Duration maxHoldTime, double leaseTimeShare) {
     this.sim = sim;
