@@ -1,9 +1,9 @@
 /**
- * Locks over several processes that stay correct when one of them pauses, crashes or loses the
- * network: the API, the SPI of stores, and the in-process store.
+ * Distributed locks that stay correct when a process pauses, crashes or loses its network
+ * connection. Contains the API, the store SPI and the in-memory store.
  */
 module dev.holdfast.core {
-  // For Lettuce, which as an automatic module can't require it.
+  // Needed by Lettuce, which is an automatic module and cannot require it.
   requires jdk.net;
   requires static jdk.jfr;
   requires static transitive org.jspecify;

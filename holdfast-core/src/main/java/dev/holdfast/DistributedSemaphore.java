@@ -64,7 +64,7 @@ public interface DistributedSemaphore {
    */
   DistributedSemaphore note(String note);
 
-  // ---- how many there are ------------------------------------------------------------------
+  // ---- total permits --------------------------------------------------------------------------
 
   /**
    * Sets the total number of permits, unless it is already set.

@@ -132,10 +132,12 @@ public interface Lease extends AutoCloseable {
    * timer runs in the client, so the lease also ends when the client is closed, or within the
    * session TTL if the process dies.
    *
-   * @param time how long from now, not negative
-   * @return false if the lease was over already; then nothing is changed
+   * @param time the delay from now, not negative
+   * @return false if the lease had already ended; then nothing is changed
    * @throws IllegalArgumentException if the time is negative
-   * @throws UnsupportedOperationException if this is a member of a multi-lock's lease
+   * @throws UnsupportedOperationException if this lease comes from {@link
+   *     DistributedLock#currentLease()}, which only {@link DistributedLock#unlock()} releases, or
+   *     is one of the {@link #members()} of a multi-lock's lease
    */
   boolean closeAfter(Duration time);
 
@@ -159,17 +161,22 @@ public interface Lease extends AutoCloseable {
    * local handoff.
    *
    * <p>Waits uninterruptibly for at most 3 seconds, or the remaining validity if shorter. The
-   * interrupt status is preserved. Later calls return immediately and never throw.
+   * interrupt status is preserved. Once the lease is closed, later calls return immediately and
+   * never throw.
    *
    * @throws LockLostException if the lease was already lost
    * @throws ReleaseUnknownException if the store has not confirmed in time; the client retries in
    *     the background
+   * @throws UnsupportedOperationException if this lease comes from {@link
+   *     DistributedLock#currentLease()}, which only {@link DistributedLock#unlock()} releases, or
+   *     is one of the {@link #members()} of a multi-lock's lease; nothing is released
    */
   @Override
   void close();
 
   /**
-   * Like {@link #close()}, but never blocks. The lease is no longer held when this returns.
+   * Like {@link #close()}, but never blocks. The lease is no longer held when this returns, unless
+   * it is one that {@code close()} rejects with {@link UnsupportedOperationException}.
    *
    * <p>The future completes on the callback executor, unless it is complete on return. Cancelling
    * it does not cancel the release. The default implementation, which this library's leases do not

@@ -19,18 +19,19 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's threads for code that may block. Each lane has its own queue and threads, so tasks
- * that block in one lane do not delay another.
+ * The client's thread pool for code that may block. Each sub-pool has its own queue and threads, so
+ * tasks that block in one do not delay another.
  *
- * <p>A lane runs {@link #PARALLELISM} tasks at a time. It adds a thread for each task that has run
- * for {@link #BLOCKED_NANOS}, and one per {@link #BACKLOG_NANOS} that the oldest task has waited.
- * There is no maximum, because tasks that wait for each other would deadlock at it.
+ * <p>A sub-pool runs {@link #PARALLELISM} tasks at a time. It adds a thread for each task that has
+ * run for {@link #BLOCKED_NANOS}, and one per {@link #BACKLOG_NANOS} that the oldest task has
+ * waited. There is no maximum, because tasks that wait for each other would deadlock on reaching
+ * it.
  *
  * <p>Submitting only enqueues, because network threads submit. A supervisor thread starts the
- * workers, and the timer starts the supervisor. Both kinds exit when idle.
+ * workers, and the timer starts the supervisor. Workers and the supervisor exit when idle.
  *
- * <p>Mutable fields are guarded by the mutex, which is a leaf. The pool uses the system clock: an
- * injected one may stand still.
+ * <p>Mutable fields are guarded by the mutex, which is a leaf. The pool uses the system clock,
+ * because an injected one may not advance.
  */
 final class CallbackPool {
 
@@ -66,28 +67,29 @@ final class CallbackPool {
   private boolean closed;
 
   /**
-   * Starts no thread yet.
+   * Creates the pool without starting a thread.
    *
-   * @param timer the client's own timer; null makes the submitting thread start the supervisor
+   * @param timer the client's own timer; if null, the submitting thread starts the supervisor
    */
   CallbackPool(String clientName, @Nullable Scheduler timer) {
     this.clientName = clientName;
     this.timer = timer;
   }
 
-  /** A new lane that grows while its tasks block. */
+  /** Creates a sub-pool that grows while its tasks block. */
   Executor newSubPool() {
     return add(new SubPool(PARALLELISM));
   }
 
   /**
-   * Like {@link #newSubPool}, but wider: a holder must learn of a loss before others use its lock.
+   * Like {@link #newSubPool}, with more threads: a holder must be notified of a loss before others
+   * use its lock.
    */
   Executor newUrgentSubPool() {
     return add(new SubPool(URGENT_PARALLELISM));
   }
 
-  /** A new lane that runs one task at a time, in order. */
+  /** Creates a sub-pool that runs one task at a time, in FIFO order. */
   Executor newSerialSubPool() {
     return add(new SubPool(1));
   }
@@ -113,11 +115,11 @@ final class CallbackPool {
     } finally {
       mutex.unlock();
     }
-    // The timer may have stopped before it got to this.
+    // The timer may have stopped before it started a requested supervisor.
     startSupervisor();
   }
 
-  // ---- the supervisor ----------------------------------------------------------------------
+  // ---- supervisor -----------------------------------------------------------------------------
 
   private void requestSupervisor(@Nullable Scheduler scheduler) {
     if (scheduler == null) {
@@ -171,7 +173,9 @@ final class CallbackPool {
     }
   }
 
-  /** Waits until a lane may have another worker; null if the supervisor should exit. */
+  /**
+   * Waits until a sub-pool may start another worker; returns null if the supervisor should exit.
+   */
   private @Nullable Worker nextWorker() {
     mutex.lock();
     try {
@@ -179,7 +183,7 @@ final class CallbackPool {
       while (true) {
         boolean backlog = false;
         for (int i = 0; i < subPools.size(); i++) {
-          // The lanes take turns.
+          // Round robin over the sub-pools.
           subPoolIndex = (subPoolIndex + 1) % subPools.size();
           SubPool subPool = subPools.get(subPoolIndex);
           if (subPool.needsWorker() && subPool.mayGrow()) {
@@ -228,7 +232,7 @@ final class CallbackPool {
     }
   }
 
-  // ---- lanes and workers -------------------------------------------------------------------
+  // ---- sub-pools and workers ------------------------------------------------------------------
 
   private final class SubPool implements Executor {
 
@@ -273,14 +277,14 @@ final class CallbackPool {
       requestSupervisor(scheduler);
     }
 
-    /** Whether a queued task has no worker in prospect. */
+    /** Whether some queued task has no idle or starting worker to run it. */
     boolean needsWorker() {
       return parallelism == 1
           ? !tasks.isEmpty() && starting + idle + running.size() == 0
           : tasks.size() > starting + idle;
     }
 
-    /** Only for a lane that is understaffed. */
+    /** Whether the thread limit allows another worker. Requires {@link #needsWorker}. */
     boolean mayGrow() {
       long nowNanos = time.nanos();
       Iterator<Worker> workers = running.iterator();
@@ -318,7 +322,7 @@ final class CallbackPool {
       taskQueued.signal();
     }
 
-    /** A method of its own, so that an idle worker keeps no reference to its last task. */
+    /** A separate method, so that an idle worker keeps no reference to its last task. */
     private boolean runNext(boolean first) {
       Task task = takeTask(first);
       if (task != null) {

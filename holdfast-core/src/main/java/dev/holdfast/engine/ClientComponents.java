@@ -5,12 +5,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a client is made of, and what it closes at its end.
+ * The configuration and resources from which a client is assembled.
  *
- * @param context what its engine shares
- * @param options the options as given
- * @param sessionTtl the session's time to live, from options or address
- * @param closeActions the timer and the callback pool, unless they were given from outside
+ * @param sessionTtl the effective TTL, from the options or the address
+ * @param closeActions close the timers and the callback pool that the client created
  */
 record ClientComponents(
     EngineContext context,

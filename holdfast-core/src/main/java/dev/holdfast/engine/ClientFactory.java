@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** Makes clients: the one door from the API to the engine. */
+/** Creates clients. This is the API's only entry point into the engine. */
 public final class ClientFactory {
 
   private static final Duration DEFAULT_TTL = Duration.ofSeconds(30);
@@ -36,7 +36,7 @@ public final class ClientFactory {
   /**
    * Connects a client.
    *
-   * @param storeOptions options of the store, which win over those of the address
+   * @param storeOptions store options that override those in the address
    */
   public static LockClient connect(
       String uri, Map<String, String> storeOptions, ClientOptions options) {
@@ -59,7 +59,7 @@ public final class ClientFactory {
     }
   }
 
-  /** The address may name the TTL. */
+  /** Returns the address's {@code ttl} option, or the default. */
   private static Duration ttlOf(StoreAddress address) {
     String text = address.options().get("ttl");
     return text == null ? DEFAULT_TTL : ClientOptions.checkedTtl(DurationText.parse("ttl", text));

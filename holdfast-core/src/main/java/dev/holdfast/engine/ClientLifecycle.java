@@ -30,11 +30,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends a client: at once by {@link #close}, or after its holders by {@link #shutdown}.
+ * Terminates a client: immediately with {@link #close}, or after its holders have finished with
+ * {@link #shutdown}.
  *
  * <pre>
- *   OPEN --shutdown--> DRAINING --holders finished, or grace period over--> CLOSED --> TERMINATED
- *     '-------------------'--------------------close----------------------->'
+ * OPEN           --shutdown-->                                DRAINING
+ * DRAINING       --holders finished, or grace period ended--> CLOSED
+ * OPEN, DRAINING --close-->                                   CLOSED
+ * CLOSED         --disconnected-->                            TERMINATED
  * </pre>
  *
  * <p>Runs on application threads and the shutdown hook. Several may drain at once; the one that
@@ -46,7 +49,7 @@ final class ClientLifecycle {
   private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long LAST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  // Not the client's clock: an injected one may stand still, and the JVM must exit regardless.
+  // Not the client's clock: an injected one may not advance, and the JVM must exit regardless.
   private final TimeSource time = new SystemTime();
   private final ClientComponents components;
   private final Collection<LocalQueue> queues;
@@ -108,7 +111,7 @@ final class ClientLifecycle {
       List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
       sendQueuedCalls();
       await("removing minimum holds", releases.flushMinimumHolds(), limitNanos);
-      // Sent right behind the releases and executed after them: whatever they missed is free.
+      // Sessions are closed directly after the releases, which frees any lock that those missed.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
       await("ending sessions", sessions, time.nanos() + CLOSE_NANOS);
@@ -130,8 +133,9 @@ final class ClientLifecycle {
       finish(drain, deadlineNanos);
       return;
     }
-    // Probably nobody will release what is left, so it must not delay the exit. It stays renewed
-    // while other hooks keep the JVM alive, because they may be waiting for work under it.
+    // The remaining leases will probably never be released, so they must not delay the exit. They
+    // are renewed while other hooks keep the JVM alive, because those may be waiting for work under
+    // them.
     awaitReleases(drain, time.nanos() + CLOSE_NANOS);
     Thread drainThread =
         new Thread(
@@ -158,12 +162,12 @@ final class ClientLifecycle {
     closingTasks.run();
     queues.forEach(queue -> queue.reject(spec -> false));
     List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
-    // A lease may have been granted since the last check. From here on none is.
+    // A lease may have been granted since the last check. No more are granted from here on.
     poll(() -> !drain.advance(), deadlineNanos);
     long limitNanos = time.nanos() + CLOSE_NANOS;
     awaitReleases(drain, limitNanos);
     List<EngineLease> inUse = drain.inUse();
-    // Closing a session frees all it has, even a revoked lease whose holder is still stopping.
+    // Closing a session frees all its locks, even a revoked one whose holder is still stopping.
     if (inUse.isEmpty() && drain.allReleasesConfirmed()) {
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
     } else {
@@ -183,7 +187,10 @@ final class ClientLifecycle {
     sessionManagers.forEach(sessionManager -> sessionManager.flow().calls().removeLimit());
   }
 
-  /** Adds the loss notifications to {@code pending}, so that they run before the JVM halts. */
+  /**
+   * Leaves the leases to expire. Adds their loss notifications to {@code pending}, so that they run
+   * before the JVM halts.
+   */
   private void abandon(List<EngineLease> inUse, List<CompletableFuture<?>> pending) {
     abandoned = Set.copyOf(inUse);
     LOGGER.log(
@@ -222,7 +229,10 @@ final class ClientLifecycle {
     }
   }
 
-  /** False if the deadline passed, or another thread terminated the client, first. */
+  /**
+   * Waits for a condition; returns false if the deadline passes or another thread terminates the
+   * client first.
+   */
   private boolean poll(BooleanSupplier condition, long deadlineNanos) {
     return Blocking.poll(condition, terminated, deadlineNanos, time);
   }

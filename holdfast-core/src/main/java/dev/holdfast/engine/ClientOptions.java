@@ -33,17 +33,17 @@ public record ClientOptions(
   private static final Duration TTL_MIN = Duration.ofMillis(500);
   private static final Duration TTL_MAX = Duration.ofHours(1);
 
-  /** Keeps the listeners as they are now. */
+  /** Copies the listeners. */
   public ClientOptions {
     listeners = List.copyOf(listeners);
   }
 
-  /** The backlog limit of a client that sets none. */
+  /** The default backlog limit. */
   public static int defaultMaxBacklog() {
     return Backlog.defaultMax();
   }
 
-  /** Checks a session's time to live, whichever way it was given. */
+  /** Validates a session TTL from the builder or the address. */
   public static Duration checkedTtl(Duration ttl) {
     if (ttl.compareTo(TTL_MIN) < 0 || ttl.compareTo(TTL_MAX) > 0) {
       throw new IllegalArgumentException(

@@ -16,15 +16,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The holders of a client that is shutting down: which are worth waiting for, and who may still
- * acquire. Works on snapshots of the queues, so it adds nothing to lock and unlock. Thread-safe.
+ * Tracks the holders of a client that is shutting down, and decides which to wait for and which
+ * acquisitions to admit. Works on snapshots of the queues, so it adds no cost to lock and unlock.
+ * Thread-safe.
  */
 final class Drain {
 
   private final Collection<LocalQueue> queues;
-  // The handles that were open when the shutdown began. Later ones admit only their own thread:
-  // otherwise a client under load would never become idle. Written by any draining
-  // thread, but only to empty it.
+  // Written by any draining thread, but only to clear it. The handles that were open when the
+  // shutdown began. Later ones admit only their own thread: otherwise a client under load would
+  // never become idle.
   private volatile List<EngineLease> handles;
   private final boolean lastThreadEnded;
 
@@ -45,9 +46,9 @@ final class Drain {
   }
 
   /**
-   * Accepts the acquisitions that may be nested in a critical section: those of a thread that has a
-   * lease, and, since any thread may be working under a handle, those of another name than an open
-   * handle's. The result takes no mutex.
+   * Returns a filter for the acquisitions that may be nested in a critical section. It accepts any
+   * from a thread that has a lease. Since any thread may be working under a handle, it also accepts
+   * any whose name differs from that of an open handle. The filter takes no mutex.
    */
   BiPredicate<ResourceId, AcquireSpec> admission() {
     Set<EngineLease> activeLeases =
@@ -66,10 +67,10 @@ final class Drain {
   }
 
   /**
-   * Rejects the waiters that no holder needs, and releases locks that a finished program left
-   * behind.
+   * Rejects the waiters that no holder needs, and releases the locks of terminated threads once the
+   * program has ended.
    *
-   * @return whether a lease is left whose holder can be expected to release it
+   * @return whether a lease remains whose holder can be expected to release it
    */
   boolean advance() {
     BiPredicate<ResourceId, AcquireSpec> admission = admission();

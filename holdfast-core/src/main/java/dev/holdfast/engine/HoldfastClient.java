@@ -255,7 +255,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       if (queue.addWaiter(waiter)) {
         return queue;
       }
-      // It retired in this moment; whoever retired it removes it, but need not have done so yet.
+      // The queue has just retired, and the retiring thread may not have removed it yet.
       queues.remove(resource, queue);
     }
   }

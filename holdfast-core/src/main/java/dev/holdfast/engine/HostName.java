@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
-/** Finds this machine's name for display, also if the name does not resolve. */
+/** Finds this machine's name for display, even if the name does not resolve. */
 final class HostName {
 
   private static final Path KERNEL_HOSTNAME_FILE = Path.of("/proc/sys/kernel/hostname");

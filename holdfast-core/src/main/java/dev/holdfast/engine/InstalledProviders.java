@@ -8,8 +8,8 @@ import java.util.ServiceLoader;
 import java.util.stream.Stream;
 
 /**
- * The registered store providers, followed by Holdfast's own, which may so appear twice. In a
- * merged jar, one module's service file often overwrites those of the others.
+ * The registered store providers, followed by the built-in ones, which may therefore appear twice.
+ * In a merged jar, one module's service file often overwrites those of the others.
  */
 final class InstalledProviders implements Iterable<LockStoreProvider> {
 

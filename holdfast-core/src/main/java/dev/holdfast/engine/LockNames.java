@@ -7,7 +7,7 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** Checks lock names at the door, alike for every store. */
+/** Validates lock names at the API boundary, with the same rules for every store. */
 final class LockNames {
 
   private static final int BYTES_MAX = 1024;

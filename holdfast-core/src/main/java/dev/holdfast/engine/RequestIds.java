@@ -6,8 +6,8 @@ import java.util.Base64;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Makes request ids that no other client makes, whatever names users give their clients: 96 random
- * bits drawn once per client, and a counter.
+ * Generates request ids that are unique across clients, regardless of client names: 96 random bits
+ * per client, and a counter.
  */
 final class RequestIds {
 

@@ -2,7 +2,7 @@ package dev.holdfast.engine;
 
 import java.util.Arrays;
 
-/** A client's JVM shutdown hook, and what can be known about the exit. */
+/** A client's JVM shutdown hook, and queries about the state of the JVM's exit. */
 final class ShutdownHook {
 
   private final Thread thread;
@@ -16,7 +16,7 @@ final class ShutdownHook {
     try {
       Runtime.getRuntime().addShutdownHook(thread);
     } catch (IllegalStateException exiting) {
-      // A client made during the exit is closed by whoever made it, or ends with its session.
+      // A client created during the exit is closed by its creator, or its session expires.
     }
     return new ShutdownHook(thread);
   }

@@ -34,7 +34,10 @@ final class StoreProviders {
             + hints);
   }
 
-  /** For those who write what etcd's own clients want, or have mistyped a scheme. */
+  /**
+   * Suggests a scheme for a typo, or for one that the store's native clients use, such as {@code
+   * http} for etcd.
+   */
   private static String didYouMean(Set<String> known, String actual) {
     String intended =
         switch (actual) {
@@ -50,7 +53,9 @@ final class StoreProviders {
         .orElse("");
   }
 
-  /** Whether one character is missing, added, wrong, or has changed places with the next. */
+  /**
+   * Whether the strings differ by at most one insertion, deletion, substitution or transposition.
+   */
   private static boolean isOneTypoAway(String actual, String intended) {
     int shorter = Math.min(actual.length(), intended.length());
     int prefixLength = 0;

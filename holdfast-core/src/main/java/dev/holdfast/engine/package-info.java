@@ -1,4 +1,7 @@
-/** Time and threads: everything between the API and a store. Not exported. */
+/**
+ * The engine between the API and a store, which handles threads, time and lock ownership. Not
+ * exported.
+ */
 @NullMarked
 package dev.holdfast.engine;
 

@@ -3,5 +3,5 @@ package dev.holdfast.memory;
 import dev.holdfast.memory.model.LockSpace;
 import dev.holdfast.memory.model.Moment;
 
-/** A command's turn in a space: whoever has it is inside the guard. */
+/** The state and time that a command works with. Valid only while the space's mutex is held. */
 record CommandContext(MemorySpace space, LockSpace model, Moment now) {}

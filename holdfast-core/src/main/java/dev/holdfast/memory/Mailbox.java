@@ -5,12 +5,12 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * What a space sends to one store, answers and messages alike, delivered one after the other in the
- * order in which it was posted: the counterpart of a connection.
+ * Delivers the responses and events of a {@link MemorySpace} to one store, in FIFO order. It is the
+ * in-memory equivalent of a connection.
  *
- * <p>Delivery is a task of the client's scheduler for each letter, never a call from the poster,
- * who is inside the space's guard. Every task takes the oldest letter, so the order holds even when
- * the scheduler does not keep that of tasks which are due at the same time.
+ * <p>Each message is delivered by a task on the client's scheduler, never by the sender, which
+ * holds the space's mutex. Every task takes the oldest message, so the order holds even if the
+ * scheduler reorders tasks that are due at the same time.
  */
 final class Mailbox {
 

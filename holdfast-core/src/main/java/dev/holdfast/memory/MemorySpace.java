@@ -15,40 +15,43 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
 /**
- * A {@link LockSpace} that threads share.
+ * The state of one named in-memory store: a thread-safe wrapper around a {@link LockSpace}.
  *
- * <p><b>Guard.</b> One plain lock around each command. Commands take microseconds and wait for
- * nothing; what they have to tell is only posted to mailboxes, so no other code runs inside the
- * guard but the scheduler's {@code schedule}. A queue served by one thread would order commands
- * just as well, at the price of a thread or of two more hops for each command.
+ * <p><b>Locking.</b> Each command runs under one mutex. Commands take microseconds, never block,
+ * and only post their messages to mailboxes, so the only foreign code under the mutex is the
+ * scheduler's {@code schedule}. A single-threaded queue would also order commands, but would cost a
+ * thread or two more hops per command.
  *
- * <p><b>Time.</b> The space has one clock, that of the client which came first: what a server's
- * clock is elsewhere. Clients whose own clocks differ do no harm.
+ * <p><b>Time.</b> The first client's clock serves as the server's clock. Other clients' clocks may
+ * differ from it.
  */
 final class MemorySpace {
 
   private final TimeSource time;
   private final ReentrantLock mutex = new ReentrantLock();
 
-  // Guarded by the guard, as is everything in the model.
+  // Guarded by mutex, as is everything in the model.
   private final Map<String, MemorySession> sessions = new HashMap<>();
   private final LockSpace model = new LockSpace(new SessionRouter());
   private long sessionsOpened;
 
-  /** How many stores and views use the space. Guarded by the registry's guard. */
+  /**
+   * The number of stores and views that use this space. Guarded by the mutex of {@link
+   * MemorySpaces}.
+   */
   private int users;
 
   MemorySpace(TimeSource time) {
     this.time = time;
   }
 
-  /** For the registry only. */
+  /** Called only by {@link MemorySpaces}. */
   int adjustUsers(int delta) {
     users += delta;
     return users;
   }
 
-  /** Carries out one command. What it does must be short and must not complete anything. */
+  /** Executes one command, which must be short and must not complete any future. */
   <T> T execute(Function<CommandContext, T> command) {
     mutex.lock();
     try {
@@ -59,24 +62,24 @@ final class MemorySpace {
     }
   }
 
-  /** Makes an id that this space has not seen. Called inside a command. */
+  /** Generates a session id that is unique in this space. Called inside a command. */
   String nextSessionId() {
     sessionsOpened++;
     return "memory-" + sessionsOpened;
   }
 
-  /** Connects a session with its receiver. Called inside a command. */
+  /** Starts delivering events to a session. Called inside a command. */
   void register(String session, MemorySession target) {
     sessions.put(session, target);
   }
 
-  /** Sends a session nothing more. Called inside a command. */
+  /** Stops delivering events to a session. Called inside a command. */
   void unregister(String session) {
     sessions.remove(session);
     model.setListening(session, false);
   }
 
-  /** Hands the model's messages to the mailbox of the session's store. Runs inside a command. */
+  /** Routes the model's events to the mailbox of the session's store. Runs inside a command. */
   private final class SessionRouter implements SessionNotifier {
 
     @Override

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A look into an in-process store past its clients, for tests: what is left in it, and faults that
- * no client could cause. Keeps the space alive until it is closed. Thread-safe.
+ * Direct access to an in-memory store, for tests: inspects its contents and injects faults that no
+ * client could cause. Keeps the store's state alive until it is closed. Thread-safe.
  */
 public final class MemorySpaceView implements AutoCloseable {
 
@@ -24,7 +24,7 @@ public final class MemorySpaceView implements AutoCloseable {
    * Opens a view.
    *
    * @param name the name in {@code memory://name}; empty for {@code memory:}
-   * @param time the clock of the space, if nobody uses it yet
+   * @param time the store's clock, if it has no other user yet
    * @return the view, to be closed
    */
   public static MemorySpaceView open(String name, TimeSource time) {
@@ -32,18 +32,18 @@ public final class MemorySpaceView implements AutoCloseable {
   }
 
   /**
-   * Lists the sessions.
+   * Lists the live sessions.
    *
-   * @return the ids of those that live
+   * @return their ids
    */
   public List<String> sessions() {
     return space.execute(command -> command.model().sessions(command.now()));
   }
 
   /**
-   * Lists what has a holder or a queue, and the latches whose count is not zero.
+   * Lists the resources that have holders or waiters, and the latches whose count is not zero.
    *
-   * @return the resources of which anything is kept
+   * @return the resources
    */
   public List<ResourceId> resources() {
     return space.execute(
@@ -55,27 +55,27 @@ public final class MemorySpaceView implements AutoCloseable {
   }
 
   /**
-   * Shows a resource as the store sees it at this moment.
+   * Reads the current state of a resource.
    *
    * @param resource the resource
-   * @return who holds it and who waits
+   * @return its holders and waiters
    */
   public LockView inspect(ResourceId resource) {
     return space.execute(command -> command.model().inspect(command.now(), resource));
   }
 
   /**
-   * Counts the sessions that are to be told when the round of a latch has ended.
+   * Counts the subscriptions to a latch's current round.
    *
    * @param latch the latch
-   * @return how many
+   * @return the number of subscriptions
    */
   public int awaiting(ResourceId latch) {
     return space.execute(command -> command.model().awaiting(command.now(), latch));
   }
 
   /**
-   * Ends a session as if its time to live had passed. Its client hears of it at its next call.
+   * Ends a session as if its TTL had passed. Its client detects this on its next call.
    *
    * @param sessionId the session's id in the store
    */
@@ -88,7 +88,7 @@ public final class MemorySpaceView implements AutoCloseable {
   }
 
   /**
-   * Forgets a resource, its holder and its queue, without a word to anyone.
+   * Deletes a resource with its holders and waiters, without notifying any client.
    *
    * @param resource the resource
    */

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The spaces of this JVM by name. A space lasts while somebody uses it, and after that while a
- * session or a minimum hold lives in it: a client that vanished without closing its session still
- * holds its locks.
+ * The registry of this JVM's in-memory stores, by name. An entry is kept while it has users, live
+ * sessions or minimum holds: a client that vanished without closing its session still holds its
+ * locks.
  */
 final class MemorySpaces {
 

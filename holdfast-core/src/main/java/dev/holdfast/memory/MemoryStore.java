@@ -28,24 +28,24 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
- * One client's view of a space.
+ * One client's connection to a {@link MemorySpace}.
  *
- * <p>A call is carried out at once by its caller's thread; its answer, like every message, comes
- * later through the mailbox on the scheduler's thread, in the order in which the space acted.
+ * <p>A call executes immediately on the calling thread. Its response, like every event, is
+ * delivered later through the {@link Mailbox} on the scheduler's thread, in execution order.
  */
 final class MemoryStore implements LockStore {
 
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The answer of a command that has none. */
+  /** The result of a command that returns nothing. */
   private static final Object NO_RESULT = new Object();
 
   /**
-   * The store's life; moves forward only, by whoever swaps the state.
+   * The store's life cycle. The state is swapped atomically, and only moves forward.
    *
    * <pre>
-   *   NEW ── connect ──&gt; CONNECTED(space) ── close ──&gt; CLOSED
-   *    └──────────────────── close ────────────────────&gt; CLOSED
+   * New            --connect--> Connected
+   * New, Connected --close-->   Closed
    * </pre>
    */
   private sealed interface State {
@@ -61,10 +61,10 @@ final class MemoryStore implements LockStore {
   private final Mailbox mailbox;
   private final AtomicReference<State> state = new AtomicReference<>(new State.New());
 
-  /** Sessions opened here that have not ended. Touched inside commands only. */
+  /** The open sessions of this store. Accessed only inside commands. */
   private final Set<String> sessions = new HashSet<>();
 
-  /** The highest sequence that reached this client, a floor for those to come. */
+  /** The highest sequence that this client has seen, which is a floor for later ones. */
   private final AtomicLong highestSeen = new AtomicLong();
 
   MemoryStore(StoreAddress address, StoreContext context) {
@@ -173,7 +173,7 @@ final class MemoryStore implements LockStore {
             return NO_RESULT;
           });
       MemorySpaces.release(space);
-      // Last in the mailbox: every answer that was owed has arrived when this completes.
+      // Posted last, so all outstanding responses have been delivered when this completes.
       CompletableFuture<Void> closed = new CompletableFuture<>();
       mailbox.post(() -> closed.complete(null));
       return closed;
@@ -182,9 +182,9 @@ final class MemoryStore implements LockStore {
   }
 
   /**
-   * Carries out a call and posts its answer, inside one command so that the answer keeps its place
-   * among the space's messages. The stage completes on the scheduler's thread, or has failed
-   * already when there is no connection.
+   * Executes a call and posts its response within one command, so that the response stays in order
+   * with events. The stage completes on the scheduler's thread, or fails immediately if the store
+   * is not connected.
    */
   <T> CompletionStage<T> call(String lockName, Function<CommandContext, T> call) {
     if (!(state.get() instanceof State.Connected connected)) {
@@ -225,14 +225,12 @@ final class MemoryStore implements LockStore {
         null);
   }
 
-  /** Sends something to this client. Called inside commands. */
+  /** Posts a message to this client. Called inside a command. */
   void post(Runnable message) {
     mailbox.post(message);
   }
 
-  /**
-   * Takes a session off the list of those to be left alone at the close. Called inside commands.
-   */
+  /** Stops tracking an ended session and delivering its events. Called inside a command. */
   void onSessionEnded(CommandContext command, String session) {
     sessions.remove(session);
     command.space().unregister(session);

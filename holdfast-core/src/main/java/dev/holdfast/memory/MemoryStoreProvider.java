@@ -7,8 +7,8 @@ import dev.holdfast.spi.StoreContext;
 import java.util.Set;
 
 /**
- * Makes in-process stores for {@code memory:} and {@code memory://name}. Stores of one name in one
- * JVM share their locks; the bare address is a name of its own.
+ * Creates in-memory stores for {@code memory:} and {@code memory://name}. Stores with the same name
+ * in one JVM share their locks; {@code memory:} has the empty name.
  */
 public final class MemoryStoreProvider implements LockStoreProvider {
 

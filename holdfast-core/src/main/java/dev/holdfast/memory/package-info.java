@@ -1,9 +1,9 @@
 /**
- * The store inside one process, for tests and as the reference that other stores are compared with:
- * {@code memory:} or {@code memory://name}.
+ * The in-memory store, {@code memory:} or {@code memory://name}, for tests and as the reference
+ * that other stores are compared with.
  *
- * <p>Clients with the same address in one JVM share one space. {@link
- * dev.holdfast.memory.MemorySpaceView} shows what is left in it.
+ * <p>Clients with the same address in one JVM share their state, which {@link
+ * dev.holdfast.memory.MemorySpaceView} can inspect.
  */
 @NullMarked
 package dev.holdfast.memory;

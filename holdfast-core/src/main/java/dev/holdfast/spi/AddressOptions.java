@@ -91,7 +91,7 @@ public final class AddressOptions {
     return "";
   }
 
-  /** The first word of a scheme has an s more: rediss-cluster. */
+  /** Appends an s to the scheme's first word, as in rediss-cluster. */
   private static String tlsScheme(String scheme) {
     return scheme.replaceFirst("^[^-]+", "$0s");
   }

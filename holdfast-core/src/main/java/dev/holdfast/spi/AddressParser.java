@@ -90,7 +90,7 @@ final class AddressParser {
     String hosts = take(next("/?#"));
     if (strict) {
       rejectStray(from, position);
-      // Now, so that no StoreAddress prints a misplaced password as its hosts.
+      // Validated now, so that no StoreAddress prints a misplaced password as its hosts.
       var unused = Endpoint.parseAll(hosts, 1);
     }
     return hosts;

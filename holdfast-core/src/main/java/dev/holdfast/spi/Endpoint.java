@@ -11,7 +11,10 @@ import java.util.stream.Stream;
  */
 public record Endpoint(String host, int port) {
 
-  /** Reads the hosts of an address, which may hold a part of a badly written password. */
+  /**
+   * Parses a host list. Errors do not quote it, because it may contain part of an unescaped
+   * password.
+   */
   static List<Endpoint> parseAll(String hosts, int defaultPort) {
     if (hosts.isEmpty()) {
       return List.of(new Endpoint("localhost", defaultPort));
@@ -45,7 +48,7 @@ public record Endpoint(String host, int port) {
   private static int port(String text) {
     int port = text.matches("[0-9]{1,5}") ? Integer.parseInt(text) : 0;
     if (port < 1 || port > 65_535) {
-      // Not repeated: with a '/' in a password that is not written as %2F it is a part of that.
+      // The value is not quoted: it may be part of a password with an unescaped '/'.
       throw new IllegalArgumentException(
           "The value after a host's ':' is not a port from 1 to 65535");
     }

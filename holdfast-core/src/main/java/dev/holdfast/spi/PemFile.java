@@ -32,7 +32,7 @@ public final class PemFile {
         return;
       }
     } catch (CertificateException invalid) {
-      // Said below; its text names nothing that could be changed.
+      // Reported below. The exception's own message is not actionable.
     }
     throw new IllegalArgumentException(
         option + "=" + path + " contains no certificate; use a PEM file");

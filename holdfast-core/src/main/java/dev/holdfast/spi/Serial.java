@@ -19,7 +19,7 @@ public final class Serial {
 
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-  /** How many tasks are in the queue or running; whoever raises it from 0 runs them. */
+  /** The number of queued or running tasks. The thread that raises it from 0 runs them. */
   private final AtomicInteger pending = new AtomicInteger();
 
   /** Creates an idle executor. */

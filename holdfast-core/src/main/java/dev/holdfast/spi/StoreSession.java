@@ -58,8 +58,8 @@ public interface StoreSession {
   }
 
   /**
-   * From when the time to live counts after a successful renewal. A store that learns of renewals
-   * with a delay returns an earlier time, and shortens {@link #renewalInterval} to match.
+   * Returns the time from which the TTL counts after a successful renewal. A store that learns of
+   * renewals with a delay returns an earlier time, and shortens {@link #renewalInterval} to match.
    *
    * @param sentNanos the monotonic time at which the renewal was sent
    * @return a monotonic time, not later than {@code sentNanos}
@@ -91,8 +91,8 @@ public interface StoreSession {
   }
 
   /**
-   * Tells whether a call would fail without being sent. The engine asks before a request's first
-   * call, so that it need not release a request that never left the client.
+   * Returns whether a call would fail without being sent. The engine checks this before a request's
+   * first call, so that it need not release a request that never left the client.
    *
    * @param name the resource's name, for the exception
    * @return the failure of such a call; empty if it may be sent, or if that is unknown

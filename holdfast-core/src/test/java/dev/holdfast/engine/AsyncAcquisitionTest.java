@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** On which thread the application hears of the end of an asynchronous request. */
+/** Tests the thread on which the future of an asynchronous acquisition completes. */
 class AsyncAcquisitionTest {
 
   private static final String ADDRESS = "memory://AsyncAcquisitionTest";
@@ -33,7 +33,7 @@ class AsyncAcquisitionTest {
           .connect();
   private final LockClient other = LockClient.connect(ADDRESS);
 
-  /** Answers never come before their caller waits for them, as from a store over a network. */
+  /** Simulates network latency, so that a response never arrives before its caller waits for it. */
   private Scheduler.Timer scheduleWithLatency(Runnable task, long delayNanos) {
     return timer.schedule(task, delayNanos + TimeUnit.MILLISECONDS.toNanos(20));
   }

@@ -21,17 +21,17 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Callbacks that never return, and what goes on in spite of them. */
+/** Tests that callbacks that block indefinitely do not stall the client. */
 class CallbackThreadsTest {
 
   private static final String ADDRESS = "memory://CallbackThreadsTest";
 
   /**
-   * Long enough that no renewal comes too late on a busy machine: a lost session renews no more.
+   * Long enough that no renewal is late on a busy machine, because a lost session stops renewing.
    */
   private static final Duration TTL = Duration.ofSeconds(5);
 
-  /** The timer goes on after the first, of which it tells a listener that blocks. */
+  /** Two, to show that the timer continues after reporting the first to a blocked listener. */
   private static final int RENEWALS = 2;
 
   private static final Duration LONG = Duration.ofSeconds(20);
@@ -40,7 +40,7 @@ class CallbackThreadsTest {
   private final AtomicInteger renewals = new AtomicInteger();
   private final LockClient other = LockClient.connect(ADDRESS);
 
-  /** Returns from nothing until the test has ended. */
+  /** Blocks in its callbacks until the test ends. */
   private final class BlockingListener implements LockListener {
     @Override
     public void onAcquire(LockKind kind, String name, AcquireOutcome outcome, Duration waited) {
@@ -163,7 +163,7 @@ class CallbackThreadsTest {
         lock.acquire(LONG).close();
       }
       awaitRenewals(1);
-      // One that is blocked, and some that take turns for the other listener; not one each time.
+      // One blocked thread, and a few for the other listener, rather than one per event.
       assertThat(callbackThreads("pool")).isBetween(1L, 100L);
     }
   }

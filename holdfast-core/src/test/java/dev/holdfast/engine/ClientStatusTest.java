@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What a client says of itself without asking the store. */
+/** Tests the local snapshot that {@code LockClient.status()} returns. */
 class ClientStatusTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);

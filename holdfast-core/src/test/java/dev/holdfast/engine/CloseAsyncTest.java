@@ -20,7 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The test thread is also the store's, so a call that blocked could not succeed. */
+/**
+ * The test thread also delivers the store's responses, so a call that blocked could not succeed.
+ */
 class CloseAsyncTest {
 
   private static final Duration SECOND = Duration.ofSeconds(1);

@@ -17,7 +17,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A grant arrives when its session has ended and nobody who waits was told of that yet. */
+/**
+ * Tests a grant that arrives after its session has ended, but before the waiters are notified of
+ * that.
+ */
 class EndedSessionTest {
 
   private static final Duration TTL = Duration.ofMinutes(10);
@@ -27,7 +30,7 @@ class EndedSessionTest {
   private final CompletableFuture<RequestAnswer> delayedResponse = new CompletableFuture<>();
   private final CompletableFuture<RequestAnswer> granted = new CompletableFuture<>();
 
-  /** The first answer is on its way until the session ends. */
+  /** Delays the first response until the session ends. */
   private CompletionStage<RequestAnswer> holdBack(CompletionStage<RequestAnswer> answer) {
     if (requested.getAndSet(true)) {
       return answer;
@@ -56,7 +59,7 @@ class EndedSessionTest {
       await().until(granted::isDone);
 
       space.sessions().forEach(space::endSession);
-      // The answer to it tells the client that the session has ended.
+      // The response to this call reveals that the session has ended.
       assertThat(client.lock("other").tryLock()).isTrue();
 
       assertThat(delayedResponse).isCompleted();

@@ -22,12 +22,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
-/** Clients of the store in memory that hear other answers to their requests. */
+/** Creates in-memory clients whose responses to lock requests pass through an interceptor. */
 final class InterceptedClients {
 
   private InterceptedClients() {}
 
-  /** A client whose listeners are called on the thread that has news for them. */
+  /** Creates a client whose listeners run on the thread that raises the event. */
   static LockClient client(
       String storeName,
       Duration ttl,

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** An interrupt can block. It must stop neither the client nor arrive after the unlock. */
+/** An interrupt can block. It must neither stall the client nor arrive after the unlock. */
 class InterruptOnLossTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);

@@ -25,7 +25,7 @@ class InterruptedMultiLockTest {
     assertThat(steps).as("the grants and both minimum hold times").isGreaterThanOrEqualTo(3);
   }
 
-  /** The store is silent from the interrupt on, so the thread cannot have waited for it. */
+  /** The store does not respond after the interrupt, so the thread cannot have waited for it. */
   private static int holdsAfterInterrupt(int steps) throws Exception {
     SteppedTime time = new SteppedTime();
     LockClient client =

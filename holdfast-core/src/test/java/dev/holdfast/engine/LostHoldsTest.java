@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What is remembered of holds that were lost and not unlocked. */
+/** Tests the limit on holds that were lost and never unlocked. */
 class LostHoldsTest {
 
   private static final Duration LEASE_TIME = Duration.ofMillis(1);
@@ -40,7 +40,6 @@ class LostHoldsTest {
     return client.lock("lock-" + number);
   }
 
-  /** Locks, and lets the hold be lost. */
   private void lockAndAwaitLoss(int number) {
     lock(number).leaseTime(LEASE_TIME).lock();
     await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> isLost(number));
@@ -136,7 +135,7 @@ class LostHoldsTest {
       assertThatThrownBy(lock(number)::unlock).isInstanceOf(LockLostException.class);
     }
     assertThatThrownBy(lock(count)::unlock)
-        .as("the oldest, which nothing has pushed out")
+        .as("the oldest hold was not evicted")
         .isInstanceOf(LockLostException.class);
   }
 }

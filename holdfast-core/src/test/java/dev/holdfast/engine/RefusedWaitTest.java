@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A store that refuses whoever may wait, which none should. */
+/** Tests a faulty store that refuses requests that it should queue. */
 class RefusedWaitTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -13,7 +13,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** A clock, timer and callback executor that the test thread drives. Any thread may schedule. */
+/**
+ * A clock, timer and callback executor that the test thread drives. Any thread may schedule tasks.
+ */
 final class SteppedTime implements TimeSource, Scheduler {
 
   private record Due(long nanos, long number) {}

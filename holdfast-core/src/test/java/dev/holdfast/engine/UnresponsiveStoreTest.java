@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When an acquisition ends while the store does not respond, in virtual time. */
+/** Tests, in virtual time, when an acquisition fails if the store does not respond. */
 class UnresponsiveStoreTest {
 
   private final ManualTime time = new ManualTime();

@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The work for one waiter does not depend on how many others wait. Compares CPU use and bytes. */
+/**
+ * Tests that the work per waiter does not depend on the number of waiters, by comparing CPU time
+ * and allocated bytes.
+ */
 class WaiterScalingTest {
 
   private static final Duration HOUR = Duration.ofHours(1);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a state of a latch tells of rounds that were seen before. */
+/** Tests the status of previously seen rounds, and the validation of latch requests. */
 class LatchStateTest {
 
   @ParameterizedTest

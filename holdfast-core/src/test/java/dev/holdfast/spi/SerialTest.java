@@ -17,7 +17,7 @@ class SerialTest {
     Serial serial = new Serial();
     int threads = 4;
     int tasks = 20_000;
-    // Plain lists: only a serial execution leaves them whole.
+    // Unsynchronized lists, which concurrent execution would corrupt.
     List<List<Integer>> seen = new ArrayList<>();
     List<Integer> all = new ArrayList<>();
     ExecutorService executor = Executors.newFixedThreadPool(threads);

@@ -61,7 +61,7 @@ final class LockIterator implements Iterator<LockSummary> {
     return page.remove();
   }
 
-  /** A page takes the store several calls, each of which has its time-out. */
+  /** Reading a page takes several store calls, each with its own timeout. */
   private ListPage readPage(String pageCursor) {
     client.checkOpen();
     CompletableFuture<ListPage> response =

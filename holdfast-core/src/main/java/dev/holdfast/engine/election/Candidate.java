@@ -50,9 +50,9 @@ public final class Candidate implements LeaderElection {
   private final ThreadOwnership ownership;
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex; null while none is under way.
+  // Guarded by mutex; null while none is in progress.
   private @Nullable Campaign campaign;
-  // Written under mutex, read without it. The last term, until the next or its resignation.
+  // Written under mutex, read without it. The latest term, until it is resigned or replaced.
   private volatile @Nullable LeaseHandle term;
   // Guarded by mutex.
   private boolean closed;
@@ -75,7 +75,7 @@ public final class Candidate implements LeaderElection {
   @Override
   public Lease campaign() throws InterruptedException {
     return await(Waits.MAX.toNanos())
-        .orElseThrow(() -> new IllegalStateException("A wait without limit has ended"));
+        .orElseThrow(() -> new IllegalStateException("An untimed wait timed out"));
   }
 
   @Override
@@ -205,7 +205,7 @@ public final class Candidate implements LeaderElection {
     return client;
   }
 
-  // ---- the term ----------------------------------------------------------------------------
+  // ---- term -----------------------------------------------------------------------------------
 
   @Override
   public boolean isLeader() {
@@ -233,7 +233,7 @@ public final class Candidate implements LeaderElection {
     }
   }
 
-  // ---- who leads ---------------------------------------------------------------------------
+  // ---- leader queries -------------------------------------------------------------------------
 
   @Override
   public Optional<Leader> leader() {
@@ -266,7 +266,7 @@ public final class Candidate implements LeaderElection {
     return poller;
   }
 
-  // ---- the end -----------------------------------------------------------------------------
+  // ---- closing --------------------------------------------------------------------------------
 
   @Override
   public void close() {

@@ -33,7 +33,7 @@ final class LeaderPoller implements LeaderElection.Observation {
 
   // Confined to the poll in progress. Null before the first notification.
   private @Nullable LeaderState lastReported;
-  // Written by any thread that ends it.
+  // Written by any thread that closes the poller.
   private volatile boolean closed;
 
   /** A leader's token, a vacancy, or unknown. */

@@ -9,11 +9,11 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import org.jspecify.annotations.Nullable;
 
-/** A request for a lock, from its beginning to its answer. */
+/** A Flight Recorder event that spans one acquisition attempt. */
 @Name("dev.holdfast.Acquire")
 @Label("Lock Acquire")
 @Category("Holdfast")
-@Description("A request for a distributed lock, from its beginning to its answer")
+@Description("An attempt to acquire a distributed lock")
 public final class AcquireEvent extends Event {
 
   // Read by the flight recorder only.

@@ -8,8 +8,9 @@ import jdk.jfr.FlightRecorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to the flight recorder. It is a module that a JVM need not have, and it loads a hundred
- * classes for the first event: so nothing happens where it is missing, or before somebody records.
+ * Emits Flight Recorder events. The {@code jdk.jfr} module is optional, and the first event loads
+ * about a hundred classes, so nothing is emitted if the module is missing or the recorder has not
+ * been initialized.
  */
 public final class FlightEvents {
 
@@ -30,12 +31,11 @@ public final class FlightEvents {
     return JFR_PRESENT && RecorderAccess.isInitialized();
   }
 
-  /** A request begins; null if nobody records. */
+  /** Starts an acquire event; returns null if it is not being recorded. */
   public static @Nullable AcquireEvent beginAcquire() {
     return isRecorderActive() ? AcquireEventFactory.begin() : null;
   }
 
-  /** A request has its answer. */
   public static void endAcquire(
       @Nullable AcquireEvent event, LockKind kind, String lock, AcquireOutcome outcome) {
     if (event != null) {
@@ -43,7 +43,6 @@ public final class FlightEvents {
     }
   }
 
-  /** A lease was released. */
   public static void recordRelease(
       LockKind kind, String lock, long fencingToken, Duration held, boolean handedOff) {
     if (isRecorderActive()) {
@@ -51,7 +50,6 @@ public final class FlightEvents {
     }
   }
 
-  /** A lease was lost. */
   public static void recordLoss(
       LockKind kind, String lock, long fencingToken, Duration held, LossReason reason) {
     if (isRecorderActive()) {
@@ -59,14 +57,13 @@ public final class FlightEvents {
     }
   }
 
-  /** A renewal has its answer. */
   public static void recordRenewal(String session, boolean success, Duration took) {
     if (isRecorderActive()) {
       new RenewalEvent(session, success, took.toNanos()).commit();
     }
   }
 
-  /** Apart, so that nothing of the recorder is looked at before it is known to be there. */
+  /** A separate class, so that no JFR class is loaded before the module is known to be present. */
   private static final class RecorderAccess {
 
     private RecorderAccess() {}
@@ -76,7 +73,7 @@ public final class FlightEvents {
     }
   }
 
-  /** Apart for the same reason. */
+  /** A separate class for the same reason as {@link RecorderAccess}. */
   private static final class AcquireEventFactory {
 
     private AcquireEventFactory() {}

@@ -7,7 +7,7 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import jdk.jfr.Timespan;
 
-/** The end of a lease by release. */
+/** A Flight Recorder event for the release of a lease. */
 @Name("dev.holdfast.Hold")
 @Label("Lock Hold")
 @Category("Holdfast")

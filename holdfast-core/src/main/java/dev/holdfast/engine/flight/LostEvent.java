@@ -8,7 +8,10 @@ import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 import jdk.jfr.Timespan;
 
-/** The loss of a lease. Whoever notices it is not to blame, so there is no stack trace. */
+/**
+ * A Flight Recorder event for the loss of a lease. It has no stack trace, because the thread that
+ * detects a loss did not cause it.
+ */
 @Name("dev.holdfast.Lost")
 @Label("Lock Lost")
 @Category("Holdfast")

@@ -8,7 +8,7 @@ import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 import jdk.jfr.Timespan;
 
-/** An attempt to renew a session, which a thread of the store notices the end of. */
+/** A Flight Recorder event for one session renewal attempt, committed on a store thread. */
 @Name("dev.holdfast.Renewal")
 @Label("Lock Session Renewal")
 @Category("Holdfast")

@@ -1,4 +1,4 @@
-/** Events for the JDK's flight recorder, for JVMs that have one. */
+/** JDK Flight Recorder events, for JVMs that have the {@code jdk.jfr} module. */
 @NullMarked
 package dev.holdfast.engine.flight;
 

@@ -33,8 +33,8 @@ public final class Backlog {
   }
 
   /**
-   * Counts an outcome until its callback starts. Otherwise a slow executor would let callers add
-   * work without limit.
+   * Keeps a completed call in the count until its callback starts. Otherwise a slow executor would
+   * let callers add work without limit.
    */
   public Runnable countUntilStarted(Runnable delivery) {
     size.incrementAndGet();
@@ -48,7 +48,7 @@ public final class Backlog {
     size.decrementAndGet();
   }
 
-  /** Why a call's wait ended before it was sent. */
+  /** The exception for a call whose wait ended before it was sent. */
   public ClientOverloadedException timeoutFailure(String name) {
     return new ClientOverloadedException(
         "The lock client is overloaded: the store responds, but the wait ended behind earlier"
@@ -58,7 +58,7 @@ public final class Backlog {
         null);
   }
 
-  /** Why a call was not added. */
+  /** The exception for a call that was rejected because the backlog is full. */
   public ClientOverloadedException fullFailure(String name) {
     return new ClientOverloadedException(
         "The lock client is overloaded: its backlog has reached the limit of "

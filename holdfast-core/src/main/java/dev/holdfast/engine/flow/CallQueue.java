@@ -23,11 +23,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the calls in flight to one shard. The others wait here, by priority and then in FIFO
- * order, where no timeout runs and cancelling costs the store nothing.
+ * Limits the calls in flight to one shard. Other calls wait here, by priority and then in FIFO
+ * order. While they wait, no timeout runs and cancelling needs no store call.
  *
  * <p>A call is sent by the thread that submits it, or by the one that frees a slot. One thread at a
- * time drains the queue, which keeps the order. The mutex is a leaf.
+ * time drains the queue, which preserves the order. The mutex is a leaf.
  */
 public final class CallQueue {
 
@@ -36,7 +36,10 @@ public final class CallQueue {
   /** Slots beyond the window, so that slow acquisitions cannot keep a release waiting. */
   static final int LEASE_RESERVE = 16;
 
-  /** Calls that fail at once free their slots at once. The timer continues after this many. */
+  /**
+   * The most calls that one thread sends in a row, before the timer takes over. Calls that fail
+   * immediately also free their slots immediately.
+   */
   private static final int DRAINED_MAX = 1024;
 
   private final TimeSource time;
@@ -142,7 +145,10 @@ public final class CallQueue {
     }
   }
 
-  /** For a closing client, which has no lease left to protect: nothing waits from now on. */
+  /**
+   * Sends all queued and future calls immediately. For a closing client, which has no lease left to
+   * protect.
+   */
   public void removeLimit() {
     mutex.lock();
     try {
@@ -242,7 +248,7 @@ public final class CallQueue {
         lastResponseNanos = nowNanos;
       } else if (Math.min(nowNanos - sentNanos, nowNanos - lastResponseNanos)
           >= unresponsiveAfterNanos) {
-        // The store is silent. Each queued call would wait out a timeout of its own.
+        // The store is unresponsive. Each queued call would otherwise wait for its own timeout.
         dropped = dequeueAll();
       }
       moreQueued = queued > 0;

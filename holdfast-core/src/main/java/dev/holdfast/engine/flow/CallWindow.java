@@ -3,8 +3,8 @@ package dev.holdfast.engine.flow;
 import java.time.Duration;
 
 /**
- * How many calls may be in flight. A renewal waits behind them in the connection and in the store,
- * so the window adapts to keep their latency well below the renewal's timeout. Guarded by its
+ * The adaptive limit on calls in flight. A renewal waits behind those calls in the connection and
+ * in the store, so the window keeps their latency well below the renewal's timeout. Guarded by its
  * queue.
  */
 final class CallWindow {

@@ -1,6 +1,6 @@
 package dev.holdfast.engine.flow;
 
-/** Tells the engine that a call never left the client. Callers only see its cause. */
+/** Signals to the engine that a call never left the client. Callers only see its cause. */
 public final class NotSentException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -5,7 +5,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** One call on its way through a {@link CallQueue}, whose mutex guards the mutable fields. */
+/** One call submitted to a {@link CallQueue}. Mutable fields are guarded by that queue's mutex. */
 public final class QueuedCall<T> {
 
   enum State {

@@ -23,7 +23,7 @@ public final class RateLimitedReads<T> {
 
   static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** The last read of a key, and how many the window has seen. */
+  /** The last read of a key, and the number of its reads in this window. */
   private record Read<T>(CompletableFuture<Optional<T>> result, int count) {}
 
   private final ReentrantLock mutex = new ReentrantLock();

@@ -6,15 +6,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a shard's requests that were sent and never answered. Each must be kept until the store is
- * back, even if its caller has given up, so no new request is sent beyond a limit. Thread-safe.
+ * Counts a shard's requests that were sent and got no response. Each must be kept until the store
+ * is reachable again, even if its caller has stopped waiting, so no new request is sent beyond a
+ * limit. Thread-safe.
  */
 public final class RequestsInDoubt {
 
   static final int MAX = 1000;
 
   private final AtomicInteger count = new AtomicInteger();
-  // Written by any thread: why the latest one is in doubt.
+  // Written by any thread: the failure of the latest request in doubt.
   private volatile @Nullable HoldfastException lastFailure;
 
   public void add(HoldfastException failure) {

@@ -10,8 +10,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Exponential backoff for the failed calls of a shard. Those with the same delay share a timer, on
- * which they run in the order of their failure. The mutex is a leaf.
+ * Exponential backoff for the failed calls of a shard. Retries with the same delay share one timer
+ * task, and run in the order in which they failed. The mutex is a leaf.
  */
 public final class RetryBatcher {
 
@@ -29,9 +29,9 @@ public final class RetryBatcher {
   }
 
   /**
-   * Runs a retry with the next batch for its number of failures.
+   * Adds a retry to the next batch for its number of failures.
    *
-   * @param jitter returns a number from zero to below its argument
+   * @param jitter returns a random number from zero (inclusive) to its argument (exclusive)
    */
   public void add(int failures, LongUnaryOperator jitter, Runnable retry) {
     int doublings = Math.min(DOUBLINGS_MAX, failures);

@@ -1,4 +1,7 @@
-/** Flow control between the engine and any store: load delays or refuses acquisitions, no more. */
+/**
+ * Flow control between the engine and a store. Overload delays or rejects acquisitions, and does
+ * not affect held leases.
+ */
 @NullMarked
 package dev.holdfast.engine.flow;
 

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 public final class LatchAwaiter {
 
   private final boolean unlimited;
-  // Completed by a thread of the store or the timer: true if the round has ended, false if the wait
-  // has. Dependents only pass the word on.
+  // Completed on a store or timer thread: true if the round ended, false on timeout. Dependent
+  // actions must only forward the result.
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
   private long round;
@@ -23,10 +23,10 @@ public final class LatchAwaiter {
   private boolean timedOut;
 
   /**
-   * Somebody comes.
+   * Creates a waiter.
    *
    * @param round the round to await; 0 for the one that is open
-   * @param unlimited whether it waits without limit
+   * @param unlimited whether the wait has no timeout
    */
   public LatchAwaiter(long round, boolean unlimited) {
     this.round = round;
@@ -38,12 +38,12 @@ public final class LatchAwaiter {
     return done;
   }
 
-  /** It comes after so many askings were sent. */
+  /** Records how many requests were sent before this waiter arrived. */
   void onArrival(int requestsSent) {
     requestsBeforeArrival = requestsSent;
   }
 
-  /** An answer has come to the last of so many askings. Returns whether it is one for it. */
+  /** Returns whether the response to the latest request applies to this waiter. */
   boolean acceptResponse(int requestsSent) {
     responseReceived |= requestsSent > requestsBeforeArrival;
     return responseReceived;
@@ -53,7 +53,7 @@ public final class LatchAwaiter {
     return responseReceived;
   }
 
-  /** The round that it awaits; 0 as long as that is unknown. */
+  /** The awaited round; 0 while it is unknown. */
   long round() {
     return round;
   }
@@ -62,7 +62,7 @@ public final class LatchAwaiter {
     round = openRound;
   }
 
-  /** Its wait is over, and only the first answer is awaited. */
+  /** Marks the wait as expired. The waiter then only awaits its first response. */
   void markTimedOut() {
     timedOut = true;
   }

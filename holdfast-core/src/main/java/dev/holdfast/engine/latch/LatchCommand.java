@@ -14,33 +14,34 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Does one thing to a latch, once.
+ * Applies one operation to a latch, at most once. It first reads the current round, and then sends
+ * the operation for that round.
  *
  * <pre>
- *   LOOKING --nothing to do--> DONE
- *      |------round learnt---> SENT --applied--> DONE
- *      ^                        |---another round, to the first sending--> (as after a look) SENT
- *      |                        '---another round, to a later sending--> DONE
+ * reading --nothing to do-->                     done
+ * reading --round read-->                        sending
+ * sending --applied-->                           done
+ * sending --other round, on the first attempt--> as after a read
+ * sending --other round, on a retry-->           done
  * </pre>
  *
- * <p>The first sending for a round has not been carried out if the store answers that another round
- * is the last one. Of a later sending this is not known: an earlier one may have been carried out
- * before the round ended. Either way the round is over and the deed with it; it must not be done
- * again to the next one. That the round was learnt in this very command, not long ago, makes sure
- * that it had not ended before the command began: see the decision about rounds.
+ * <p>If the first attempt finds another round, it was not applied. If a retry does, an earlier
+ * attempt may have been applied before the round ended, so the operation must not be repeated on
+ * the next round. Each command reads the round itself, which ensures that the round had not ended
+ * before the command began.
  *
- * <p>Guarded by its channel's mutex.
+ * <p>Guarded by its driver's mutex.
  */
 public final class LatchCommand implements LatchRequestDriver.Handler {
 
-  /** A round that no latch has: none was learnt yet. */
+  /** The value of {@code round} until it has been read. */
   private static final long UNKNOWN_ROUND = -1;
 
   /**
-   * How a command ended.
+   * The result of a command.
    *
-   * @param changed whether this command has done it
-   * @param state the latch when the store answered last
+   * @param changed whether this command changed the latch
+   * @param state the latch's state in the last response
    */
   public record Outcome(boolean changed, LatchState state) {}
 
@@ -48,12 +49,12 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
   private final ResourceId latch;
   private final LatchOperation operation;
   private final LatchRequestDriver driver;
-  // Completed by a thread of the store or the timer; dependents only pass the word on.
+  // Completed on a store or timer thread. Dependent actions must only forward the result.
   private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
   private long round = UNKNOWN_ROUND;
   private boolean foundOpen;
-  // How often it was sent for this round.
+  // How often the operation was sent for this round.
   private int attempts;
   private boolean ended;
 
@@ -68,17 +69,17 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
     driver.transition(driver::advance);
   }
 
-  /** Completes when the store has confirmed, or it can't be done. */
+  /** Completes when the store has confirmed the operation, or it has failed permanently. */
   public CompletableFuture<Outcome> outcome() {
     return outcome;
   }
 
-  /** Completes when nothing is sent any more. */
+  /** Completes when no further calls will be sent. */
   CompletableFuture<Boolean> done() {
     return driver.done();
   }
 
-  /** The caller has given up: nothing is sent any more. */
+  /** Fails the command and stops its retries, because the caller has stopped waiting. */
   public void abandon() {
     driver.transition(effects -> fail(driver.unavailableFailure(), effects));
   }
@@ -106,7 +107,7 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
     if (answer instanceof LatchAnswer.Applied applied && round == UNKNOWN_ROUND) {
       onRoundRead(applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Applied applied) {
-      // Deleting is of interest to its caller only if a round was open.
+      // A deletion reports true only if a round was open.
       boolean changed = !(operation instanceof LatchOperation.Delete) || foundOpen;
       complete(changed, applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Other other) {
@@ -147,7 +148,7 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
     boolean closed = client.closed() || failure instanceof ClientClosedException;
     boolean refused = failure instanceof StoreRefusedException;
     if (closed || refused) {
-      // A refused sending has changed nothing, one without an answer perhaps.
+      // A refused attempt changed nothing, but one without a response may have.
       boolean outcomeUnknown =
           operation instanceof LatchOperation.CountDown && attempts > (refused ? 1 : 0);
       HoldfastException cause = refused ? failure : client.closedFailure(latch.name());

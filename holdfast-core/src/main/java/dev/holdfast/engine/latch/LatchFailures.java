@@ -6,7 +6,7 @@ import dev.holdfast.LatchLostException;
 import dev.holdfast.spi.ResourceId;
 import org.jspecify.annotations.Nullable;
 
-/** Words the failures that calls about a latch can end with. */
+/** Builds the exceptions of latch operations. */
 public final class LatchFailures {
 
   private LatchFailures() {}
@@ -22,7 +22,7 @@ public final class LatchFailures {
         null);
   }
 
-  /** Whether a count-down was carried out is unknown. */
+  /** The exception for a countdown that may or may not have been applied. */
   public static HoldfastException countDownUnknown(
       ResourceId latch, String store, @Nullable HoldfastException cause) {
     String detail = cause == null ? "no response" : String.valueOf(cause.getMessage());

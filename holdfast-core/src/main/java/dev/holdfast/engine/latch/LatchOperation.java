@@ -4,13 +4,13 @@ import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 
-/** What a {@link LatchCommand} is to do. */
+/** The operation that a {@link LatchCommand} applies. */
 public sealed interface LatchOperation {
 
-  /** The request for it, once the round is known. */
+  /** Builds the store request for the given round. */
   LatchRequest request(RequestId id, ResourceId latch, long round);
 
-  /** Begin a round. */
+  /** Starts a round. */
   record SetCount(long count) implements LatchOperation {
 
     @Override
@@ -19,7 +19,7 @@ public sealed interface LatchOperation {
     }
   }
 
-  /** Count down once. */
+  /** Decrements the count. */
   record CountDown() implements LatchOperation {
 
     @Override
@@ -28,7 +28,7 @@ public sealed interface LatchOperation {
     }
   }
 
-  /** Forget the latch. */
+  /** Deletes the latch. */
   record Delete() implements LatchOperation {
 
     @Override

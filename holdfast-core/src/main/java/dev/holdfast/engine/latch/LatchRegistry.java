@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The latches of one client: those that are awaited here, and what is being asked of any. A latch
- * that is not in use costs nothing. Thread-safe.
+ * The active latch watches and commands of one client. A latch that is not in use has no entry.
+ * Thread-safe.
  */
 public final class LatchRegistry {
 
@@ -26,7 +26,6 @@ public final class LatchRegistry {
     this.commandBacklog = commandBacklog;
   }
 
-  /** Begins to do something to a latch. */
   public LatchCommand startCommand(ResourceId latch, LatchOperation operation) {
     LatchCommand command = new LatchCommand(client, latch, operation);
     if (!commandBacklog.tryAdd()) {
@@ -46,7 +45,6 @@ public final class LatchRegistry {
     return command;
   }
 
-  /** Begins to await a latch. */
   LatchWatch addWaiter(ResourceId latch, LatchAwaiter awaiter) {
     while (true) {
       LatchWatch watch =
@@ -54,7 +52,7 @@ public final class LatchRegistry {
       if (watch.addWaiter(awaiter)) {
         return watch;
       }
-      // It retired in this moment; whoever retired it removes it, but need not have done so yet.
+      // The watch has just retired, and the retiring thread may not have removed it yet.
       watches.remove(latch, watch);
     }
   }
@@ -64,9 +62,9 @@ public final class LatchRegistry {
   }
 
   /**
-   * The client closes: nobody awaits anything here any more.
+   * Fails all waiters, because the client is closing.
    *
-   * @return what is still on its way; each completes when the store has answered
+   * @return the calls still in flight; each completes when the store has responded
    */
   public List<CompletableFuture<Boolean>> close() {
     List<CompletableFuture<Boolean>> pending = new ArrayList<>();

@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Drives the calls of one {@link Handler} of a latch under one request id, across sessions.
+ * Sends the calls of one latch {@link Handler} under one request id, across sessions.
  *
- * <p>Mutable fields, here and in the user, are guarded by the mutex.
+ * <p>Mutable fields, here and in the handler, are guarded by the mutex.
  */
 final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
@@ -31,7 +31,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     DONE
   }
 
-  /** A command or a watch. Called under the channel's mutex. */
+  /** A {@link LatchCommand} or {@link LatchWatch}. Called under the driver's mutex. */
   interface Handler {
 
     /** The request that is due, if any. Has no side effects. */
@@ -40,10 +40,10 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     /** The result of {@link #nextRequest} is being sent. */
     void onSending();
 
-    /** The store has answered, {@code Applied} or {@code Other}. */
+    /** The store responded with {@code Applied} or {@code Other}. */
     void onAnswer(LatchAnswer answer, Effects effects);
 
-    /** A call failed. It is retried unless the user ends the channel. */
+    /** A call failed. It is retried unless the handler ends the driver. */
     void onFailure(HoldfastException failure, Effects effects);
 
     /** Repeated every few seconds while disconnected. */
@@ -55,7 +55,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     /** The session and its subscription are lost. A new session will be opened. */
     default void onSessionLost() {}
 
-    /** The store says that a round is over. */
+    /** The store reported the end of a round. */
     default void onLatchEnded(long round, LatchEnd end, Effects effects) {}
   }
 
@@ -87,7 +87,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     return outage;
   }
 
-  /** Completes when the store has nothing of it left, or nothing can be done about it. */
+  /** Completes when the store has no state left for this request, or it cannot be removed. */
   CompletableFuture<Boolean> done() {
     return done;
   }
@@ -102,7 +102,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
             });
   }
 
-  /** As {@link #transition}, with a result. */
+  /** Like {@link #transition}, with a result. */
   <T> T transitionAndGet(Function<Effects, T> transition) {
     Effects effects = new Effects();
     T result;
@@ -116,9 +116,9 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     return result;
   }
 
-  // ---- for the user, under the mutex -------------------------------------------------------
+  // ---- called by the handler, under the mutex -------------------------------------------------
 
-  /** The store has no subscription to cancel. */
+  /** Records that the store has no subscription to cancel. */
   void clearSubscription() {
     subscribed = false;
   }
@@ -208,7 +208,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
         : outage().failure(client.context().store(), resource(), "");
   }
 
-  // ---- events of the session ---------------------------------------------------------------
+  // ---- session events -------------------------------------------------------------------------
 
   @Override
   public void onLatchEnded(long round, LatchEnd end) {

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 /**
  * All local waiters of one latch, which share one subscription. The store is queried when a waiter
  * arrives, after a reconnect, and periodically. The last waiter to leave cancels the subscription
- * and retires this object. Guarded by its channel's mutex.
+ * and retires this object. Guarded by its driver's mutex.
  */
 final class LatchWatch implements LatchRequestDriver.Handler {
 
@@ -32,16 +32,16 @@ final class LatchWatch implements LatchRequestDriver.Handler {
   private final LatchRequestDriver driver;
   private final Set<LatchAwaiter> waiters = new LinkedHashSet<>();
 
-  // Those that no response has applied to yet.
+  // The waiters to which no response has applied yet.
   private final Set<LatchAwaiter> waitersWithoutResponse = new LinkedHashSet<>();
-  // The round that was open in the last response, which all others await; 0 for none.
+  // The round that was open in the last response, which the other waiters await; 0 for none.
   private long openRound;
   private boolean retired;
   private boolean requestNeeded;
   private int requestsSent;
-  // The round whose end the store is going to tell; 0 for none.
+  // The round whose end the store will report; 0 for none.
   private long subscribedRound;
-  // The last round of whose end the store has told, which an answer sent before may not know yet.
+  // The last round reported as ended. An older response may still show it as open.
   private long lastEndedRound;
   private LatchEnd lastRoundEnd = LatchEnd.COUNTED_DOWN;
 
@@ -56,14 +56,14 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     return latch;
   }
 
-  /** Completes when the store has nothing of it left. */
+  /** Completes when the store has no subscription left. */
   CompletableFuture<Boolean> done() {
     return driver.done();
   }
 
   // ---- callers -----------------------------------------------------------------------------
 
-  /** Lets somebody in; false if this object is retired and another one must be asked. */
+  /** Adds a waiter; returns false if this watch is retired and the caller must use a new one. */
   boolean addWaiter(LatchAwaiter awaiter) {
     return driver.transitionAndGet(
         effects -> {
@@ -80,10 +80,9 @@ final class LatchWatch implements LatchRequestDriver.Handler {
   }
 
   /**
-   * The wait is over.
+   * Handles the end of a waiter's wait time.
    *
-   * @return whether the awaiter has ended; otherwise only the answer to its first asking is
-   *     awaited, which ends it
+   * @return whether the waiter has ended; otherwise its first response will end it
    */
   boolean timeOut(LatchAwaiter awaiter) {
     return driver.transitionAndGet(
@@ -104,7 +103,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         });
   }
 
-  /** The store did not answer within any bound; the caller must go on nevertheless. */
+  /** Fails a waiter that got no response within the grace period. */
   void fail(LatchAwaiter awaiter) {
     driver.transition(
         effects -> {
@@ -114,7 +113,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         });
   }
 
-  /** Fails a late awaiter whose call is still waiting to be sent. */
+  /** Fails a timed-out waiter whose call has not been sent yet. */
   void failIfBacklogged(LatchAwaiter awaiter) {
     driver.transition(
         effects -> {
@@ -124,7 +123,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         });
   }
 
-  /** The caller has given up. */
+  /** Removes a waiter whose caller has cancelled. */
   void withdraw(LatchAwaiter awaiter) {
     driver.transition(
         effects -> {
@@ -134,7 +133,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         });
   }
 
-  /** The client closes. */
+  /** Fails all waiters, because the client is closing. */
   void close() {
     driver.transition(
         effects -> failAll(waiter -> true, client.closedFailure(latch.name()), effects));
@@ -178,7 +177,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     }
   }
 
-  // ---- the line ----------------------------------------------------------------------------
+  // ---- driver callbacks -----------------------------------------------------------------------
 
   @Override
   public Optional<LatchRequest> nextRequest() {
@@ -261,7 +260,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         end(awaiter, standing(end), effects);
       }
     }
-    // Whoever is left awaits another round, of which the store may not remember to tell.
+    // Remaining waiters await another round, for which the store may have no subscription.
     requestNeeded = !waiters.isEmpty();
   }
 

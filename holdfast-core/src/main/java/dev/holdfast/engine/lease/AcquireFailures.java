@@ -23,7 +23,7 @@ public final class AcquireFailures {
     return failure(client, resource, spec, FailureDetails.head(client, resource), "");
   }
 
-  /** Does not block. The addition goes before the advice. */
+  /** Does not block. The extra detail is inserted before the advice that ends the message. */
   public static LockNotAcquiredException failure(
       SessionServices client,
       ResourceId resource,

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * timer.
  *
  * <p>If the wait ends before the store's first response, that response is awaited for a grace
- * period. An attempt that does not wait starts in the grace period. A request that has not been
- * sent one command timeout before its end is dropped: under sustained overload, every request would
- * otherwise be sent just before its caller gives up.
+ * period. An attempt that does not wait starts in the grace period. A request that is still unsent
+ * one command timeout before the grace period ends is dropped: under sustained overload, every
+ * request would otherwise be sent just before its caller times out.
  */
 public abstract class Acquisition {
 
-  /** What the deadline limits. The last two make up the grace period. */
+  /** The phase that the current deadline ends. The last two form the grace period. */
   private enum Phase {
     WAITING,
     SENDING,
@@ -41,7 +41,7 @@ public abstract class Acquisition {
   private final @Nullable AcquireEvent event = FlightEvents.beginAcquire();
   private final AtomicBoolean reported = new AtomicBoolean();
 
-  // Confined to the parked caller, or to one timer task after the other.
+  // Confined to the parked caller, or to consecutive timer tasks.
   private Phase phase;
   private long deadlineNanos;
 
@@ -89,7 +89,7 @@ public abstract class Acquisition {
     return waiter().lease();
   }
 
-  /** Releases a granted lease that the application will never see, and reports why. */
+  /** Releases a granted lease that the application will never see, and reports the outcome. */
   public final CompletableFuture<?> rollBack(AcquireOutcome outcome) {
     EngineLease lease = lease();
     MinimumHold.discard(lease);

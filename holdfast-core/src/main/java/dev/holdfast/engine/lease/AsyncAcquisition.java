@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/** An acquisition whose future is the application's, and completes on the callback executor. */
+/**
+ * An acquisition that returns a future to the application and completes it on the callback
+ * executor.
+ */
 public final class AsyncAcquisition<T> {
 
   private final LeaseServices client;

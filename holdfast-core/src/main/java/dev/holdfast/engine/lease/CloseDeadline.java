@@ -3,14 +3,14 @@ package dev.holdfast.engine.lease;
 import dev.holdfast.spi.Scheduler.Timer;
 import org.jspecify.annotations.Nullable;
 
-/** When a handle is to be closed, and the timer that does it. Thread-safe. */
+/** The time of a handle's scheduled close, and its timer. Thread-safe. */
 final class CloseDeadline {
 
   /** Marks a handle that has been closed. */
   static final CloseDeadline CLOSED = new CloseDeadline(0);
 
   private final long atNanos;
-  // Written once by the thread that sets the deadline, after others may see it.
+  // Written once by the thread that sets the deadline, after this object is published.
   volatile @Nullable Timer timer;
 
   CloseDeadline(long atNanos) {

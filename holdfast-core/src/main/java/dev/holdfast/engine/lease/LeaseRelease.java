@@ -30,7 +30,10 @@ public final class LeaseRelease {
 
   private LeaseRelease() {}
 
-  /** The timeout of a release, computed before it starts. Null joins a release in progress. */
+  /**
+   * The timeout of a release, computed before it starts. A null lease stands for joining a release
+   * in progress.
+   */
   public static long limitNanos(@Nullable EngineLease lease, TimeSource time) {
     if (lease == null) {
       return LIMIT_NANOS;
@@ -74,7 +77,10 @@ public final class LeaseRelease {
             });
   }
 
-  /** Completes when the stage or the limit ends, even if the client is closed in between. */
+  /**
+   * Completes when the stage completes or the time limit passes, even if the client is closed in
+   * between.
+   */
   static CompletableFuture<?> within(
       LeaseServices client, CompletableFuture<?> stage, long limitNanos) {
     if (stage.isDone()) {
@@ -107,7 +113,7 @@ public final class LeaseRelease {
     client.context().callbacks().awaitRelease(wait);
   }
 
-  /** False on timeout. */
+  /** Waits for a release; returns false on timeout. */
   public static boolean awaitConfirmation(
       LeaseServices client, CompletableFuture<ReleaseOutcome> release, long limitNanos) {
     return release.isDone() || Blocking.await(release, limitNanos, client.context().time());
@@ -131,7 +137,9 @@ public final class LeaseRelease {
             .thenCompose(CompletableFuture::failedFuture);
   }
 
-  /** Returns why the lease was lost, or null if it was not. Throws if the outcome is unknown. */
+  /**
+   * Returns the loss reason, or null if the lease was not lost. Throws if the outcome is unknown.
+   */
   private static @Nullable LossReason notifyListeners(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
     ResourceId resource = lease.queue().resource();
@@ -152,7 +160,7 @@ public final class LeaseRelease {
                 listener -> listener.onRelease(kind, resource.name(), held, handedOff));
       }
       case SHRUNK -> {
-        // The lease goes on.
+        // The lease remains held.
       }
       case EXPIRED -> lossReason = LossReason.STORE_SAID;
       case TAKEN -> lossReason = LossReason.TAKEN;

@@ -51,7 +51,9 @@ public final class LossFailures {
             finished -> ofRelease(client, lease, knownReason, view.getNow(Optional.empty())));
   }
 
-  /** Whether to look for a new holder. Other holders of a shared resource imply no takeover. */
+  /**
+   * Whether to query for a new holder. Other holders of a shared resource do not imply a takeover.
+   */
   private static boolean mayHaveNewHolder(
       LeaseServices client, EngineLease lease, LossReason knownReason) {
     return (knownReason == LossReason.EXPIRED || knownReason == LossReason.STORE_SAID)

@@ -29,9 +29,9 @@ public final class PendingAcquisition extends Acquisition {
   }
 
   /**
-   * Begins. Called once.
+   * Starts the acquisition. Called once.
    *
-   * @return completes with the waiter: given, not acquired, failed, or withdrawn
+   * @return completes with the waiter once it is granted, not acquired, failed or withdrawn
    * @throws dev.holdfast.ClientClosedException if the client is closed
    */
   public CompletableFuture<Waiter> start() {

@@ -13,17 +13,16 @@ public final class RemainingValidity {
 
   private RemainingValidity() {}
 
-  /** How long it is valid; zero when it is not held. */
+  /** How long the lease remains valid; zero if it is not held. */
   public static Duration remaining(SessionServices client, EngineLease lease) {
     long nowNanos = client.nanos();
     return lease.held(nowNanos) ? Duration.ofNanos(lease.remainingNanos(nowNanos)) : Duration.ZERO;
   }
 
   /**
-   * Throws unless enough is left.
+   * Throws unless the remaining validity is at least {@code atLeast}.
    *
-   * @param messagePrefix how the message begins, up to the name
-   * @param remaining what is left
+   * @param messagePrefix the start of the exception's message, up to the lock name
    */
   public static void require(
       SessionServices client,

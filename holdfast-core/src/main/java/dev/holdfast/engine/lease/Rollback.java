@@ -15,12 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Releases what an unsuccessful acquisition took on the way, and tracks the store's confirmations.
+ * Releases the grants of an unsuccessful acquisition, and tracks the store's confirmations.
  * Thread-safe; only {@link #awaitLocal} blocks.
  */
 public final class Rollback {
 
-  /** How long a caller whose wait is over still waits for its request to leave the store. */
+  /**
+   * How long a caller that has timed out still waits for its request to be removed from the store.
+   */
   public static final long WITHDRAWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** A step does not wait for the store, so it takes this long only if its thread is stuck. */
@@ -28,7 +30,10 @@ public final class Rollback {
 
   private final Map<PendingAcquisition, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
 
-  /** Completes when a stage does, the limit has passed, or the client and its timer are closed. */
+  /**
+   * Completes when the stage completes, the time limit passes, or the client and its timer are
+   * closed.
+   */
   static CompletableFuture<?> within(
       SessionServices client, CompletableFuture<?> stage, long limitNanos) {
     CompletableFuture<Boolean> finished = new CompletableFuture<>();
@@ -51,7 +56,7 @@ public final class Rollback {
     Blocking.await(ended.handle((value, failure) -> true), STEP_NANOS_MAX, new SystemTime());
   }
 
-  /** Begins to release a member that was granted. */
+  /** Starts releasing a granted member. */
   public void add(PendingAcquisition granted) {
     inFlight.values().removeIf(CompletableFuture::isDone);
     inFlight.put(granted, granted.rollBack(AcquireOutcome.CANCELLED));
@@ -81,7 +86,7 @@ public final class Rollback {
     return new StoreUnavailableException(
         "It was not acquired, and the store has not confirmed the release of '"
             + name
-            + "', which was taken with it. The client retries in the background.",
+            + "', which was acquired with it. The client retries in the background.",
         name,
         store,
         member.lease().releaseFailure());

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 
-/** Reduces the overloads of {@link DistributedLock} for single locks and multi-locks. */
+/**
+ * Maps the overloads of {@link DistributedLock} to a few core methods, for single locks and
+ * multi-locks.
+ */
 public abstract class AbstractLock implements DistributedLock {
 
   protected static final long NO_WAIT = 0;

@@ -75,7 +75,7 @@ public final class EngineLock extends AbstractLock {
     return new EngineLock(client, resource, mode, changed);
   }
 
-  // ---- owned by the thread -----------------------------------------------------------------
+  // ---- thread-owned locking -------------------------------------------------------------------
 
   @Override
   protected boolean lockForThread(
@@ -122,7 +122,7 @@ public final class EngineLock extends AbstractLock {
     return ownership.lease().map(LeaseView::ofThread);
   }
 
-  // ---- as a handle -------------------------------------------------------------------------
+  // ---- lease handles --------------------------------------------------------------------------
 
   @Override
   public Lease acquire(Duration wait) throws InterruptedException {
@@ -160,7 +160,7 @@ public final class EngineLock extends AbstractLock {
         : CompletableFuture.failedFuture(refusal);
   }
 
-  // ---- questions ---------------------------------------------------------------------------
+  // ---- queries --------------------------------------------------------------------------------
 
   @Override
   public boolean isLocked() {
@@ -207,14 +207,14 @@ public final class EngineLock extends AbstractLock {
     return lease != null && lease.held(client.nanos()) ? lease : null;
   }
 
-  // ---- asks --------------------------------------------------------------------------------
+  // ---- acquisition parameters -----------------------------------------------------------------
 
   public AcquireSpec spec(long waitNanos, LockOptions effective, boolean owned) {
     int units = mode == LockMode.WRITE ? Request.ALL : READER_UNITS;
     return AcquireSpec.of(units, waitNanos, client.nanos(), effective, owned);
   }
 
-  // ---- as a member of a multi-lock ----------------------------------------------------------
+  // ---- multi-lock support ---------------------------------------------------------------------
 
   public LeaseServices client() {
     return client;

@@ -3,7 +3,7 @@ package dev.holdfast.engine.lock;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.DistributedReadWriteLock;
 
-/** The two views of one lock. Immutable. */
+/** The read and write views of one lock. Immutable. */
 public final class EngineReadWriteLock implements DistributedReadWriteLock {
 
   private final EngineLock readLock;

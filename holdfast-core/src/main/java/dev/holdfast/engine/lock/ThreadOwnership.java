@@ -26,8 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread's ownership of one lock in one mode: reentry, unlock, and the waits that could
- * never end.
+ * The calling thread's ownership of one lock in one mode: reentry, unlock and self-deadlock
+ * detection.
  */
 public final class ThreadOwnership {
 
@@ -45,15 +45,15 @@ public final class ThreadOwnership {
 
   /** The result of trying to reenter. */
   public enum ReentryResult {
-    /** It owned the lock before, and owns it once more. */
+    /** The thread already owned the lock, and its hold count was incremented. */
     REENTERED,
-    /** It holds the read lock, which cannot be upgraded. */
+    /** The thread holds the read lock, which cannot be upgraded. */
     REFUSED,
-    /** It must acquire a lease. */
+    /** The thread must acquire a lease. */
     NEW
   }
 
-  /** The lease by which the calling thread owns the lock; null if it does not, or not any more. */
+  /** The calling thread's valid lease; null if it has none. */
   @Nullable EngineLease heldLease() {
     LocalQueue queue = client.queue(resource);
     return heldLease(queue == null ? null : queue.hold(Thread.currentThread(), mode));
@@ -75,7 +75,7 @@ public final class ThreadOwnership {
       return true;
     }
     if (!hasEnded(hold)) {
-      // If it were confirmed later, nobody might ever unlock it.
+      // If the lease were confirmed later, the thread might never unlock it.
       hold.lease().queue().expire(hold.lease());
     }
     observeLoss(hold);
@@ -94,12 +94,14 @@ public final class ThreadOwnership {
     return heldLease(hold) != null;
   }
 
-  /** Whether a hold's lease is over, even if nothing has marked it as lost yet. */
+  /** Whether a hold's lease has ended, even if it has not been marked as lost yet. */
   public boolean hasEnded(ThreadHold hold) {
     return hold.lease().remainingNanos(client.nanos()) <= 0;
   }
 
-  /** Records that the thread knows of a loss; returns whether it could know before. */
+  /**
+   * Records that the thread has observed a loss; returns whether it could have known of it before.
+   */
   public boolean observeLoss(ThreadHold hold) {
     client.context().callbacks().interrupts().flush();
     return hold.lease().observeLoss(client.nanos());
@@ -123,10 +125,10 @@ public final class ThreadOwnership {
   }
 
   /**
-   * Counts one more hold of the calling thread, if it has one.
+   * Increments the calling thread's hold count, if it has a hold.
    *
-   * @throws LockLostException if it had one and lost it without knowing
-   * @throws ReentrantWaitException if it reads and would wait to write
+   * @throws LockLostException if its hold was lost and it has not observed that yet
+   * @throws ReentrantWaitException if it holds the read lock and would wait for the write lock
    */
   public ReentryResult tryReenter(AcquireSpec spec) {
     LocalQueue queue = client.queue(resource);
@@ -169,7 +171,7 @@ public final class ThreadOwnership {
         null);
   }
 
-  /** Takes one {@link #tryReenter} back. */
+  /** Reverts one {@link #tryReenter}. */
   public void undoReentry() {
     LocalQueue queue = client.queue(resource);
     if (queue != null) {
@@ -196,7 +198,7 @@ public final class ThreadOwnership {
         null);
   }
 
-  /** As {@link #selfDeadlockFailure}, but throws. */
+  /** Throws the result of {@link #selfDeadlockFailure}, if any. */
   public void checkSelfDeadlock() {
     ReentrantWaitException refusal = selfDeadlockFailure();
     if (refusal != null) {
@@ -230,7 +232,7 @@ public final class ThreadOwnership {
     }
   }
 
-  /** Whether the thread has given up its hold and the outcome is not known yet. */
+  /** Whether the thread has unlocked and the outcome of the release is not known yet. */
   public boolean awaitsRelease() {
     LocalQueue queue = client.queue(resource);
     return queue != null && queue.awaitsRelease(Thread.currentThread(), mode);
@@ -259,7 +261,7 @@ public final class ThreadOwnership {
   private void finishUnlock(@Nullable LocalQueue queue, @Nullable UnlockResult unlock, long limit) {
     ThreadHold hold = unlock == null ? null : unlock.hold();
     if (queue == null || unlock == null || hold == null) {
-      // A lost hold may have been forgotten.
+      // A lost hold may have been evicted from {@code LostHolds}, with its interrupt still pending.
       client.context().callbacks().interrupts().flush();
       throw notHeld(queue);
     }
@@ -269,7 +271,7 @@ public final class ThreadOwnership {
       observeLoss(hold);
     }
     if (release == null) {
-      // Validity is computed, so it may be over before anything has marked the lease as lost.
+      // Validity is computed, so it may have run out before the lease is marked as lost.
       if (lossReason == null && hasEnded(hold)) {
         lossReason = LossReason.EXPIRED;
         observeLoss(hold);

@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 final class BatchAcquisition {
 
   /**
-   * How it ended.
+   * The result of a batch.
    *
-   * @param granted the attempts that were granted before the first that was not, in order
+   * @param granted the attempts before the first one that was not granted, in order
    * @param stoppedAt the member that was not granted; null if all were
-   * @param failure why, if it failed; null if it was not free
+   * @param failure the cause, if that member failed; null if it was busy
    */
   record Result(
       List<PendingAcquisition> granted,
@@ -87,7 +87,7 @@ final class BatchAcquisition {
   }
 
   /**
-   * Begins.
+   * Starts all attempts.
    *
    * @return completes when every attempt has ended
    * @throws dev.holdfast.ClientClosedException if the client is closed
@@ -117,7 +117,7 @@ final class BatchAcquisition {
     while (count < waiters.size() && waiters.get(count).state() == Waiter.State.GRANTED) {
       count++;
     }
-    // Only after faults is anything granted behind the first that was not.
+    // Grants after the first unsuccessful member occur only after faults.
     for (int i = waiters.size() - 1; i > count; i--) {
       if (waiters.get(i).state() == Waiter.State.GRANTED) {
         rollback.add(attempts.get(i));

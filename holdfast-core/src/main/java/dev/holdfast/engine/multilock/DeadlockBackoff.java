@@ -34,7 +34,7 @@ final class DeadlockBackoff {
     return jitter(busy, PAUSE_NANOS_MIN << Math.min(PAUSE_DOUBLINGS_MAX, rounds));
   }
 
-  /** Whether a member may be waited for any longer. */
+  /** Whether the member's wait has not expired yet. */
   static boolean hasTimeLeft(MemberRequest request) {
     return request.spec().mayWait() && request.spec().deadlineNanos() - nanos(request) > 0;
   }

@@ -32,7 +32,7 @@ final class MemberOrder {
           .thenComparing(
               member -> member.name().getBytes(StandardCharsets.UTF_8), Arrays::compareUnsigned);
 
-  /** Two clients of one store are two parties, which exclude each other. */
+  /** Includes the client, because two clients of one store exclude each other. */
   private record Identity(LeaseServices client, ResourceId resource) {}
 
   private MemberOrder() {}
@@ -69,6 +69,7 @@ final class MemberOrder {
       return multiLock.members();
     }
     throw new IllegalArgumentException(
-        "A multi-lock takes locks that a client made, not " + lock.getClass().getName());
+        "A multi-lock accepts only locks created by a LockClient, not "
+            + lock.getClass().getName());
   }
 }

@@ -38,11 +38,11 @@ final class MultiAcquisition {
   record MemberRequest(EngineLock member, AcquireSpec spec, Optional<Duration> leaseTime) {}
 
   /**
-   * How an attempt ended.
+   * The result of an attempt.
    *
-   * @param leases those of all members in order; empty unless all were granted
+   * @param leases the leases of all members, in order; empty unless all were granted
    * @param stoppedAt the member that was not granted; null if all were
-   * @param failure why, if it failed; null if somebody else held it
+   * @param failure the cause, if that member failed; null if it was busy
    */
   record Result(
       List<EngineLease> leases,
@@ -52,11 +52,11 @@ final class MultiAcquisition {
   private enum Status {
     /** A request or step is in progress. */
     ACQUIRING,
-    /** Nothing is held; a timer begins again. */
+    /** Nothing is held; a timer will restart the attempt. */
     PAUSING,
-    /** All were granted. */
+    /** All members were granted. */
     ACQUIRED,
-    /** It has ended otherwise. */
+    /** The attempt timed out, failed or was cancelled. */
     ENDED
   }
 
@@ -67,18 +67,18 @@ final class MultiAcquisition {
   // Completed on an engine thread, so no application code may depend on it directly.
   private final CompletableFuture<Result> ended = new CompletableFuture<>();
 
-  // Completed once the attempt is over and its grants are released locally.
+  // Completed once the attempt has ended and its grants are released locally.
   private final CompletableFuture<Boolean> rolledBack = new CompletableFuture<>();
 
   private final ReentrantLock mutex = new ReentrantLock();
   // All guarded by mutex.
   private Status status = Status.ACQUIRING;
   private boolean cancelled;
-  // The grants so far, starting with the member at index first.
+  // The grants so far, starting with the member at startIndex.
   private final List<PendingAcquisition> acquired = new ArrayList<>();
   private int startIndex;
   private int rounds;
-  // How many of those taken need no further call for their minimum hold time.
+  // How many of the grants need no further call for their minimum hold time.
   private int minimumsStored;
   // Whether the next member is requested on its own, because a batch stopped at it.
   private boolean requestNextAlone;
@@ -92,7 +92,10 @@ final class MultiAcquisition {
         requests.stream().map(request -> request.member().client()).distinct().count() == 1;
   }
 
-  /** Begins. Completes with the end, or with a {@link CancellationException} if given up. */
+  /**
+   * Starts the attempt. Completes with the result, or with a {@link CancellationException} if it is
+   * cancelled.
+   */
   CompletableFuture<Result> start() {
     step();
     return ended;
@@ -166,7 +169,7 @@ final class MultiAcquisition {
     next.run();
   }
 
-  /** Called under the mutex; what it returns is run without it. */
+  /** Called under the mutex. The returned action must run outside it. */
   private Runnable prepareNextRequest() {
     List<MemberRequest> remaining = new ArrayList<>();
     for (int i = acquired.size(); i < requests.size(); i++) {
@@ -205,7 +208,7 @@ final class MultiAcquisition {
     continueIfTimeLeft(lost, this::step);
   }
 
-  /** A member that was taken and lost while others were waited for; null if there is none. */
+  /** A member that was acquired and then lost while waiting for others; null if there is none. */
   private @Nullable MemberRequest findLostMember() {
     for (int i = 0; i < acquired.size(); i++) {
       MemberRequest request = requests.get((startIndex + i) % requests.size());
@@ -359,7 +362,7 @@ final class MultiAcquisition {
     }
   }
 
-  // ---- ends --------------------------------------------------------------------------------
+  // ---- completion -----------------------------------------------------------------------------
 
   private void succeed(List<PendingAcquisition> all) {
     List<EngineLease> leases = new ArrayList<>();

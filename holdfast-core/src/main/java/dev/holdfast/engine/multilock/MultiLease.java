@@ -72,7 +72,7 @@ final class MultiLease implements Lease {
 
   @Override
   public void requireRemaining(Duration atLeast) {
-    // The failure then names the lock that is over, or over first.
+    // The failure then names the member that has ended or will end first.
     firstToExpire().requireRemaining(atLeast);
   }
 

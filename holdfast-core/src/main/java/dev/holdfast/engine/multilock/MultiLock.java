@@ -81,7 +81,7 @@ public final class MultiLock extends AbstractLock {
     return of(client, members.stream().map(option).toList());
   }
 
-  // ---- owned by the thread -----------------------------------------------------------------
+  // ---- thread-owned locking -------------------------------------------------------------------
 
   @Override
   protected boolean lockForThread(
@@ -123,7 +123,7 @@ public final class MultiLock extends AbstractLock {
     return result.stoppedAt() == null;
   }
 
-  /** Releases every member, whatever becomes of the others; nothing if one was never locked. */
+  /** Unlocks every member, even if some fail. Unlocks none if a member was never locked. */
   @Override
   public void unlock() {
     ownership.unlock();
@@ -148,7 +148,7 @@ public final class MultiLock extends AbstractLock {
         : Optional.empty();
   }
 
-  // ---- as a handle -------------------------------------------------------------------------
+  // ---- lease handles --------------------------------------------------------------------------
 
   @Override
   public Lease acquire(Duration wait) throws InterruptedException {
@@ -235,7 +235,7 @@ public final class MultiLock extends AbstractLock {
         member.client(), member.resource(), busy.spec(), head, extraDetail);
   }
 
-  // ---- questions ---------------------------------------------------------------------------
+  // ---- queries --------------------------------------------------------------------------------
 
   @Override
   public boolean isLocked() {

@@ -12,15 +12,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread's ownership of a multi-lock. A thread that knows a member is lost may skip its
- * unlock, which would leave the other members held for good; so they are released at that point.
- * Immutable: the state is in the members' holds.
+ * The calling thread's ownership of a multi-lock. A thread that has observed the loss of a member
+ * may skip its unlock, which would leave the other members held indefinitely, so they are released
+ * when the loss is observed. Immutable: the state is in the members' holds.
  */
 final class MultiOwnership {
 
   private record Member(LeaseServices client, ResourceId resource, LockMode mode) {}
 
-  /** Equal for multi-locks with the same members. Caches its hash, which every member looks up. */
+  /**
+   * Equal for multi-locks with the same members. Caches its hash code, which is needed once per
+   * member.
+   */
   private record Key(int hash, Set<Member> members) {
     @Override
     public int hashCode() {
@@ -58,7 +61,7 @@ final class MultiOwnership {
     return holds;
   }
 
-  /** Throws once, however many members were lost without the thread knowing. */
+  /** Throws one exception for any number of losses that the thread has not observed yet. */
   void beforeLock() {
     List<MemberHold> holds = holds();
     MemberHold unnoticed = observeLosses(holds);
@@ -68,7 +71,7 @@ final class MultiOwnership {
     releaseRemainingMembers(holds);
   }
 
-  /** Every member was locked once. */
+  /** Records that this multi-lock has locked each member once. */
   void onLocked() {
     holds().forEach(held -> held.hold().multiLockCounts().increment(key));
   }
@@ -116,7 +119,7 @@ final class MultiOwnership {
 
   void unlock() {
     List<MemberHold> ownHolds = holds().stream().filter(this::isLockedByThis).toList();
-    // After a loss the survivors may be released already, or held only by an enclosing block.
+    // After a loss, the other members may be released already, or held only by an enclosing block.
     boolean lost =
         ownHolds.stream().anyMatch(MemberHold::lost)
             && members.stream().noneMatch(member -> member.ownership().awaitsRelease());
@@ -135,7 +138,7 @@ final class MultiOwnership {
     if (notHeld.isEmpty()) {
       return members;
     }
-    // After a release of unknown outcome only that is left, and this call joins it.
+    // After a release with an unknown outcome, only that release remains, and this call joins it.
     List<EngineLock> releasing =
         notHeld.stream().filter(member -> member.ownership().awaitsRelease()).toList();
     if (notHeld.size() < members.size() || releasing.isEmpty()) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param units {@link Request#ALL} for an exclusive lock
  * @param deadlineNanos when the wait ends, on the monotonic clock
  * @param owner the thread that will own the lock; null for a handle
- * @param caller the acquiring thread; a handle may have been passed on since
+ * @param caller the acquiring thread, which may have passed a handle to another thread since
  * @param thread the caller's name at the time of the call
  * @param part its slot in a batch; null if it is sent on its own
  */

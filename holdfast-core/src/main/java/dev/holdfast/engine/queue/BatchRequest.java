@@ -22,7 +22,7 @@ public final class BatchRequest {
   private final List<Part> parts = new ArrayList<>();
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex: how many have neither joined nor left.
+  // Guarded by mutex: the parts that have neither been submitted nor left.
   private int undecided;
   // Written once, before the responses are delivered.
   private volatile int stoppedAt = -1;
@@ -30,7 +30,7 @@ public final class BatchRequest {
   /** One of the requests. */
   public final class Part {
 
-    // Guarded by mutex until all are decided; then they don't change any more.
+    // Guarded by mutex until all parts are decided, and constant after that.
     private boolean decided;
     private @Nullable ClientSession session;
     private @Nullable Request request;
@@ -79,12 +79,12 @@ public final class BatchRequest {
     }
   }
 
-  /** The part of a request, in the order in which they are taken. */
+  /** The part at an index, in acquisition order. */
   public Part part(int index) {
     return parts.get(index);
   }
 
-  /** Which request could not be granted, once all were answered; -1 if that is not known. */
+  /** The index of the request that was not granted, once all have a response; -1 if unknown. */
   public int stoppedAt() {
     return stoppedAt;
   }
@@ -107,13 +107,16 @@ public final class BatchRequest {
         .whenComplete(this::deliver);
   }
 
-  /** The parts have waited their turn among the acquisitions, so their call goes ahead of those. */
+  /**
+   * The parts have already waited in the call queue, so their call goes ahead of other
+   * acquisitions.
+   */
   private static <T> CompletionStage<T> enqueue(
       ClientSession session, Supplier<CompletionStage<T>> call) {
     return session.calls().submit(Priority.BACKGROUND, call);
   }
 
-  /** The first that left without having joined; -1 if none did. */
+  /** The index of the first part that left without being submitted; -1 if none did. */
   private int firstMissing() {
     for (int i = 0; i < parts.size(); i++) {
       if (parts.get(i).request == null) {

@@ -18,7 +18,9 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ClosingReleases {
 
-  /** Up to this many locks are released one by one, which leaves nothing to sweep. */
+  /**
+   * Up to this many locks are released individually, which leaves the store nothing to clean up.
+   */
   private static final int INDIVIDUAL_RELEASES_MAX = 1000;
 
   private final boolean bulk;

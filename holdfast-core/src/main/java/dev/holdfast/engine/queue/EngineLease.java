@@ -20,15 +20,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lease: a grant of the store, or what was handed on of it.
+ * One lease on a store's grant, obtained directly or by local handoff.
  *
  * <pre>
- *   HELD --released or handed on--> RELEASED
- *     '----lost--> LOST                          both ends are final
+ * HELD --released or handed off--> RELEASED   (final)
+ * HELD --lost-->                   LOST       (final)
  * </pre>
  *
- * <p>The state is changed under the mutex of the queue only, and read without it: a reader then
- * checks the session's clock, which no writer has to have touched.
+ * <p>The state is changed only under the queue's mutex, and is read without it. Validity checks
+ * also consult the session's clock, so they are correct even before a transition marks the lease as
+ * lost.
  */
 public final class EngineLease {
 
@@ -63,7 +64,7 @@ public final class EngineLease {
 
   // Guarded by the queue.
   private List<Runnable> listeners = List.of();
-  // Written once, by the thread that tells of the loss; completed on the callback executor.
+  // Written once, by the thread that reports the loss; completed on the callback executor.
   private volatile @Nullable CompletableFuture<?> lossCallbacks;
 
   private EngineLease(StoreRequest request, AcquireSpec spec, int handoffs, long acquiredNanos) {
@@ -76,8 +77,8 @@ public final class EngineLease {
   }
 
   /**
-   * Begins a lease of a granted request. Its bound, if it has one, counts from when the store was
-   * told of it at the earliest; a request that was queued is told now.
+   * Creates a lease for a granted request. Its lease time, if any, counts from the earliest moment
+   * at which the store could have received it. For a request that was queued, it is sent now.
    */
   static EngineLease create(
       StoreRequest request, AcquireSpec spec, int handoffs, long nowNanos, Effects effects) {
@@ -92,7 +93,7 @@ public final class EngineLease {
     return lease;
   }
 
-  /** Whether a lease of a request that is granted now would be over before anybody had it. */
+  /** Whether a lease for this newly granted request would already have expired. */
   static boolean isExpiredOnArrival(StoreRequest request, long nowNanos) {
     Optional<Duration> leaseTime = request.leaseTime();
     return request.remainingNanos(nowNanos) <= 0
@@ -101,13 +102,12 @@ public final class EngineLease {
             && deadlineNanos(request.firstSentNanos(), leaseTime.get()) - nowNanos <= 0);
   }
 
-  /** The store counts the full time by its own clock, which may run up to 1 % faster than ours. */
+  /** Subtracts a margin, because the store's clock may run up to 1% faster than the client's. */
   private static long deadlineNanos(long fromNanos, Duration leaseTime) {
     long leaseNanos = leaseTime.toNanos();
     return fromNanos + leaseNanos - leaseNanos / CLOCK_MARGIN_DIVISOR;
   }
 
-  /** The queue of its lock. */
   public LocalQueue queue() {
     return request.queue();
   }
@@ -117,17 +117,19 @@ public final class EngineLease {
     return Token.of(request.budget().sequence(), handoffs);
   }
 
-  /** When it was given, on the monotonic clock. */
+  /** When the lease was created, on the monotonic clock. */
   public long acquiredNanos() {
     return acquiredNanos;
   }
 
-  /** What was asked for. */
   public AcquireSpec spec() {
     return spec;
   }
 
-  /** Whether it belongs to a multi-lock that still waits, so that nobody works under it yet. */
+  /**
+   * Whether it belongs to a multi-lock that still waits for other members, and so is not in use
+   * yet.
+   */
   public boolean partial() {
     return partial;
   }
@@ -137,9 +139,10 @@ public final class EngineLease {
   }
 
   /**
-   * The owning thread learns that the lease has ended.
+   * Records that the owning thread has observed the end of the lease.
    *
-   * @return whether it could know already: from an earlier call, or from its own lease time
+   * @return whether the thread could have known already, from an earlier call or from its lease
+   *     time
    */
   public boolean observeLoss(long nowNanos) {
     boolean known = lossObserved || untilDeadlineNanos(nowNanos) <= 0;
@@ -147,22 +150,22 @@ public final class EngineLease {
     return known;
   }
 
-  /** How many units it has; zero once it was given back. */
+  /** The number of units held; zero after the release. */
   public int units() {
     return state == State.RELEASED ? 0 : units;
   }
 
-  /** Whether nobody else can hold the same while it is held, or could while it was. */
+  /** Whether this is, or was, an exclusive lease of a lock. */
   public boolean exclusive() {
     return queue().resource().kind() == ResourceKind.LOCK && units == Request.ALL;
   }
 
-  /** Whether it is known to be valid now. */
+  /** Whether the lease is known to be valid now. */
   public boolean held(long nowNanos) {
     return remainingNanos(nowNanos) > 0 && !request.session().mayHaveBeenSuspended();
   }
 
-  /** Nanoseconds of validity left; zero when it is over. */
+  /** The remaining validity; zero once the lease has ended. */
   public long remainingNanos(long nowNanos) {
     if (state != State.HELD) {
       return 0;
@@ -170,7 +173,7 @@ public final class EngineLease {
     return Math.max(0, Math.min(request.remainingNanos(nowNanos), untilDeadlineNanos(nowNanos)));
   }
 
-  /** How it stands, for people. */
+  /** A snapshot for {@link ClientStatus}. */
   ClientStatus.Held status(long nowNanos) {
     return new ClientStatus.Held(
         queue().resource().kind().shown(),
@@ -183,17 +186,17 @@ public final class EngineLease {
         spec.options().note());
   }
 
-  /** Why it was lost; null if it was not. */
+  /** The reason for the loss; null if the lease was not lost. */
   public @Nullable LossReason lossReason() {
     return lossReason;
   }
 
-  /** Why the last call to release it had no answer; null if every one had, or none was made. */
+  /** The failure of the last release call; null if none has failed. */
   public @Nullable HoldfastException releaseFailure() {
     return queue().read(request::pendingRelease).failure();
   }
 
-  /** Runs an action when the lease is lost; at once if it is. */
+  /** Runs an action when the lease is lost, or immediately if it already is. */
   public void onLost(Runnable listener, Callbacks callbacks) {
     queue()
         .transition(
@@ -217,21 +220,24 @@ public final class EngineLease {
     return handoffs;
   }
 
-  /** Whether it has a lease time, and is not renewed with its session. */
+  /** Whether the lease has a fixed lease time instead of being renewed with its session. */
   public boolean hasLeaseTime() {
     LeaseTimers current = timers;
     return current != null && current.hasDeadline();
   }
 
   /**
-   * Whether it is ever handed on: kept by the session, not asked for in strict order, and its
-   * request is not known outside. Called under the queue's mutex.
+   * Whether the lease may be handed off locally: it has no lease time, is not fair, and handoff was
+   * not disabled. Called under the queue's mutex.
    */
   boolean allowsHandoff() {
     return !hasLeaseTime() && !spec.options().fair() && !handoffDisabled;
   }
 
-  /** Its request becomes known outside. Called under the queue's mutex. */
+  /**
+   * Disables local handoff, because the request is exposed to the application or has a minimum
+   * hold. Called under the queue's mutex.
+   */
   void disableHandoff() {
     handoffDisabled = true;
   }
@@ -244,12 +250,12 @@ public final class EngineLease {
         : Long.MAX_VALUE;
   }
 
-  /** Whether it has neither been released nor lost, whatever the clock says. */
+  /** Whether the lease is neither released nor marked as lost, even if its validity has run out. */
   boolean isOpen() {
     return state == State.HELD;
   }
 
-  /** Bounds a lease that had no bound so far. Called under the queue's mutex. */
+  /** Starts a lease time on a lease that had none. Called under the queue's mutex. */
   void startLeaseTime(Duration leaseTime, Effects effects) {
     request.startLeaseTime(leaseTime, effects);
     expireAfter(queue().context().time().nanos(), leaseTime);
@@ -329,7 +335,7 @@ public final class EngineLease {
     return request.leaseCount() == 0;
   }
 
-  /** Keeps fewer units. Called under the queue's mutex. */
+  /** Reduces the units held. Called under the queue's mutex. */
   CompletableFuture<ReleaseOutcome> shrink(int remainingUnits, Effects effects) {
     units = remainingUnits;
     return request.shrink(remainingUnits, effects);
@@ -349,14 +355,14 @@ public final class EngineLease {
   }
 
   /**
-   * Somebody had no patience with the actions on the loss, and the lock has passed on. Called under
-   * the queue's mutex.
+   * Records that the revocation was forced before the loss callbacks finished. Called under the
+   * queue's mutex.
    */
   void markForced() {
     lossReason = LossReason.REVOKED_BY_FORCE;
   }
 
-  /** Tells listeners and the flight recorder that it was lost. */
+  /** Reports the loss to listeners and the flight recorder. */
   public void notifyLost(Callbacks callbacks, LossReason reason) {
     LockKind kind = queue().resource().kind().shown();
     String name = queue().resource().name();
@@ -365,7 +371,7 @@ public final class EngineLease {
     callbacks.notifyListeners(listener -> listener.onLost(kind, name, token(), held, reason));
   }
 
-  /** Completes when the actions have run that were told of the loss; null if there was none. */
+  /** Completes when the loss callbacks have run; null if none were started. */
   public @Nullable CompletableFuture<?> lossCallbacks() {
     return lossCallbacks;
   }

@@ -7,12 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transitions of those who want a lock alone: who gets the lease next, and what is asked of the
- * store for whom. Guarded by the queue.
+ * The exclusive holder and waiters of one lock. Decides which waiter gets the lease next, by local
+ * handoff or through a store request. Guarded by the queue.
  */
 final class ExclusiveState extends ModeState {
 
-  /** What the writer that reads on keeps of all units. */
+  /** The units that a writer keeps when it downgrades. */
   private static final int READER_UNITS = 1;
 
   private @Nullable EngineLease current;
@@ -26,12 +26,15 @@ final class ExclusiveState extends ModeState {
     return current;
   }
 
-  /** The current lease, if this core has no other state. */
+  /** The current lease, if there is no other state; otherwise null. */
   @Nullable EngineLease soleLease() {
     return super.idle() && waiters.pending() == null ? current : null;
   }
 
-  /** Clears the hint, and returns whether only a waiter is missing for another handoff. */
+  /**
+   * Clears the handoff hint, and returns whether another handoff would be allowed if a waiter
+   * arrived.
+   */
   boolean consumeYieldHint() {
     queue.handingOff = false;
     return current != null
@@ -63,8 +66,8 @@ final class ExclusiveState extends ModeState {
   }
 
   /**
-   * Whether somebody here holds the lock alone, or is next. That somebody asks for it says nothing
-   * of the lock as long as the store has not answered, or can't be reached.
+   * Whether the lock is known to be busy: this client holds it exclusively, or has waiters for it.
+   * Waiters do not count while their request has no response yet or the store is unreachable.
    */
   boolean busy() {
     EngineLease lease = current;
@@ -76,7 +79,10 @@ final class ExclusiveState extends ModeState {
         && (pending == null || !(pending.firstResponsePending() || pending.failing()));
   }
 
-  /** Whoever has a request of its own here counts like a waiter of another client. */
+  /**
+   * Limits local handoffs, because a local waiter with a dedicated request counts like a waiter of
+   * another client.
+   */
   void markContended() {
     EngineLease lease = current;
     if (lease != null) {
@@ -88,7 +94,7 @@ final class ExclusiveState extends ModeState {
   void serveWaiters(Effects effects) {
     Waiter head = waiters.head();
     EngineLease lease = current;
-    // What may be handed on is waited for; if it is not, its release sends the next request.
+    // Wait for a likely handoff. If it does not happen, the release sends the next request.
     boolean handoffLikely = lease != null && lease.isOpen() && lease.allowsHandoff();
     if (head != null && waiters.pending() == null && !handoffLikely && !queue.client().closed()) {
       sendCoalescedRequest(head, effects);
@@ -125,7 +131,7 @@ final class ExclusiveState extends ModeState {
     return released;
   }
 
-  /** The thread goes on reading: its lease stays, and the store lets other readers in. */
+  /** Downgrades the lease to a read lease, so that the store admits other readers. */
   private CompletableFuture<ReleaseOutcome> downgrade(EngineLease lease, Effects effects) {
     expireIfDue(lease, queue.client().nanos(), effects);
     if (!lease.isOpen()) {
@@ -174,7 +180,10 @@ final class ExclusiveState extends ModeState {
     serveWaiters(effects);
   }
 
-  /** The store has given the lock to another request, so what is held is over, timer or not. */
+  /**
+   * Expires the current lease without waiting for its timer, because the store has granted another
+   * request.
+   */
   void expireStale(Effects effects) {
     EngineLease stale = current;
     if (stale != null && stale.isOpen()) {
@@ -195,7 +204,7 @@ final class ExclusiveState extends ModeState {
     }
   }
 
-  // ---- events of requests ------------------------------------------------------------------
+  // ---- request events -------------------------------------------------------------------------
 
   @Override
   void deliverGrant(StoreRequest request, Effects effects) {
@@ -213,7 +222,7 @@ final class ExclusiveState extends ModeState {
         return;
       }
     }
-    // Nobody wants it any more, or its bound was meant for somebody who has left.
+    // No waiter is left, or the grant has the lease time of a waiter that has left.
     request.withdraw(effects);
     serveWaiters(effects);
   }

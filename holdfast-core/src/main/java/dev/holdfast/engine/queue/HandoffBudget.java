@@ -24,7 +24,10 @@ final class HandoffBudget {
   private boolean waiterReported;
   private short contendedHandoffs;
 
-  /** The store has granted; what it says of others replaces what was assumed while waiting. */
+  /**
+   * Starts the budget at a grant. The grant's contention flag replaces what was assumed while
+   * waiting.
+   */
   void begin(Grant grant, long nowNanos) {
     sequence = grant.sequence();
     sinceNanos = nowNanos;
@@ -54,7 +57,7 @@ final class HandoffBudget {
     onOthersMayWait(nowNanos);
   }
 
-  /** Others wait, or nobody knows any more whether they do. */
+  /** Starts the contended limit, because others wait or their notification may have been lost. */
   void onOthersMayWait(long nowNanos) {
     if (!othersWait) {
       othersWait = true;

@@ -23,20 +23,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that one client knows of one lock: who waits here, who holds here, and the requests to
- * the store.
+ * One client's state for one lock or semaphore: its local waiters, its holders and its store
+ * requests.
  *
- * <p>Callers queue here, first come, first served, and share one request to the store, the
- * <i>pending</i> one, so that a thousand waiting threads are one waiter there. At a release the
- * lease passes to the next of them without the store while {@link HandoffBudget} allows it;
- * otherwise it goes back to the store and the next pending request joins the tail of the store's
- * queue. Callers who ask for strict order or don't wait have requests of their own. Readers and
- * permit holders go through {@link SharedState}.
+ * <p>Callers queue here in FIFO order and share one store request, the <i>pending</i> request, so a
+ * thousand waiting threads are one waiter in the store. On release, the lease is handed off to the
+ * next local waiter without a store call while {@link HandoffBudget} allows it. Otherwise it is
+ * released in the store, and a new pending request joins the tail of the store's queue. Fair
+ * callers and callers that do not wait have dedicated requests. Readers and permit holders go
+ * through {@link SharedState}.
  *
- * <p><b>Concurrency.</b> One mutex for all that is mutable, here and in {@link ModeState}, held for
- * a few instructions and never while calling out: a transition collects {@link Effects}, which run
- * after it is left. Callers, threads of the store and the timer all take it. Inside it only the
- * mutexes of the session's helpers are taken, which never take this one. Other queues share it.
+ * <p><b>Concurrency.</b> All mutable state, here and in {@link ModeState}, is guarded by one mutex,
+ * which other queues share. Callers, store threads and the timer take it briefly, and never call
+ * out while they hold it: a transition collects {@link Effects}, which run after it is released.
+ * Under it, only the mutexes of the session's helpers are taken, and those never take this one.
  */
 public final class LocalQueue {
   private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest> CLAIMABLE =
@@ -46,18 +46,18 @@ public final class LocalQueue {
   private final ResourceId resource;
 
   private final ReentrantLock mutex;
-  // Guarded by mutex. A held lock often has no state but its lease, and then drops its cores to
-  // save memory. References to them must therefore not outlive the mutex.
+  // Guarded by mutex. A held lock often has no state but its lease, and then drops its LockState to
+  // save memory. References to that state must therefore not be used after the mutex is released.
   private @Nullable LockState lockState;
   private @Nullable EngineLease soleLease;
   // Guarded by mutex: requests that the store may know of.
   private int openRequests;
-  // Guarded by mutex: those of open requests.
+  // Guarded by mutex: the minimum holds of open requests.
   private Set<MinimumHold> minimumHolds = Set.of();
   // Guarded by mutex.
   private boolean retired;
 
-  // Written atomically: a transition sets it, and the next one or claim() takes it.
+  // Written atomically: a transition sets it, and the next transition or claim() clears it.
   private volatile @Nullable StoreRequest claimable;
   // Guarded by mutex: whether the last transition set claimable.
   private boolean claimOffered;
@@ -65,7 +65,6 @@ public final class LocalQueue {
   // A hint that needs no lock: the previous holder is still waking the current one.
   volatile boolean handingOff;
 
-  /** An empty queue. */
   public LocalQueue(QueueServices client, ResourceId resource) {
     this.client = client;
     this.resource = resource;
@@ -80,7 +79,6 @@ public final class LocalQueue {
     return client.context();
   }
 
-  /** The lock. */
   public ResourceId resource() {
     return resource;
   }
@@ -119,21 +117,21 @@ public final class LocalQueue {
     return lockState().outage();
   }
 
-  /** A request begins. Called under the mutex. */
+  /** Called under the mutex. */
   void onRequestStarted() {
     if (openRequests == 0) {
-      // Nothing was asked of the store, so what it did not say before means nothing.
+      // No request was open, so an earlier outage says nothing about the store now.
       outage().reset();
     }
     openRequests++;
   }
 
-  /** The store has nothing of a request any more. Called under the mutex. */
+  /** Called under the mutex, once the store has no state left for a request. */
   void onRequestFinished() {
     openRequests--;
   }
 
-  /** Makes a transition under the mutex, and then what it wants done. */
+  /** Runs a state transition under the mutex, and then its effects. */
   void transition(Consumer<Effects> transition) {
     Boolean unused =
         transitionAndGet(
@@ -143,7 +141,7 @@ public final class LocalQueue {
             });
   }
 
-  /** As {@link #transition}, with a result. */
+  /** Like {@link #transition}, with a result. */
   <T extends @Nullable Object> T transitionAndGet(Function<Effects, T> transition) {
     Effects effects = new Effects();
     T result;
@@ -179,7 +177,7 @@ public final class LocalQueue {
   }
 
   /**
-   * Takes the request of a valid, uncontended exclusive lease without the mutex, or returns null.
+   * Claims the request of a valid, uncontended exclusive lease without the mutex, or returns null.
    * The lease ends with its session or before the next transition, whichever comes first.
    */
   @Nullable StoreRequest claim(long nowNanos) {
@@ -199,7 +197,7 @@ public final class LocalQueue {
 
   // ---- callers -----------------------------------------------------------------------------
 
-  /** Lets a caller in; false if this queue is retired and another object must be asked. */
+  /** Adds a waiter; returns false if this queue is retired and the caller must use a new one. */
   public boolean addWaiter(Waiter waiter) {
     return transitionAndGet(
         effects -> {
@@ -214,30 +212,29 @@ public final class LocalQueue {
   }
 
   /**
-   * The caller's wait is over.
+   * Handles the end of a waiter's wait time.
    *
-   * @return whether the waiter has ended; otherwise only the answer to its first call is awaited,
-   *     which ends it
+   * @return whether the waiter has ended; otherwise the response to its first call will end it
    */
   public boolean timeOut(Waiter waiter) {
     return transitionAndGet(
         effects -> lockState().stateFor(waiter.spec()).timeOut(waiter, effects));
   }
 
-  /** The store did not answer within any bound; the caller must go on nevertheless. */
+  /** Fails a waiter that got no response within the grace period. */
   public void fail(Waiter waiter) {
     transition(effects -> lockState().stateFor(waiter.spec()).fail(waiter, effects));
   }
 
-  /** Fails a late waiter whose request is still waiting to be sent. */
+  /** Fails a timed-out waiter whose request has not been sent yet. */
   public void failIfBacklogged(Waiter waiter) {
     transition(effects -> lockState().stateFor(waiter.spec()).failIfBacklogged(waiter, effects));
   }
 
   /**
-   * The caller has given up.
+   * Removes a waiter whose caller has cancelled.
    *
-   * @return whether it was still waiting; otherwise it has its lease, or has ended otherwise
+   * @return whether it was still waiting; false if it was already granted or has ended
    */
   public boolean withdraw(Waiter waiter) {
     return transitionAndGet(
@@ -246,7 +243,7 @@ public final class LocalQueue {
 
   // ---- holds and leases --------------------------------------------------------------------
 
-  /** The hold of a thread, held or lost; null if there is none or it is only being released. */
+  /** A thread's hold, valid or lost; null if there is none or it is being released. */
   public @Nullable ThreadHold hold(Thread thread, LockMode mode) {
     return read(() -> lockState == null ? null : lockState.hold(thread, mode));
   }
@@ -263,24 +260,23 @@ public final class LocalQueue {
         .orElse(null);
   }
 
-  /** Sets the holds of a lease that has ended aside, so that their thread can lock again. */
+  /** Sets aside the holds of an ended lease, so that their thread can lock again. */
   public void supersede(EngineLease lease) {
     expire(lease);
     transition(effects -> lockState().supersede(lease, effects));
     context().callbacks().interrupts().flush();
   }
 
-  /** How often the thread has locked. */
   public int holdCount(Thread thread, LockMode mode) {
     return read(() -> Optional.ofNullable(lockState().hold(thread, mode)).map(ThreadHold::count))
         .orElse(0);
   }
 
   /**
-   * The thread locks once more, or begins to read under its exclusive lease.
+   * Increments the hold count, or adds a read hold under the thread's exclusive lease.
    *
-   * @return false if the lease has ended, and then nothing is counted
-   * @throws Error if it has done so too often
+   * @return false if the lease has ended; then nothing is changed
+   * @throws Error if the hold count would overflow
    */
   public boolean reenter(ThreadHold hold, LockMode mode) {
     return transitionAndGet(
@@ -298,13 +294,14 @@ public final class LocalQueue {
   }
 
   /**
-   * Whether the lock is held through this client, or wanted alone by those it may be handed on to.
+   * Whether this client holds the lock, or has exclusive waiters that are known to be queued for
+   * it.
    */
   public boolean busy() {
     return read(() -> lockState().exclusive().busy() || lockState().isSharedHeld());
   }
 
-  /** Shows what is held and waited for here. */
+  /** Adds this queue's valid leases and its number of waiters to the lists. */
   public void collectStatus(
       long nowNanos, List<ClientStatus.Held> held, List<ClientStatus.Waiting> waiting) {
     transition(
@@ -322,22 +319,24 @@ public final class LocalQueue {
         });
   }
 
-  /** The exclusive lease that is held through this client now, if any. */
+  /** This client's current exclusive lease, if any. */
   public @Nullable EngineLease current() {
     return read(() -> lockState().exclusive().current());
   }
 
-  /** The lease that its thread has acquired as a handle and now waits for to end; null if none. */
+  /**
+   * A handle that the calling thread acquired and that blocks its new acquisition; null if none.
+   */
   public @Nullable EngineLease blockingHandle(AcquireSpec spec) {
     return read(() -> lockState().blockingHandle(spec));
   }
 
-  /** Forgets a hold that is over and that nobody unlocks. */
+  /** Removes a hold that has ended, without an unlock. */
   public void forget(ThreadHold hold) {
     transition(
         effects -> {
           ThreadHolds holds = lockState().holds(hold.mode());
-          // A writer that reads on is over, although its lease goes on.
+          // A downgraded write hold has ended although its lease is still open.
           boolean ended = !hold.lease().isOpen() || hold.unconfirmedRelease() != null;
           if (holds != null && ended && holds.remove(hold)) {
             effects.add(() -> client.untrackLostHold(hold));
@@ -345,7 +344,7 @@ public final class LocalQueue {
         });
   }
 
-  /** Whether a hold is held, lost, or waits for the outcome of its release. */
+  /** Whether a hold is still tracked: valid, lost, or awaiting the outcome of its release. */
   public boolean containsHold(ThreadHold hold) {
     return read(
         () -> {
@@ -354,12 +353,12 @@ public final class LocalQueue {
         });
   }
 
-  /** The threads that have ended without unlocking; each is returned once. */
+  /** The holds of threads that terminated without unlocking; each is returned once. */
   public List<ThreadHold> leaked() {
     return read(() -> lockState == null ? List.of() : lockState.leaked());
   }
 
-  /** A thread gives up one hold; the last one gives the lease back. */
+  /** Decrements a thread's hold count, and releases the lease at zero. */
   public UnlockResult unlock(Thread thread, LockMode mode) {
     yieldToPreviousHolder();
     UnlockResult unlock = transitionAndGet(effects -> lockState().unlock(thread, mode, effects));
@@ -380,7 +379,7 @@ public final class LocalQueue {
     }
   }
 
-  /** The store has not answered in time: the thread's next unlock joins the release. */
+  /** Keeps a hold whose release timed out, so that the thread's next unlock joins that release. */
   public void onReleaseUnconfirmed(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
     transition(
         effects -> {
@@ -392,7 +391,7 @@ public final class LocalQueue {
         });
   }
 
-  /** Bounds a lease from now on; does nothing if it is over or has a bound. */
+  /** Starts a lease time now; does nothing if the lease has ended or already has one. */
   public void startLeaseTime(EngineLease lease, Duration leaseTime) {
     transition(
         effects -> {
@@ -402,7 +401,7 @@ public final class LocalQueue {
         });
   }
 
-  /** The request behind a lease, which is not handed on from now on; empty if it is over. */
+  /** Exposes a lease's request and disables its local handoff; empty if the lease has ended. */
   public Optional<OwnRequest> ownRequest(EngineLease lease) {
     return transitionAndGet(
         effects -> {
@@ -410,13 +409,13 @@ public final class LocalQueue {
             return Optional.empty();
           }
           lease.disableHandoff();
-          // Whoever counted on a handoff has to ask the store.
+          // Waiters that counted on a local handoff must queue in the store.
           lease.request().modeState().serveWaiters(effects);
           return Optional.of(lease.request().toOwnRequest());
         });
   }
 
-  /** Whether the thread has given up its hold and the outcome is not known yet. */
+  /** Whether the thread has unlocked and the outcome of the release is not known yet. */
   public boolean awaitsRelease(Thread thread, LockMode mode) {
     return read(
         () -> {
@@ -425,22 +424,21 @@ public final class LocalQueue {
         });
   }
 
-  /** Gives a lease back. Only the first call has an effect. */
+  /** Releases a lease. Idempotent. */
   public CompletableFuture<ReleaseOutcome> release(EngineLease lease) {
     return transitionAndGet(effects -> lease.request().modeState().release(lease, effects));
   }
 
   /**
-   * Gives a part of a shared lease back.
+   * Releases some units of a shared lease.
    *
-   * @param units how many units
-   * @return the release; null if the lease has fewer units, and then nothing is changed
+   * @return the release; null if the lease has fewer units, in which case nothing is changed
    */
   public @Nullable CompletableFuture<ReleaseOutcome> release(EngineLease lease, int units) {
     return transitionAndGet(effects -> lockState().shared().release(lease, units, effects));
   }
 
-  /** Loses a lease now, without waiting for a timer, and releases it. */
+  /** Marks a lease as lost without waiting for its timer, and releases it. */
   public void expire(EngineLease lease) {
     transition(effects -> lease.request().modeState().onLeaseDeadline(lease, effects));
   }
@@ -463,7 +461,7 @@ public final class LocalQueue {
     transition(effects -> lockState().reject(admitted, effects));
   }
 
-  /** The client closes: waiters fail, and leases are released. */
+  /** Fails the waiters and releases the leases, because the client is closing. */
   void close(ClosingReleases releases) {
     transition(
         effects -> {
@@ -477,7 +475,8 @@ public final class LocalQueue {
   /**
    * Sends the releases that were delayed for a minimum hold time.
    *
-   * @return those, and the releases that first remove a minimum, which needs an open session
+   * @return those releases, and the ones that must first remove a minimum hold, which needs an open
+   *     session
    */
   public List<CompletableFuture<ReleaseOutcome>> flushMinimumHolds() {
     return transitionAndGet(

@@ -1,10 +1,10 @@
 package dev.holdfast.engine.queue;
 
-/** In which of two ways a thread owns a lock. */
+/** The mode in which a thread owns a lock. */
 public enum LockMode {
-  /** Alone: as the plain lock, or as the writer of a read-write lock, which is the same. */
+  /** Exclusive: a plain lock, or the write lock of a read-write lock. */
   WRITE,
-  /** Beside other readers. */
+  /** Shared with other readers. */
   READ;
 
   LockMode other() {

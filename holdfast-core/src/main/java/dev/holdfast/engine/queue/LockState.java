@@ -11,15 +11,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two ways to have the lock of one queue, and what each must know of the other: alone, or
- * shared. Guarded by the queue.
+ * The local state of one lock: its {@link ExclusiveState}, its {@link SharedState}, and the
+ * operations that involve both. Guarded by the queue.
  */
 final class LockState {
 
   private final LocalQueue queue;
   private final ExclusiveState exclusive;
   private final OutageTracker outage = new OutageTracker();
-  // Null until somebody asks to share, so that a lock that nobody shares costs nothing more.
+  // Created on first use, so that a lock without readers needs no memory for it.
   private @Nullable SharedState shared;
 
   /** Starts empty, or with the result of an earlier {@link #soleLease}. */
@@ -28,7 +28,7 @@ final class LockState {
     this.exclusive = new ExclusiveState(queue, this, soleLease);
   }
 
-  /** The exclusive lease, if equal cores can be rebuilt from it alone. */
+  /** The exclusive lease, if this state can be rebuilt from it alone; otherwise null. */
   @Nullable EngineLease soleLease() {
     return shared == null && outage.serving() ? exclusive.soleLease() : null;
   }
@@ -48,7 +48,7 @@ final class LockState {
     return shared;
   }
 
-  /** Who serves such an ask. */
+  /** Selects the exclusive or shared state. */
   ModeState stateFor(AcquireSpec spec) {
     ResourceId resource = queue.resource();
     boolean exclusiveLock = resource.kind() == ResourceKind.LOCK && spec.units() == Request.ALL;
@@ -59,12 +59,12 @@ final class LockState {
     return exclusive.idle() && (shared == null || shared.idle());
   }
 
-  /** How many wait, in both ways. */
+  /** The number of waiters in both modes. */
   int waiterCount() {
     return exclusive.waiters.size() + (shared == null ? 0 : shared.waiters.size());
   }
 
-  /** What is held, in both ways, whatever the clock says. */
+  /** The open leases in both modes, including any whose validity has run out. */
   List<EngineLease> leases() {
     List<EngineLease> leases = new ArrayList<>();
     EngineLease exclusiveLock = exclusive.current();
@@ -79,7 +79,7 @@ final class LockState {
 
   // ---- holds -------------------------------------------------------------------------------
 
-  /** The threads that own it in a mode; null if none ever did. */
+  /** The thread holds of a mode; null if the mode was never used. */
   @Nullable ThreadHolds holds(LockMode mode) {
     if (mode == LockMode.WRITE) {
       return exclusive.holds;
@@ -87,7 +87,7 @@ final class LockState {
     return shared == null ? null : shared.holds;
   }
 
-  /** The hold of a thread, held or lost; null if there is none or it is only being released. */
+  /** A thread's hold, valid or lost; null if there is none or it is being released. */
   @Nullable ThreadHold hold(Thread thread, LockMode mode) {
     ThreadHolds holds = holds(mode);
     return holds == null ? null : holds.get(thread);
@@ -99,7 +99,7 @@ final class LockState {
     return hold == null ? hold(thread, mode.other()) : hold;
   }
 
-  /** The holds that hang on a lease: none if it is a handle's, two if its owner reads inside. */
+  /** The holds that use a lease: none for a handle, two if the writer also holds the read lock. */
   List<ThreadHold> holdsOf(EngineLease lease) {
     List<ThreadHold> found = new ArrayList<>(2);
     for (LockMode mode : LockMode.values()) {
@@ -112,7 +112,7 @@ final class LockState {
     return found;
   }
 
-  /** The threads that have ended without unlocking; each is returned once. */
+  /** The holds of threads that terminated without unlocking; each is returned once. */
   List<ThreadHold> leaked() {
     List<ThreadHold> leaked = exclusive.holds.leaked(queue.context());
     if (shared != null) {
@@ -139,21 +139,21 @@ final class LockState {
     return shared == null ? UnlockResult.NOT_HELD : shared.unlock(thread, effects);
   }
 
-  /** Whether the owner of the lock reads inside, and so goes on when it owns it no longer alone. */
+  /** Whether the writer also holds the read lock, and so keeps the lease after its write unlock. */
   boolean alsoHoldsRead(ThreadHold writeHold) {
     ThreadHold readHold = hold(writeHold.owner(), LockMode.READ);
     return readHold != null && readHold.lease() == writeHold.lease();
   }
 
-  /** Whether the owner of the lock, who reads inside, owns it alone still. */
+  /** Whether the reader also holds the write lock through the same lease. */
   boolean alsoHoldsWrite(ThreadHold readHold) {
     ThreadHold writeHold = hold(readHold.owner(), LockMode.WRITE);
     return writeHold != null && writeHold.lease() == readHold.lease();
   }
 
-  // ---- what one knows of the other ---------------------------------------------------------
+  // ---- interaction of the two modes -----------------------------------------------------------
 
-  /** Whether somebody here shares the lock now. */
+  /** Whether this client has a valid shared lease. */
   boolean isSharedHeld() {
     return shared != null && shared.anyHeld();
   }
@@ -165,19 +165,21 @@ final class LockState {
     }
   }
 
-  /** Whether somebody here waits to share the lock. */
+  /** Whether a local reader waits with a dedicated request. */
   boolean hasSharedWaiters() {
     return shared != null && shared.waiters.anyDedicatedWaiting();
   }
 
-  /** The store has given the lock to one alone, so whoever shares it here does no more. */
+  /** Expires the local shared leases, because the store has granted the lock exclusively. */
   void expireShared(Effects effects) {
     if (shared != null) {
       shared.expireAll(effects);
     }
   }
 
-  /** A lease that a thread has acquired as a handle and would wait for to end; null if none. */
+  /**
+   * A handle that the calling thread acquired and that blocks its new acquisition; null if none.
+   */
   @Nullable EngineLease blockingHandle(AcquireSpec spec) {
     EngineLease lease = exclusive.current();
     if (lease != null && lease.spec().isHandleOf(spec.caller())) {

@@ -9,14 +9,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds how many holds are kept for an unlock that may never come: lost ones, and those whose
- * release has no answer. A thread that locks many names with a lease time and unlocks none would
+ * Limits the holds that are kept for an unlock that may never come: lost holds, and those whose
+ * release is unconfirmed. A thread that locks many names with a lease time and never unlocks would
  * otherwise fill the heap.
  *
- * <p>Up to {@link #KEPT_MAX} nothing is forgotten. Beyond that the holds of threads that have ended
- * are, since nobody can unlock them, and each thread that adds one more than {@link
- * #KEPT_PER_THREAD} loses its own oldest, whose unlock then says "not held" instead of "lost". So
- * no thread forgets for the sake of others, however many are lost at once.
+ * <p>Nothing is evicted up to {@link #KEPT_MAX} holds. Beyond that, the holds of terminated threads
+ * are evicted, since they can never be unlocked. A thread that exceeds {@link #KEPT_PER_THREAD}
+ * also evicts its own oldest hold, whose unlock then reports "not held" instead of "lost". One
+ * thread's losses thus never evict the holds of another live thread.
  */
 public final class LostHolds {
 
@@ -24,15 +24,15 @@ public final class LostHolds {
   static final int KEPT_PER_THREAD = 64;
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex; the oldest first. By identity, as threads own locks.
+  // Guarded by mutex; oldest first. Keyed by identity, like lock ownership.
   private final IdentityHashMap<Thread, ArrayDeque<ThreadHold>> holds = new IdentityHashMap<>();
-  // Guarded by mutex: holds of all threads.
+  // Guarded by mutex: the number of holds of all threads.
   private int size;
-  // Guarded by mutex: the size beyond which threads that have ended are looked for. Doubles what
-  // was left the last time, so that looking costs little for each hold.
+  // Guarded by mutex: the size that triggers a scan for terminated threads. It is twice the size
+  // after the last scan, so the amortized cost per hold is constant.
   private int sweepAtSize = KEPT_MAX;
 
-  /** Keeps a hold until it is removed or forgotten. */
+  /** Tracks a hold until it is removed or evicted. */
   public void add(ThreadHold hold) {
     List<ThreadHold> evicted = new ArrayList<>();
     mutex.lock();
@@ -77,7 +77,7 @@ public final class LostHolds {
     }
   }
 
-  /** The hold was unlocked, or is not kept for another reason. */
+  /** Stops tracking a hold. */
   public void remove(ThreadHold hold) {
     mutex.lock();
     try {

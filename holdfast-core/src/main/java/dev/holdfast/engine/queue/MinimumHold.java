@@ -125,7 +125,7 @@ public final class MinimumHold {
     if (isCommitted()) {
       return lastCall;
     }
-    // A refusal would repeat, and must not keep the lock held for ever.
+    // A refusal would recur on every retry, and must not keep the lock held forever.
     return send(Duration.ZERO, effects)
         .exceptionallyCompose(
             failure ->

@@ -8,10 +8,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * The transitions of one {@link LocalQueue}, as far as they are the same for those who want the
- * lock alone ({@link ExclusiveState}) and those who share it ({@link SharedState}): how waits end,
- * and how leases end. Every method is called under the queue's mutex, and what it wants done
- * outside goes into the {@link Effects}.
+ * The waiters and thread holds of one {@link LocalQueue} in one mode, with the transitions that
+ * {@link ExclusiveState} and {@link SharedState} have in common: ending waits and ending leases.
+ *
+ * <p>Guarded by the queue: every method is called under its mutex, and defers external calls to the
+ * {@link Effects}.
  */
 abstract class ModeState {
 
@@ -27,17 +28,17 @@ abstract class ModeState {
     this.holds = new ThreadHolds(mode);
   }
 
-  /** Whether nobody waits or owns here, in the mode of this core. */
+  /** Whether this mode has no waiters and no holds. */
   boolean idle() {
     return waiters.isEmpty() && holds.isEmpty();
   }
 
   // ---- callers -----------------------------------------------------------------------------
 
-  /** Lets a caller in. */
+  /** Grants, queues or refuses a new waiter. */
   abstract void admit(Waiter waiter, Effects effects);
 
-  /** Asks for somebody alone. */
+  /** Sends a request that serves only this waiter. */
   final void sendDedicatedRequest(Waiter waiter, Effects effects) {
     StoreRequest request = newRequest(waiter);
     waiters.addDedicated(request, waiter);
@@ -47,7 +48,7 @@ abstract class ModeState {
     request.advance(effects);
   }
 
-  /** Sends the pending request, which serves all waiters that have none of their own. */
+  /** Sends the pending request, which serves all waiters without a dedicated one. */
   final void sendCoalescedRequest(Waiter head, Effects effects) {
     StoreRequest request = newRequest(head);
     waiters.setPending(request);
@@ -60,12 +61,14 @@ abstract class ModeState {
         queue, this != lockState.exclusive(), waiter.spec(), waiter.leaseTimeDeferred());
   }
 
-  /** Goes on for those who wait, when what was on its way for them has ended. */
+  /** Serves the remaining waiters, after the request or lease that they waited for has ended. */
   void serveWaiters(Effects effects) {
-    // Whoever has a request of its own waits for nothing else.
+    // Waiters with a dedicated request depend on nothing else.
   }
 
-  /** Ends a late waiter; false if only the answer to its first call is awaited, which ends it. */
+  /**
+   * Ends a timed-out waiter; returns false if it must still await the response to its first call.
+   */
   final boolean timeOut(Waiter waiter, Effects effects) {
     if (!waiter.isWaiting()) {
       return true;
@@ -113,7 +116,7 @@ abstract class ModeState {
     return true;
   }
 
-  /** Takes a waiter out; what is asked for it alone is taken back. */
+  /** Removes a waiter, and withdraws its request unless other waiters share it. */
   final void remove(Waiter waiter, Effects effects) {
     StoreRequest dedicated = waiter.dedicatedRequest();
     if (dedicated != null) {
@@ -133,7 +136,7 @@ abstract class ModeState {
 
   // ---- leases ------------------------------------------------------------------------------
 
-  /** Counts one hold of a thread down; the last one gives back. */
+  /** Decrements a thread's hold count, and releases the lease at zero. */
   final UnlockResult unlock(Thread thread, Effects effects) {
     UnlockResult unlock = holds.unlock(thread);
     ThreadHold hold = unlock.hold();
@@ -146,13 +149,13 @@ abstract class ModeState {
     return onLastUnlock(hold, effects);
   }
 
-  /** The last hold of a thread is given up. */
+  /** Called when a thread's hold count reaches zero. */
   abstract UnlockResult onLastUnlock(ThreadHold hold, Effects effects);
 
-  /** Gives a lease back. Only the first call has an effect. */
+  /** Releases a lease. Idempotent. */
   abstract CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects);
 
-  /** A thread owns a lease. */
+  /** Makes a thread the owner of a lease. */
   final void addHold(Thread owner, EngineLease lease, Effects effects) {
     ThreadHold replaced = holds.add(owner, lease);
     if (replaced != null) {
@@ -163,10 +166,10 @@ abstract class ModeState {
   /** A snapshot of the open leases of a request. Only readers have several. */
   abstract List<EngineLease> leasesOf(StoreRequest request);
 
-  /** Keeps a lease no longer. */
+  /** Stops tracking a lease. */
   abstract void remove(EngineLease lease);
 
-  /** The lease's own bound has come. */
+  /** Expires a lease whose lease time has ended, and serves the waiters. */
   final void onLeaseDeadline(EngineLease lease, Effects effects) {
     if (lease.isOpen()) {
       expire(lease, effects);
@@ -180,7 +183,7 @@ abstract class ModeState {
     }
   }
 
-  /** Ends a lease whose time is over, and gives back what the store may still have of it. */
+  /** Marks a lease as expired, and releases its grant in case the store still has it. */
   final void expire(EngineLease lease, Effects effects) {
     lose(lease, LossReason.EXPIRED, effects);
     releaseLostGrant(lease, effects);
@@ -205,12 +208,13 @@ abstract class ModeState {
     }
   }
 
-  // ---- events of requests ------------------------------------------------------------------
+  // ---- request events -------------------------------------------------------------------------
 
   /**
-   * The store has granted a request. When the answer took longer than the lease lasts, nobody gets
-   * it: it goes back, and whoever can still wait is asked for anew. The new request is bounded only
-   * once it is granted, so that a store which stays slow can't keep the caller out for ever.
+   * Handles a grant from the store. If the response took longer than the lease lasts, the grant is
+   * released and a new request is sent for the waiters that have time left. The new request's lease
+   * time starts only when it is granted, so that a persistently slow store cannot starve the
+   * caller.
    */
   final void onGranted(StoreRequest request, Effects effects) {
     if (!EngineLease.isExpiredOnArrival(request, queue.client().nanos())) {
@@ -230,7 +234,7 @@ abstract class ModeState {
     replaceRequest(request, effects);
   }
 
-  /** Gives the lease of a granted request to whom it is for. */
+  /** Creates a lease for the waiter of a granted request. */
   abstract void deliverGrant(StoreRequest request, Effects effects);
 
   void onQueued(StoreRequest request, Effects effects) {
@@ -254,7 +258,7 @@ abstract class ModeState {
     }
   }
 
-  /** Parts a request from those whom it served. */
+  /** Removes and returns the waiters of a request. */
   private List<Waiter> detachWaiters(StoreRequest request) {
     if (request == waiters.pending()) {
       waiters.setPending(null);
@@ -276,7 +280,10 @@ abstract class ModeState {
     onStillDetached(request, effects);
   }
 
-  /** There is still no connection, and so no failure either that would tell of it. */
+  /**
+   * Fails untimed waiters after a long outage. Also called periodically while disconnected, when no
+   * call is sent that could fail.
+   */
   final void onStillDetached(StoreRequest request, Effects effects) {
     if (!queue.outage().limitExceeded(queue.client().nanos())) {
       return;
@@ -295,7 +302,7 @@ abstract class ModeState {
     replaceRequest(request, effects);
   }
 
-  /** A request that has come to nothing is replaced for those who still wait. */
+  /** Replaces a request that ended without a usable grant, for the waiters that remain. */
   private void replaceRequest(StoreRequest request, Effects effects) {
     if (request == waiters.pending()) {
       waiters.setPending(null);
@@ -309,7 +316,7 @@ abstract class ModeState {
     serveWaiters(effects);
   }
 
-  // ---- the end -----------------------------------------------------------------------------
+  // ---- shutdown -------------------------------------------------------------------------------
 
   /** Fails the waiters that a shutdown does not admit. */
   final void reject(Predicate<AcquireSpec> admitted, Effects effects) {

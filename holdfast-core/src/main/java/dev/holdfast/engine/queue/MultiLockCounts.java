@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How many of a hold's counts each multi-lock has added. A multi-lock is identified by a key that
- * is equal for equal members. Confined to the owning thread.
+ * The part of a thread's hold count that each multi-lock has contributed. Multi-locks with the same
+ * members have equal keys. Confined to the owning thread.
  */
 public final class MultiLockCounts {
 
@@ -16,22 +16,23 @@ public final class MultiLockCounts {
 
   MultiLockCounts() {}
 
-  /** The counts that a multi-lock has added and not unlocked. */
+  /** How often the multi-lock has locked this hold without unlocking it. */
   public int count(Object multiLock) {
     return counts.getOrDefault(multiLock, 0);
   }
 
-  /** The multi-lock was locked. */
   public void increment(Object multiLock) {
     counts.merge(multiLock, 1, Integer::sum);
   }
 
-  /** The multi-lock was unlocked. */
   public void decrement(Object multiLock) {
     counts.computeIfPresent(multiLock, (key, count) -> count == 1 ? null : count - 1);
   }
 
-  /** This hold is lost. True once for a multi-lock that has counts in it. */
+  /**
+   * Records the loss of this hold. Returns true only on the first call for a multi-lock that has
+   * locked it.
+   */
   public boolean reportLoss(Object multiLock) {
     return count(multiLock) > 0 && lossReported.add(multiLock);
   }

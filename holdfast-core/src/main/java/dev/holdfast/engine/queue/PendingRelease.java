@@ -44,7 +44,7 @@ final class PendingRelease {
     return done;
   }
 
-  /** Why the last call failed. Needs no mutex. */
+  /** The failure of the last call. Needs no mutex. */
   @Nullable HoldfastException failure() {
     return failure;
   }
@@ -77,7 +77,7 @@ final class PendingRelease {
     }
   }
 
-  /** The holder releases its lease. */
+  /** Starts the release, or delays it for a minimum hold that the client enforces. */
   CompletableFuture<ReleaseOutcome> begin(Effects effects) {
     if (minimum != null && minimum.delayRelease()) {
       return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
@@ -107,7 +107,7 @@ final class PendingRelease {
     return request.session().store().release(request.resource(), request.id());
   }
 
-  /** The server that responds may not be the one that granted. */
+  /** Records that the responding server may not be the one that granted the request. */
   void onProcessChanged() {
     processChanged = true;
   }

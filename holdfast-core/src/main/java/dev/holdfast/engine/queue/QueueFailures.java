@@ -5,12 +5,12 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.spi.RequestAnswer;
 
-/** Words the failures that waiting can end with. */
+/** Builds the exceptions for failed waiters. */
 final class QueueFailures {
 
   private QueueFailures() {}
 
-  /** Why waiting for permits would be in vain. */
+  /** The exception for a semaphore request that can never be granted. */
   static HoldfastException unsatisfiable(
       RequestAnswer answer, String name, int units, String store) {
     if (answer instanceof RequestAnswer.TooLarge tooLarge) {

@@ -4,7 +4,7 @@ import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** What the queues of one client need of it. Thread-safe; no method blocks. */
+/** The client services that a {@link LocalQueue} needs. Thread-safe; no method blocks. */
 public interface QueueServices extends SessionServices {
 
   /** The mutex of a resource's queue. Queues share mutexes, so a thread may hold only one. */
@@ -16,12 +16,12 @@ public interface QueueServices extends SessionServices {
   /** Whether the thread that owns a lost hold is interrupted. */
   boolean interruptOnLoss();
 
-  /** The queue is idle and takes no more callers; another object takes its place when needed. */
+  /** Removes an idle queue. A new one is created when the resource is used again. */
   void retire(LocalQueue queue);
 
-  /** A thread's hold was lost, or its release has no answer, and waits for its unlock. */
+  /** Tracks a hold that was lost, or whose release is unconfirmed, until it is unlocked. */
   void trackLostHold(ThreadHold hold);
 
-  /** A hold that was to be remembered was unlocked, or has made room for another. */
+  /** Stops tracking a hold that was unlocked or replaced. */
   void untrackLostHold(ThreadHold hold);
 }

@@ -2,20 +2,21 @@ package dev.holdfast.engine.queue;
 
 import dev.holdfast.spi.ReleaseAnswer;
 
-/** What a store's answer to a release means for the one who released. */
+/** Maps a store's response to a release to a {@link ReleaseOutcome}. */
 final class ReleaseClassifier {
 
   private ReleaseClassifier() {}
 
   /**
-   * Reads an answer. "Not holding" to a release that was sent before means that the earlier one did
-   * it, as long as the session lives and the same store process answers. A bound that ran out is
-   * found by the lease itself, before it is released.
+   * Classifies a response. "Not holding" on a retry means that an earlier attempt succeeded,
+   * provided that the session is alive and the same server process responds. An expired lease time
+   * is detected by the lease itself, before the release is sent.
    *
-   * @param answer the store's answer
-   * @param shared whether others may hold the same beside it, and so have taken nothing
-   * @param retried whether an earlier call stayed without an answer
-   * @param processChanged whether another store process answers than held the grant
+   * @param shared whether the resource can have concurrent holders, so that another holder implies
+   *     no takeover
+   * @param retried whether an earlier attempt got no response
+   * @param processChanged whether the responding server process differs from the one that held the
+   *     grant
    */
   static ReleaseOutcome classify(
       ReleaseAnswer answer, boolean shared, boolean retried, boolean processChanged) {

@@ -1,17 +1,19 @@
 package dev.holdfast.engine.queue;
 
-/** What became of a lease that was given back. */
+/** The outcome of releasing a lease. */
 public enum ReleaseOutcome {
-  /** The store has confirmed that it was held until then and is free of it now. */
+  /** The store confirmed that the lease was held until its release. */
   RELEASED,
-  /** The store has confirmed that a part of it was given back; the rest is held on. */
+  /** The store confirmed a partial release; the other units remain held. */
   SHRUNK,
-  /** It passed to another thread of this JVM, or other readers still use its grant. */
+  /**
+   * The lease was handed off to another thread of this JVM, or other readers still use its grant.
+   */
   HANDED_OFF,
-  /** It had ended before, and nobody holds the lock. */
+  /** The lease had already ended, and the lock is free. */
   EXPIRED,
-  /** It had ended before, and somebody else holds the lock. */
+  /** The lease had already ended, and the lock has another holder. */
   TAKEN,
-  /** The session ended before the store had answered. */
+  /** The session ended before the store responded. */
   UNKNOWN
 }

@@ -11,9 +11,9 @@ import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
 
 /**
- * A request as its session sees it: brings the session's events under the queue's mutex. Events
- * that go to every member first look at the request's state without the mutex, so that a hundred
- * thousand held locks cost one reading each.
+ * Adapts a {@link StoreRequest} to its session, and runs the session's events under the queue's
+ * mutex. Events that go to every member first check the request's state without the mutex, so that
+ * a hundred thousand held locks cost one volatile read each.
  */
 record RequestMember(StoreRequest request) implements SessionMember {
 

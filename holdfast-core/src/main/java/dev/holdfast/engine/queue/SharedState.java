@@ -15,16 +15,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transitions of those who share: the readers of a lock, or the holders of a semaphore's
- * permits. Guarded by the queue.
+ * The readers of a lock, or the permit holders of a semaphore, and their waiters. Guarded by the
+ * queue.
  *
  * <p>Overlapping readers share a grant within the limits of {@link HandoffBudget}, but only while
  * no writer is known to wait. Each has its own lease and token, and the last one releases the
  * grant. Readers that arrive during a request await its response. If they cannot share it, each
  * sends its own request, as permit holders always do.
  *
- * <p>A reader that owns the lock alone has no request here: it uses the writer's lease, and keeps
- * that when the writer unlocks first.
+ * <p>A reader that also holds the write lock has no request here: it uses the write lease, and
+ * keeps it if the write lock is unlocked first.
  */
 final class SharedState extends ModeState {
 
@@ -34,7 +34,7 @@ final class SharedState extends ModeState {
   private @Nullable StoreRequest joinable;
   private int joins;
 
-  // The handles by acquiring thread. Null until a writer first looks for its own.
+  // The handles by acquiring thread. Null until the first lookup by a writer.
   private @Nullable IdentityHashMap<Thread, Set<EngineLease>> handles;
 
   SharedState(LocalQueue queue, LockState lockState) {
@@ -85,7 +85,10 @@ final class SharedState extends ModeState {
     return true;
   }
 
-  /** A writer waits, or may: no reader may overtake it by sharing an earlier request. */
+  /**
+   * Called when a writer waits or may wait: no reader may overtake it by sharing an earlier
+   * request.
+   */
   void stopSharing(Effects effects) {
     joinable = null;
     splitPendingRequest(effects);
@@ -109,13 +112,12 @@ final class SharedState extends ModeState {
     }
   }
 
-  /** Whether something is held here. */
+  /** Whether any shared lease is valid. */
   boolean anyHeld() {
     long nowNanos = queue.client().nanos();
     return leases().anyMatch(lease -> lease.held(nowNanos));
   }
 
-  /** What is held here. */
   Stream<EngineLease> leases() {
     return leases.values().stream().flatMap(List::stream);
   }
@@ -147,12 +149,12 @@ final class SharedState extends ModeState {
 
   // ---- leases ------------------------------------------------------------------------------
 
-  /** A thread that owns the lock alone begins to read. */
+  /** Adds a read hold for the thread that holds the write lock. */
   void addReadHoldForWriter(ThreadHold writeHold, Effects effects) {
     addHold(writeHold.owner(), writeHold.lease(), effects);
   }
 
-  /** The writer's lease becomes a reader's. */
+  /** Converts the writer's lease into a read lease. */
   void addDowngraded(EngineLease lease) {
     add(lease);
     lease.request().downgrade();
@@ -181,7 +183,7 @@ final class SharedState extends ModeState {
         : CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF);
   }
 
-  /** Gives a part back; null if there is less, and then nothing is changed. */
+  /** Releases some units; returns null and changes nothing if the lease has fewer. */
   @Nullable CompletableFuture<ReleaseOutcome> release(
       EngineLease lease, int units, Effects effects) {
     int remainingUnits = lease.units() - units;
@@ -194,7 +196,10 @@ final class SharedState extends ModeState {
         : release(lease, effects);
   }
 
-  /** The store has given the whole lock to somebody, so all that is held is over, timers or not. */
+  /**
+   * Expires all leases without waiting for their timers, because the store has granted the lock
+   * exclusively.
+   */
   void expireAll(Effects effects) {
     for (EngineLease lease : leases().toList()) {
       expire(lease, effects);
@@ -223,7 +228,7 @@ final class SharedState extends ModeState {
     }
   }
 
-  // ---- events of requests ------------------------------------------------------------------
+  // ---- request events -------------------------------------------------------------------------
 
   @Override
   void onQueued(StoreRequest request, Effects effects) {

@@ -91,7 +91,7 @@ final class StoreRequest extends RequestDriver {
     return shared ? queue.lockState().shared() : queue.lockState().exclusive();
   }
 
-  /** Moves the request to the shared core. */
+  /** Moves the request to the shared state. */
   void downgrade() {
     shared = true;
   }
@@ -242,7 +242,7 @@ final class StoreRequest extends RequestDriver {
 
   private void sendRequest(Call call, Effects effects) {
     boolean first = !reachedStore();
-    // Only the first call carries the lease time: see boundedFromFirstSending.
+    // Only the first call carries the lease time: see leaseTimeStartsAtFirstSend.
     Request request = spec.toRequest(id(), resource(), first ? leaseTime() : Optional.empty());
     BatchRequest.Part part = first ? spec.part() : null;
     ClientSession session = session();
@@ -402,7 +402,8 @@ final class StoreRequest extends RequestDriver {
 
   /** Whether the release may be left to the end of the session. */
   boolean deferrable() {
-    // Stores do not report a semaphore's waiters. A minimum hold or downgrade has set releasing.
+    // Stores do not report a semaphore's waiters. A minimum hold or downgrade has set
+    // pendingRelease.
     return state == RequestState.GRANTED
         && idle()
         && leaseCount <= 1
@@ -431,8 +432,7 @@ final class StoreRequest extends RequestDriver {
   }
 
   /**
-   * Keeps only {@code remainingUnits} units. Completes when the store confirms, or the request
-   * ends.
+   * Keeps only the given number of units. Completes when the store confirms, or the request ends.
    */
   CompletableFuture<ReleaseOutcome> shrink(int remainingUnits, Effects effects) {
     if (!state.holds()) {

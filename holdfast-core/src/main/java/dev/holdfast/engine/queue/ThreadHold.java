@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread's ownership of a lock: its lease and how often it has locked. Guarded by the queue,
- * except the final fields.
+ * A thread's ownership of a lock: its lease and hold count. Guarded by the queue, except for the
+ * final fields.
  */
 public final class ThreadHold {
 
@@ -26,17 +26,15 @@ public final class ThreadHold {
     this.mode = mode;
   }
 
-  /** The thread. */
   public Thread owner() {
     return owner;
   }
 
-  /** Its lease, held or lost. */
+  /** The lease, valid or lost. */
   public EngineLease lease() {
     return lease;
   }
 
-  /** In which mode it owns the lock. */
   public LockMode mode() {
     return mode;
   }
@@ -46,9 +44,9 @@ public final class ThreadHold {
   }
 
   /**
-   * Counts one more.
+   * Increments the hold count.
    *
-   * @throws Error if the count is used up, as {@link java.util.concurrent.locks.ReentrantLock} does
+   * @throws Error if it would overflow, as {@link java.util.concurrent.locks.ReentrantLock} does
    */
   void increment(String lockName) {
     if (count == Integer.MAX_VALUE) {
@@ -64,7 +62,7 @@ public final class ThreadHold {
     count++;
   }
 
-  /** Which of its counts belong to multi-locks. Only for the owning thread. */
+  /** The part of the hold count that multi-locks contributed. Only for the owning thread. */
   public MultiLockCounts multiLockCounts() {
     if (multiLockCounts == null) {
       multiLockCounts = new MultiLockCounts();
@@ -90,7 +88,7 @@ public final class ThreadHold {
     unconfirmedRelease = release;
   }
 
-  /** Whether its thread has ended without unlocking; true once. */
+  /** Returns true, once, if the owner has terminated without unlocking. */
   boolean detectLeak(EngineContext context) {
     if (leakReported || owner.isAlive() || !lease.held(context.time().nanos())) {
       return false;

@@ -8,17 +8,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads that own one lock in one mode, by identity of the thread and never by its id, so that
- * no new thread inherits the hold of an old one. At most one of those who own it alone is held;
- * others are lost, or wait for the outcome of their release. Guarded by the queue.
+ * The thread holds of one lock in one mode. They are keyed by thread identity, not by thread id, so
+ * that a new thread cannot inherit a hold. At most one exclusive hold is valid; the others are
+ * lost, or await the outcome of their release. Guarded by the queue.
  */
 final class ThreadHolds {
 
-  // Never added to: see writable. A lock that is held by a handle needs no maps.
+  // Never modified: see writable(). A lock that is held through a handle needs no maps.
   private static final IdentityHashMap<Thread, ThreadHold> NONE = new IdentityHashMap<>(0);
 
   private final LockMode mode;
-  // By identity also where a subclass of Thread has an equality of its own.
+  // By identity, because a subclass of Thread may override equals.
   private IdentityHashMap<Thread, ThreadHold> holds = NONE;
 
   // Lost holds whose thread has tried to lock again. Kept only so that their unlock still throws.
@@ -38,16 +38,16 @@ final class ThreadHolds {
   }
 
   /**
-   * A thread owns a lease.
+   * Makes a thread the owner of a lease.
    *
-   * @return the hold whose place it takes: its release had no answer yet; null if there was none
+   * @return the replaced hold, whose release was still unconfirmed; null if there was none
    */
   @Nullable ThreadHold add(Thread owner, EngineLease lease) {
     holds = writable(holds);
     return holds.put(owner, new ThreadHold(owner, lease, mode, 1));
   }
 
-  /** Whether a hold is held, lost, or waits for the outcome of its release. */
+  /** Whether a hold is still tracked: valid, lost, or awaiting the outcome of its release. */
   boolean contains(ThreadHold hold) {
     return holds.get(hold.owner()) == hold || superseded.get(hold.owner()) == hold;
   }
@@ -55,7 +55,7 @@ final class ThreadHolds {
   /**
    * Sets a lost hold aside.
    *
-   * @return the older superseded hold that it has absorbed; null if there was none
+   * @return the older superseded hold that was merged into it; null if there was none
    */
   @Nullable ThreadHold supersede(ThreadHold hold) {
     if (hold.unconfirmedRelease() != null) {
@@ -76,7 +76,7 @@ final class ThreadHolds {
     return hold == null ? superseded.get(thread) : hold;
   }
 
-  /** The hold of a thread, held or lost; null if there is none or it is only being released. */
+  /** A thread's hold, valid or lost; null if there is none or it is being released. */
   @Nullable ThreadHold get(Thread thread) {
     ThreadHold hold = holds.get(thread);
     return hold == null || hold.unconfirmedRelease() != null ? null : hold;
@@ -88,14 +88,14 @@ final class ThreadHolds {
     return hold != null && hold.unconfirmedRelease() != null;
   }
 
-  /** The hold that a lease belongs to; null if it is a handle's. */
+  /** The hold that uses a lease; null for a handle's lease. */
   @Nullable ThreadHold of(EngineLease lease) {
     Thread owner = lease.spec().owner();
     ThreadHold hold = owner == null ? null : holds.get(owner);
     return hold != null && hold.lease() == lease ? hold : null;
   }
 
-  /** Counts one hold down. */
+  /** Decrements the thread's hold count. */
   UnlockResult unlock(Thread thread) {
     ThreadHold hold = toUnlock(thread);
     if (hold == null) {
@@ -113,7 +113,7 @@ final class ThreadHolds {
     return new UnlockResult(UnlockResult.Kind.LAST, hold, null);
   }
 
-  /** Keeps a hold whose release has no answer yet, unless its thread owns the lock anew. */
+  /** Keeps a hold whose release is unconfirmed, unless its thread has locked again. */
   void keepUnconfirmed(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
     hold.setUnconfirmedRelease(release);
     holds = writable(holds);
@@ -125,7 +125,7 @@ final class ThreadHolds {
     return from.get(hold.owner()) == hold && from.remove(hold.owner()) == hold;
   }
 
-  /** The threads that have ended without unlocking; each is returned once. */
+  /** The holds of threads that terminated without unlocking; each is returned once. */
   List<ThreadHold> leaked(EngineContext context) {
     List<ThreadHold> leaked = new ArrayList<>();
     for (ThreadHold hold : holds.values()) {

@@ -4,26 +4,24 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a thread's unlock did.
+ * The result of a thread's unlock.
  *
- * @param kind what it did
  * @param hold the thread's hold; null if there is none
- * @param release the release, when one was begun or joined; null otherwise
+ * @param release the release that was started or joined; null if there is none
  */
 public record UnlockResult(
     Kind kind, @Nullable ThreadHold hold, @Nullable CompletableFuture<ReleaseOutcome> release) {
 
   static final UnlockResult NOT_HELD = new UnlockResult(Kind.NOT_HELD, null, null);
 
-  /** What an unlock can do. */
   public enum Kind {
     /** The thread does not own the lock. */
     NOT_HELD,
-    /** The hold was counted down and goes on. */
+    /** The hold count was decremented, and the lease remains held. */
     DECREMENTED,
-    /** It was the last hold; the lease is to be given back. */
+    /** The hold count reached zero, and the lease must be released. */
     LAST,
-    /** The lease is being given back, was handed on, or was lost. */
+    /** The lease is being released, was handed off, or was lost. */
     RELEASING
   }
 }

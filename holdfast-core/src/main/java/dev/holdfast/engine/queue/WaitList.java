@@ -11,15 +11,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who waits in this JVM for one lock, and which request to the store serves whom: most share the
- * pending one, first come, first served; those who ask for strict order or don't wait have their
- * own. Guarded by the queue.
+ * The local waiters for one lock, and the store request that serves each. Most are
+ * <i>coalesced</i>: they share the pending request and are served in FIFO order. Fair waiters and
+ * callers that do not wait have a <i>dedicated</i> request. Guarded by the queue.
  */
 final class WaitList {
 
   private final WaiterChain coalesced = new WaiterChain();
 
-  // Those of sharing whose wait is over. A lock that nobody waits for keeps no collections.
+  // The coalesced waiters that have timed out. A lock without waiters allocates no collections.
   private Set<Waiter> timedOut = Collections.emptySet();
 
   private Map<StoreRequest, Waiter> dedicated = Collections.emptyMap();
@@ -30,12 +30,11 @@ final class WaitList {
     return !anyCoalesced() && dedicated.isEmpty();
   }
 
-  /** How many wait. */
   int size() {
     return coalesced.size() + dedicated.size();
   }
 
-  /** Whether callers share the pending request, or wait for the lease to be handed on. */
+  /** Whether any waiter shares the pending request or waits for a local handoff. */
   boolean anyCoalesced() {
     return coalesced.size() > 0;
   }
@@ -59,7 +58,7 @@ final class WaitList {
     }
   }
 
-  /** The waiter's time is up, but it stays until its request has a first response. */
+  /** Keeps a timed-out waiter until its request has a first response. */
   void keepTimedOut(Waiter waiter) {
     if (waiter.dedicatedRequest() == null) {
       if (timedOut.isEmpty()) {
@@ -69,7 +68,7 @@ final class WaitList {
     }
   }
 
-  /** Takes out everyone who shares. */
+  /** Removes and returns all coalesced waiters. */
   List<Waiter> drain() {
     List<Waiter> all = coalesced.snapshot();
     all.forEach(this::remove);
@@ -84,7 +83,7 @@ final class WaitList {
     pending = request;
   }
 
-  /** Makes the pending request the first waiter's own; false if there is none. */
+  /** Makes the pending request the first waiter's dedicated request; false if there is none. */
   boolean dedicatePendingToHead() {
     if (pending == null) {
       return false;
@@ -105,7 +104,9 @@ final class WaitList {
     dedicatedWaitingCount += waiter.spec().mayWait() ? 1 : 0;
   }
 
-  /** Parts a request from the only waiter that it serves; null if it serves none or many. */
+  /**
+   * Removes and returns the waiter of a dedicated request; null if the request is not dedicated.
+   */
   @Nullable Waiter removeDedicated(StoreRequest request) {
     Waiter waiter = dedicated.remove(request);
     if (waiter != null) {
@@ -129,21 +130,21 @@ final class WaitList {
     return Stream.concat(dedicated.keySet().stream(), Stream.ofNullable(pending));
   }
 
-  /** The request that serves a waiter; null if none is on its way. */
+  /** The request that serves a waiter; null if there is none. */
   @Nullable StoreRequest requestOf(Waiter waiter) {
     StoreRequest match = waiter.dedicatedRequest();
     return match != null ? match : pending;
   }
 
   /**
-   * Like {@link #waitersOf}, but of a shared request only the late waiters, in time linear in
-   * those.
+   * Like {@link #waitersOf}, but for the pending request returns only the timed-out waiters,
+   * without scanning the others.
    */
   List<Waiter> timedOutOrDedicated(StoreRequest request) {
     return request == pending ? List.copyOf(timedOut) : waitersOf(request);
   }
 
-  /** Whom a request serves. */
+  /** The waiters that a request serves. */
   List<Waiter> waitersOf(StoreRequest request) {
     if (request == pending) {
       return coalesced.snapshot();

@@ -11,26 +11,25 @@ import org.jspecify.annotations.Nullable;
  * One caller that waits for a lease: a parked thread, or a future.
  *
  * <pre>
- *   WAITING --lease--> GIVEN | --wait over, refused--> NOT_ACQUIRED | --error--> FAILED
- *      '--interrupted, cancelled--> WITHDRAWN
+ * WAITING --granted-->                  GRANTED
+ * WAITING --timed out or refused-->     NOT_ACQUIRED
+ * WAITING --error-->                    FAILED
+ * WAITING --interrupted or cancelled--> WITHDRAWN
  * </pre>
  *
- * <p>Every edge is taken once, under the mutex of the queue, so giving and withdrawing can't cross.
- * The state is volatile for the parked thread, which reads it without the mutex.
+ * <p>The state changes once, under the queue's mutex, so a grant and a withdrawal cannot both
+ * succeed. It is volatile because the parked thread reads it without the mutex.
  */
 public final class Waiter {
 
-  /** How far the wait has come. */
   public enum State {
-    /** It waits. */
     WAITING,
-    /** It has its lease. */
     GRANTED,
-    /** Somebody else held the lock all the time. */
+    /** The lock stayed busy throughout the wait. */
     NOT_ACQUIRED,
-    /** The store could not be reached or refused, or the client was closed. */
+    /** The store was unreachable or refused the request, or the client was closed. */
     FAILED,
-    /** The caller has given up. */
+    /** The caller was interrupted, or cancelled the wait. */
     WITHDRAWN
   }
 
@@ -45,11 +44,11 @@ public final class Waiter {
   private @Nullable HoldfastException failure;
   private boolean handedOff;
 
-  // Guarded by the queue: a request of its own, for those who do not share the queue's.
+  // Guarded by the queue. Null for a waiter that shares the pending request.
   private @Nullable StoreRequest dedicatedRequest;
-  // Guarded by the queue: whether the wait is over, and only an answer on its way is awaited.
+  // Guarded by the queue: whether the wait has expired and only a response in flight is awaited.
   private boolean timedOut;
-  // Guarded by the queue: whether the store hears of the lease time only after the grant.
+  // Guarded by the queue: whether the lease time is sent to the store only after the grant.
   private boolean leaseTimeDeferred;
 
   // Written under the queue's mutex while it waits; read after. Null if nothing was withdrawn.
@@ -68,32 +67,30 @@ public final class Waiter {
     this.onDone = onDone;
   }
 
-  /** A waiter for the calling thread, which is going to park. */
+  /** Creates a waiter for the calling thread, which will park. */
   public static Waiter forCurrentThread(AcquireSpec spec) {
     return new Waiter(spec, Thread.currentThread(), null);
   }
 
   /**
-   * A waiter that calls back.
+   * Creates a waiter with a callback.
    *
-   * @param onDone called once when the state has left WAITING, unless by withdrawal; without a
-   *     mutex, on any thread, so it only passes the word on
+   * @param onDone called once when the wait ends, except by withdrawal. It runs on any thread with
+   *     no mutex held, and must only forward the result
    */
   public static Waiter withCallback(AcquireSpec spec, Runnable onDone) {
     return new Waiter(spec, null, onDone);
   }
 
-  /** What it asks for. */
   public AcquireSpec spec() {
     return spec;
   }
 
-  /** How far it has come. */
   public State state() {
     return state;
   }
 
-  /** The lease; only once GIVEN. */
+  /** The lease. Requires the state {@code GRANTED}. */
   public EngineLease lease() {
     EngineLease granted = lease;
     if (granted == null) {
@@ -102,19 +99,19 @@ public final class Waiter {
     return granted;
   }
 
-  /** Whether the lease came from another thread of this JVM. */
+  /** Whether the lease was handed off by another thread of this JVM. */
   public boolean handedOff() {
     return handedOff;
   }
 
-  /** Why it failed; null unless FAILED. */
+  /** The failure; null unless the state is {@code FAILED}. */
   public @Nullable HoldfastException failure() {
     return failure;
   }
 
   /**
-   * Parks the calling thread for a while, unless the wait has ended. Returns early when it ends, at
-   * an interrupt, whose flag is left as it is, and at times for no reason.
+   * Parks the calling thread, unless the wait has ended. Returns early when the wait ends, on an
+   * interrupt (leaving the flag set), or spuriously.
    */
   public void park(long nanos) {
     if (state == State.WAITING) {
@@ -199,7 +196,7 @@ public final class Waiter {
     timedOut = true;
   }
 
-  /** Whether it goes on only while the answer to its one call is awaited. */
+  /** Whether the waiter has timed out or never waits, and so only awaits its first response. */
   boolean cannotWaitLonger() {
     return timedOut || !spec.mayWait();
   }

@@ -1,4 +1,4 @@
-/** One queue per lock name in this JVM: waiters, requests to the store, local handoff. */
+/** One local queue per lock name in use: waiters, store requests and local handoff. */
 @NullMarked
 package dev.holdfast.engine.queue;
 

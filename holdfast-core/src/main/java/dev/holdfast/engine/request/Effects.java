@@ -15,19 +15,17 @@ public final class Effects {
 
   private final List<Runnable> actions = new ArrayList<>(4);
 
-  /** Adds something to be done. */
   public void add(Runnable effect) {
     actions.add(effect);
   }
 
-  /** Does all of it. */
   public void run() {
-    // By index: an effect never adds to the list that is run, it makes a step of its own.
+    // An effect never adds to this list: it starts its own transition.
     for (int i = 0; i < actions.size(); i++) {
       try {
         actions.get(i).run();
       } catch (RuntimeException | Error failure) {
-        // The others wake waiters and end requests; none of them may be left out for it.
+        // The remaining effects wake waiters and end requests, so they must still run.
         LOGGER.log(Level.ERROR, "An effect of a transition failed", failure);
       }
     }

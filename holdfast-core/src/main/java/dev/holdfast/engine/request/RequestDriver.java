@@ -57,7 +57,7 @@ public abstract class RequestDriver {
     }
   }
 
-  /** What the store knows of the request in this session. */
+  /** Whether the request has reached the store in this session. */
   private enum Delivery {
     NOT_SENT,
     /** Every call was refused. */
@@ -66,7 +66,7 @@ public abstract class RequestDriver {
     RESPONDED
   }
 
-  /** Failures after which a request that was only ever refused is forgotten. */
+  /** The number of failures after which a request that was always refused is abandoned. */
   private static final int REFUSALS_MAX = 10;
 
   protected final SessionServices client;
@@ -150,7 +150,7 @@ public abstract class RequestDriver {
   }
 
   protected final void openSession(Effects effects) {
-    // Not queued: all requests share one opening.
+    // Not queued: all requests share one attempt to open the session.
     var completion = this.<ClientSession>beginCall(Call.OPEN_SESSION, this::join);
     effects.add(
         () -> {
@@ -166,7 +166,7 @@ public abstract class RequestDriver {
       session = opened;
       sendNext(effects);
     } else {
-      // The session has just ended, and its keeper is about to replace it.
+      // The session has just ended, and its manager is about to replace it.
       retry();
     }
   }
@@ -193,7 +193,10 @@ public abstract class RequestDriver {
     effects.add(() -> flow.calls().submit(next));
   }
 
-  /** During an outage, a request that is held back needs no release when its caller gives up. */
+  /**
+   * Fails the first call without sending it during an outage, so that the request needs no release
+   * when its caller times out.
+   */
   private <T> CompletionStage<T> startFirstCall(
       ShardFlow flow, StoreSession store, LongFunction<CompletionStage<T>> start, long sentNanos) {
     Optional<HoldfastException> failure =
@@ -281,7 +284,10 @@ public abstract class RequestDriver {
     failures = 0;
   }
 
-  /** Advances after a jittered exponential backoff. While disconnected, the reconnect does. */
+  /**
+   * Retries after a jittered exponential backoff. While disconnected, the reconnect triggers the
+   * retry instead.
+   */
   protected final void retry() {
     if (!joined() || session().attached()) {
       flow()

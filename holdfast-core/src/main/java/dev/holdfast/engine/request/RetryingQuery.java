@@ -27,7 +27,7 @@ public final class RetryingQuery<T> {
   private final CompletableFuture<T> result = new CompletableFuture<>();
   private final Runnable timeoutTask = this::failWithLastError;
 
-  // Why the last call failed; written before anything is arranged that gives up.
+  // Written before the timeout task is scheduled or registered.
   private volatile @Nullable Throwable lastFailure;
 
   private RetryingQuery(SessionServices client, Supplier<CompletionStage<T>> call) {
@@ -44,7 +44,7 @@ public final class RetryingQuery<T> {
     return query.result;
   }
 
-  /** As {@link #run}, for a read that waits its turn for at most one command timeout. */
+  /** Like {@link #run}, for a read that waits in the call queue for at most one command timeout. */
   static <T> CompletableFuture<T> read(
       SessionServices client, ResourceId resource, Supplier<CompletionStage<T>> call) {
     return run(client, () -> enqueue(client, resource, call));

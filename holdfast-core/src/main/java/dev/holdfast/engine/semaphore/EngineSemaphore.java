@@ -57,7 +57,7 @@ public final class EngineSemaphore implements DistributedSemaphore {
     return new EngineSemaphore(client, resource, changed);
   }
 
-  // ---- how many there are ------------------------------------------------------------------
+  // ---- total permits --------------------------------------------------------------------------
 
   @Override
   public boolean trySetPermits(int permits) {

@@ -41,7 +41,7 @@ final class PermitsUpdater {
         == Outcome.CHANGED;
   }
 
-  /** Adds permits; returns how many there are. */
+  /** Adds permits, and returns the new total. */
   int add(int permits) {
     PermitsAnswer answer =
         sendWithRetries(new PermitsChange(client.nextRequestId(), resource, Action.ADD, permits));
@@ -100,7 +100,7 @@ final class PermitsUpdater {
     throw unknownOutcomeFailure(failure);
   }
 
-  /** One call; null if it has no answer in time. */
+  /** Sends one attempt; returns null if there is no response in time. */
   private @Nullable PermitsAnswer sendOnce(PermitsChange change, long waitNanos) {
     CompletableFuture<PermitsAnswer> response =
         client

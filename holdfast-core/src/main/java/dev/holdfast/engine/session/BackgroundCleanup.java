@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Best-effort calls. After a failure the store repeats its notification, or the session expires.
- * Thread-safe.
+ * A session's best-effort cleanup calls. They are not retried: after a failure the store repeats
+ * its notification, or the session expires. Thread-safe.
  */
 final class BackgroundCleanup {
 
@@ -24,7 +24,7 @@ final class BackgroundCleanup {
 
   private final StoreSession store;
   private final CallQueue calls;
-  // The finished requests that are being released: one call about a request at a time.
+  // Finished requests with a release in flight, so that each has one call at a time.
   private final Set<RequestId> releasing = ConcurrentHashMap.newKeySet();
 
   BackgroundCleanup(StoreSession store, CallQueue calls) {
@@ -32,12 +32,12 @@ final class BackgroundCleanup {
     this.calls = calls;
   }
 
-  /** Releases what was granted to a request that is finished, unless that is under way. */
+  /** Releases a grant for a request that has already finished, unless that is in progress. */
   void release(RequestId id, ResourceId resource) {
     release(id, resource, () -> {});
   }
 
-  /** Releases what was revoked of a request that is finished, and says so when it is done. */
+  /** Releases the revoked grant of a finished request, and then acknowledges the revocation. */
   void releaseRevoked(RequestId id, ResourceId resource) {
     release(id, resource, () -> acknowledge(id));
   }
@@ -61,7 +61,7 @@ final class BackgroundCleanup {
                 });
   }
 
-  /** Says that what was revoked is given up. */
+  /** Acknowledges a revocation. */
   void acknowledge(RequestId id) {
     var unused =
         calls
@@ -70,12 +70,12 @@ final class BackgroundCleanup {
                 (done, failure) -> {
                   if (failure != null) {
                     LOGGER.log(
-                        Level.DEBUG, "Acknowledging that " + id + " is over failed", failure);
+                        Level.DEBUG, "Acknowledging the revocation of " + id + " failed", failure);
                   }
                 });
   }
 
-  /** Ends a lost session at once. */
+  /** Closes a lost session immediately, bypassing the call queue. */
   void discard() {
     var unused = toSuccessFlag(store.close());
   }

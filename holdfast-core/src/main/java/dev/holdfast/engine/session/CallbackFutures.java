@@ -5,13 +5,13 @@ import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** Makes futures for the application out of those of the engine. */
+/** Converts the engine's futures into futures for the application. */
 public final class CallbackFutures {
 
   private CallbackFutures() {}
 
   /**
-   * A future that completes on the callback executor.
+   * Returns a future that completes on the callback executor.
    *
    * @param cancelAction called when the application cancels or fails the future, and again if a
    *     value still arrives
@@ -42,8 +42,8 @@ public final class CallbackFutures {
   }
 
   /**
-   * Where to complete the future of a call that has just been started. A refusal is completed at
-   * once: nothing depends on it yet, and refusals must not queue up for the executor.
+   * The executor that completes the future of a call that has just started. An overload rejection
+   * completes inline: nothing depends on it yet, and rejections must not queue up for the executor.
    */
   public static Executor executorFor(CompletableFuture<?> started, SessionServices client) {
     boolean refused =

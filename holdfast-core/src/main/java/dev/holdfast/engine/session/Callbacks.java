@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Runs application code: on the callback executor, never on a store or timer thread, and never
  * under a mutex. Exceptions are logged. Thread-safe.
  *
- * <p>The application's executor is application code too, and may block in {@code execute}, so the
- * dispatch lane calls it. A task that it rejects, or runs inline as {@code Runnable::run} and a
- * caller-runs policy do, moves to the client's own pool.
+ * <p>The application's executor is application code too, and may block in {@code execute}, so only
+ * the dispatch executor calls it. A task that it rejects, or runs inline as {@code Runnable::run}
+ * and a caller-runs policy do, moves to the client's own pool.
  */
 public final class Callbacks {
 
@@ -30,7 +30,7 @@ public final class Callbacks {
   private final Interrupts interrupts;
   private final TimeSource time;
   private final List<ListenerQueue> listenerQueues = new CopyOnWriteArrayList<>();
-  // Each is told once, because it may be so for every task.
+  // Each warning is logged once, because it could apply to every task.
   private final AtomicBoolean inlineWarned = new AtomicBoolean();
   private final AtomicBoolean rejectionWarned = new AtomicBoolean();
 
@@ -52,7 +52,7 @@ public final class Callbacks {
     listeners.forEach(this::add);
   }
 
-  /** Submits to the executor directly, and uses {@code ownExecutors} for every other lane. */
+  /** Submits to the executor directly, and uses one fallback executor for every kind of task. */
   public Callbacks(
       Executor executor, Executor ownExecutors, TimeSource time, List<LockListener> listeners) {
     this(
@@ -67,13 +67,13 @@ public final class Callbacks {
     return interrupts;
   }
 
-  /** Tells one more listener of every event from now on. */
+  /** Registers a listener for all later events. */
   public void add(LockListener listener) {
     listenerQueues.add(
         new ListenerQueue(listener, this::runEvent, time, text -> LOGGER.log(Level.WARNING, text)));
   }
 
-  /** Tells every listener. Costs nothing when there is none. */
+  /** Queues an event for every listener. Costs nothing if there is none. */
   public void notifyListeners(Consumer<LockListener> event) {
     for (ListenerQueue target : listenerQueues) {
       target.add(event);
@@ -123,8 +123,8 @@ public final class Callbacks {
     try {
       executor.execute(submitted);
     } catch (RuntimeException | Error rejection) {
-      // An executor that was shut down, or finds no thread, must not swallow the completion of a
-      // future, nor stop the transition that wanted it.
+      // An executor that is shut down or has no thread must neither drop the completion of a future
+      // nor abort the transition that requested it.
       if (rejectionWarned.compareAndSet(false, true)) {
         LOGGER.log(
             Level.WARNING,
@@ -146,7 +146,7 @@ public final class Callbacks {
     }
   }
 
-  /** A task on its way to a thread that may run it. Runs once, whatever an executor does. */
+  /** A task submitted to the application's executor. Runs once, however that executor behaves. */
   private final class SubmittedTask implements Runnable {
 
     private final Runnable task;
@@ -154,7 +154,7 @@ public final class Callbacks {
     private final Thread submitter = Thread.currentThread();
     private final AtomicBoolean started = new AtomicBoolean();
 
-    /** Whether the executor's method has returned. Written and read by {@link #submitter} only. */
+    /** Whether {@code execute} has returned. Written and read by {@link #submitter} only. */
     private boolean executeReturned;
 
     SubmittedTask(Runnable task, Executor target) {

@@ -28,31 +28,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session of this client in one shard of the store, from its opening to its end.
+ * One session of this client in one shard of the store.
  *
  * <pre>
- *            no renewal confirmed for TTL/2, or the clocks say "suspended"
- *   HELD ----------------------------------------------------------------> SUSPECT
- *     ^                                                                       |
- *     '------------------------- renewal confirmed --------------------------'
- *   HELD, SUSPECT --validity ran out, or the store says "gone"--> LOST   (final)
- *   HELD, SUSPECT --client closes--> CLOSED                              (final)
+ * VALID          --no renewal for TTL/2, or suspend detected--> SUSPECT
+ * SUSPECT        --renewal confirmed-->                         VALID
+ * VALID, SUSPECT --validity ran out, or gone in the store-->    LOST     (final)
+ * VALID, SUSPECT --client closes-->                             CLOSED   (final)
  * </pre>
  *
- * <p>HELD and SUSPECT are not stored: they are computed from the lease clock at each check, so that
- * they are right after a pause. Only the two ends are stored. A lost session is never brought back;
- * the keeper opens a fresh one for the next request.
+ * <p>Only the final states are stored. VALID and SUSPECT are computed from the {@link LeaseClock}
+ * at each check, so that they are correct after a pause. A lost session is never restored: the
+ * {@link SessionManager} opens a new one for the next request.
  *
- * <p>Threads: events come on the store's threads and the timer. Members live in a concurrent map; a
- * member that joins while the session ends is either told of the end or refused, because it is put
- * into the map before the end is looked at, and the end is set before the map is walked.
+ * <p>Events arrive on store threads and the timer. Members are kept in a concurrent map. A member
+ * that joins while the session ends is either notified or refused, because it is inserted before
+ * the final state is read, and that state is set before the map is iterated.
  */
 public final class ClientSession implements SessionListener {
 
   private static final Logger LOGGER = System.getLogger(ClientSession.class.getName());
   private static final long REMINDER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** How a session ended. */
   private enum FinalState {
     LOST,
     CLOSED
@@ -70,10 +67,10 @@ public final class ClientSession implements SessionListener {
   private final Consumer<ClientSession> onEnd;
   private final SessionMembers members = new SessionMembers();
   private final AtomicReference<@Nullable FinalState> finalState = new AtomicReference<>();
-  // Set while a suspect session is being verified, so that it is begun once.
+  // Set while a suspect session is being verified, so that verification starts only once.
   private final AtomicBoolean verifying = new AtomicBoolean();
-  // Written by the store's event thread and by onAttached; read anywhere, only to choose when to
-  // send again, so a stale value costs a failed attempt.
+  // Written by the store's event thread and read anywhere. It only decides when to retry, so a
+  // stale value costs one failed attempt.
   private volatile boolean attached = true;
 
   private ClientSession(
@@ -113,7 +110,7 @@ public final class ClientSession implements SessionListener {
   /**
    * Opens a session.
    *
-   * @param onEnd called once when the session has ended, before its members are told
+   * @param onEnd called once when the session has ended, before its members are notified
    */
   static CompletableFuture<ClientSession> open(
       EngineContext context,
@@ -154,7 +151,9 @@ public final class ClientSession implements SessionListener {
     return store.ttl();
   }
 
-  /** Whether the machine may have been suspended, so that only the store knows. Asks it. */
+  /**
+   * Whether the machine may have been suspended since the last renewal. If so, starts a renewal.
+   */
   public boolean mayHaveBeenSuspended() {
     if (!clock.mayHaveBeenSuspended()) {
       return false;
@@ -168,7 +167,10 @@ public final class ClientSession implements SessionListener {
     return finalState.get() == null ? clock.remainingNanos(nowNanos) : 0;
   }
 
-  /** Whether nothing new may be given to the application until the store has confirmed. */
+  /**
+   * Whether new leases must be withheld until the store confirms the session. If so, starts a
+   * renewal.
+   */
   public boolean suspect(long nowNanos) {
     if (!clock.stale(nowNanos) && !clock.mayHaveBeenSuspended()) {
       return false;
@@ -177,7 +179,7 @@ public final class ClientSession implements SessionListener {
     return true;
   }
 
-  /** How it stands, for people. Changes nothing. */
+  /** A snapshot for {@link ClientStatus}. Has no side effects. */
   ClientStatus.Session status(long nowNanos) {
     return new ClientStatus.Session(
         store.id(),
@@ -187,7 +189,10 @@ public final class ClientSession implements SessionListener {
         Duration.ofNanos(Math.max(0, remainingNanos(nowNanos))));
   }
 
-  /** Warns and renews on the timer, because callers may hold a mutex. Once until confirmed. */
+  /**
+   * Warns and renews on the timer, because callers may hold a mutex. Does so once until the session
+   * is confirmed.
+   */
   private void verifySoon() {
     if (verifying.compareAndSet(false, true)) {
       var unused = context.scheduler().schedule(this::verify, 0);
@@ -209,28 +214,28 @@ public final class ClientSession implements SessionListener {
     renewer.renewNow();
   }
 
-  /** Whether a connection is there as far as is known. */
+  /** Whether the session is connected, as far as is known. */
   public boolean attached() {
     return attached;
   }
 
-  /** Adds a request; false if the session has ended, and then nothing is remembered. */
+  /** Adds a request; returns false without adding it if the session has ended. */
   public boolean join(SessionMember member) {
     members.add(member);
     if (finalState.get() != null) {
-      // Whoever removes it tells it: either the end's walk, or this caller by the answer.
+      // The thread that removes the member reports the end: through onSessionLost, or this result.
       return members.remove(member.id()) == null;
     }
     return true;
   }
 
-  /** Forgets a request. */
+  /** Removes a request. */
   public void leave(RequestId id) {
     members.remove(id);
     poller.remove(id);
   }
 
-  /** A member waits in the store. */
+  /** Starts polling for a member that is queued in the store. */
   public void startPolling(SessionMember member, Duration checkAgainIn) {
     poller.add(member, checkAgainIn);
   }
@@ -244,12 +249,11 @@ public final class ClientSession implements SessionListener {
     }
   }
 
-  /** A member waits no more. */
   public void stopPolling(RequestId id) {
     poller.remove(id);
   }
 
-  /** The session is over: everything that hangs on it is told. Only the first call counts. */
+  /** Marks the session as lost and notifies its members. Idempotent. */
   public void lose(LossReason reason) {
     if (!finalState.compareAndSet(null, FinalState.LOST)) {
       return;
@@ -264,14 +268,14 @@ public final class ClientSession implements SessionListener {
         members.size());
     context.callbacks().notifyListeners(listener -> listener.onSessionLost(reason));
     members.notifyLost(reason);
-    // If it still lives in the store, nobody must wait for its TTL. A failure is logged there.
+    // If the store still has the session, other clients should not have to wait for its TTL.
     cleanup.discard();
   }
 
   /**
-   * Ends the session in order; members have released before.
+   * Closes the session after its members have released.
    *
-   * @return completes when the store has confirmed, or has failed to
+   * @return completes when the store has confirmed, or the call has failed
    */
   CompletableFuture<@Nullable Void> close() {
     if (!finalState.compareAndSet(null, FinalState.CLOSED)) {
@@ -294,7 +298,7 @@ public final class ClientSession implements SessionListener {
     return cleanup.closeHolding(unreleased);
   }
 
-  /** Ends the requests that are left after closing; no response to them matters any more. */
+  /** Ends the requests that remain after closing. Their responses no longer matter. */
   public void endRequests() {
     members.notifyLost(LossReason.STORE_SAID);
   }
@@ -316,7 +320,7 @@ public final class ClientSession implements SessionListener {
     onEnd.accept(this);
   }
 
-  /** Loses the session when its validity has run out; otherwise looks again then. */
+  /** Loses the session if its validity has run out; otherwise schedules the next check. */
   private void checkExpiry() {
     long nowNanos = context.time().nanos();
     long remainingNanos = clock.remainingNanos(nowNanos);
@@ -328,13 +332,13 @@ public final class ClientSession implements SessionListener {
     expiryTimer.schedule(this::checkExpiry, delay);
   }
 
-  /** Returns false if it is no news, or too late. */
+  /** Applies a renewal; returns false if it extends nothing or comes too late. */
   private boolean confirm(long sentNanos, long sentWallMillis) {
     if (finalState.get() != null) {
       return false;
     }
     if (clock.remainingNanos(context.time().nanos()) <= 0) {
-      // The answer came after the end that the application was, or could have been, told.
+      // The application may already have seen the session expire.
       lose(LossReason.EXPIRED);
       return false;
     }
@@ -399,7 +403,10 @@ public final class ClientSession implements SessionListener {
     members.all().forEach(SessionMember::onDetached);
   }
 
-  /** Nothing is sent while disconnected, so no failed call would end the waits without a limit. */
+  /**
+   * Lets members fail untimed waits. Nothing is sent while disconnected, so no failed call would do
+   * that.
+   */
   private void notifyStillDetached() {
     if (!attached) {
       disconnectTimer.schedule(this::notifyStillDetached, REMINDER_NANOS);
@@ -417,7 +424,7 @@ public final class ClientSession implements SessionListener {
     attached = true;
     missing.forEach(
         id -> members.notifyMember(id, member -> member.onMissing(DetectedBy.RECONNECT)));
-    // What the wall clock showed when it was sent, if it was not stepped since.
+    // The wall-clock time of sending, assuming that the clock was not stepped since.
     long sinceMillis = (context.time().nanos() - sentNanos) / 1_000_000;
     long sentWallMillis = context.time().wallMillis() - sinceMillis;
     // The attach may have been sent before a suspension, so only a renewal resolves one.
@@ -429,7 +436,7 @@ public final class ClientSession implements SessionListener {
       }
     }
     if (!extended) {
-      // The store has the session, and nothing yet that confirms it.
+      // The store has the session, but its validity was not extended.
       renewer.renewNow();
     }
   }

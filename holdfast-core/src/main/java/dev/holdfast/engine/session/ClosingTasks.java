@@ -10,7 +10,7 @@ public final class ClosingTasks {
   private final Set<Runnable> tasks = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  /** Adds a task: short, and not the application's. */
+  /** Adds a task, which must be short and must not run application code. */
   public void add(Runnable task) {
     tasks.add(task);
     if (closed) {
@@ -18,12 +18,11 @@ public final class ClosingTasks {
     }
   }
 
-  /** Forgets a task. */
   public void remove(Runnable task) {
     tasks.remove(task);
   }
 
-  /** The client is closed. */
+  /** Runs all tasks. Called when the client closes. */
   public void run() {
     closed = true;
     tasks.forEach(this::runOnce);

@@ -14,16 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Keeps the events that come before the session object exists, which needs the answer to the
- * opening. They are delivered in order by whoever delivers: each waits for the one before it,
- * because what waits for one future runs in no order.
+ * Buffers the events that arrive before the store's response to the open call, and so before the
+ * {@link ClientSession} exists. Each event is chained to the previous one, because the dependents
+ * of a single future run in no defined order.
  */
 final class EarlyEvents implements SessionListener {
 
   private static final Logger LOGGER = System.getLogger(EarlyEvents.class.getName());
 
   private final CompletableFuture<SessionListener> target = new CompletableFuture<>();
-  // Completes after the last event so far. Written by the store's events, which come one at a time.
+  // Written by the store's events, which arrive one at a time. Completes after the latest event.
   private volatile CompletableFuture<SessionListener> last = target;
 
   void deliverTo(SessionListener session) {
@@ -32,7 +32,7 @@ final class EarlyEvents implements SessionListener {
 
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-    // Nothing was asked before the session exists, so nothing can be granted.
+    // Nothing is requested before the session exists, so nothing can be granted.
     deliverIfOpen(session -> session.onGrant(id, resource, grant));
   }
 
@@ -59,7 +59,7 @@ final class EarlyEvents implements SessionListener {
 
   @Override
   public void onRevoked(Revocation revocation) {
-    // Nor taken away. Whatever this may be comes again with the next renewal.
+    // Nothing can be revoked yet, and the store repeats revocations with each renewal.
     deliverIfOpen(session -> session.onRevoked(revocation));
   }
 

@@ -5,12 +5,10 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 
 /**
- * What every part of one client's engine shares.
+ * The services that all parts of one client's engine share.
  *
- * @param store the store
- * @param time the clocks
- * @param scheduler the timer
- * @param waitTimer ends the waits of callers, of which there may be more than it can keep up with
+ * @param scheduler the timer for renewals, polls and lease times
+ * @param waitTimer a separate timer for callers' timeouts, which may be too many to run on time
  * @param callbacks runs application code
  */
 public record EngineContext(

@@ -14,12 +14,12 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.support.Futures;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what a stage failed with into what the engine decides by. */
+/** Converts failures of store calls into {@link HoldfastException}s. */
 public final class Failures {
 
   private Failures() {}
 
-  /** The failure as one of this library's; what is unknown counts as an unknown outcome. */
+  /** Unwraps a failure. An unexpected exception counts as an unknown outcome. */
   public static HoldfastException of(@Nullable Throwable failure, String store) {
     Throwable cause =
         failure == null
@@ -37,8 +37,8 @@ public final class Failures {
   }
 
   /**
-   * A failure made for one caller: with what it asked for, and with the caller's stack trace, since
-   * the original may be shared by many callers and comes from a thread of the store.
+   * Copies a failure for one caller, with the resource's name and the caller's stack trace. The
+   * original comes from a store thread, and may be shared by many callers.
    */
   public static HoldfastException forCaller(HoldfastException failure, ResourceId resource) {
     String name = resource.name();
@@ -68,7 +68,10 @@ public final class Failures {
     return new StoreUnavailableException(message, name, store, failure);
   }
 
-  /** What messages call a resource at the beginning of a sentence; the closing mark is missing. */
+  /**
+   * The start of a message about a resource, such as {@code Lock 'name}. The caller appends the
+   * closing quote.
+   */
   public static String messagePrefix(ResourceId resource) {
     return switch (resource.kind()) {
           case LOCK -> "Lock '";

@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Chooses the held locks that a renewal looks after: all of them while they are few, else some in
- * turn, so that what a renewal costs does not grow with what is held.
+ * Selects the held locks that a renewal verifies in the store: all of them if there are few,
+ * otherwise a rotating subset, so that the cost of a renewal does not grow with the number of
+ * locks.
  *
- * <p>Thread-safe. Members that join or leave during a round may be looked after in the next one.
+ * <p>Thread-safe. Members that join or leave during a round may be verified only in the next one.
  */
 final class HeldLockSampler {
 
@@ -21,15 +22,14 @@ final class HeldLockSampler {
   private final Collection<SessionMember> members;
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex: what is left of the present round.
+  // Guarded by mutex: the rest of the current round.
   private Iterator<SessionMember> round = Collections.emptyIterator();
 
-  /** Chooses among the members, a view of a concurrent map. */
+  /** Samples from a live view of a concurrent map. */
   HeldLockSampler(Collection<SessionMember> members) {
     this.members = members;
   }
 
-  /** The next ones. */
   List<Known> nextSample() {
     List<Known> held = new ArrayList<>();
     for (SessionMember member : selectMembers()) {
@@ -38,7 +38,7 @@ final class HeldLockSampler {
     return held;
   }
 
-  /** A round ends with the members, so that a small one is whole each time. */
+  /** A sample never spans two rounds, so a small set is verified completely each time. */
   private List<SessionMember> selectMembers() {
     List<SessionMember> selected = new ArrayList<>();
     mutex.lock();

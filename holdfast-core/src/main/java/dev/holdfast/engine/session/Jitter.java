@@ -3,9 +3,8 @@ package dev.holdfast.engine.session;
 import dev.holdfast.spi.RequestId;
 
 /**
- * Spreads what many clients would do in step. The chance comes from the clock's last digits and
- * from the request's id, which is random: as good as a generator for this purpose, and the same
- * again when a test under a virtual clock is replayed.
+ * Jitter that keeps clients from acting in lockstep. It is derived from the clock and the random
+ * request id, which is random enough for this purpose and is reproducible under a virtual clock.
  */
 public final class Jitter {
 
@@ -13,7 +12,7 @@ public final class Jitter {
 
   private Jitter() {}
 
-  /** A number from zero to below the bound. */
+  /** Returns a number from zero (inclusive) to the bound (exclusive). */
   public static long below(long bound, long nowNanos, RequestId id) {
     long mixed = (nowNanos ^ id.hashCode()) * MIX;
     mixed = (mixed ^ (mixed >>> 32)) * MIX;

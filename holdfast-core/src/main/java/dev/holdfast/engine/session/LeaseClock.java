@@ -6,19 +6,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Tells how long a session is surely valid, from the client's own clocks.
+ * Computes how long a session is certainly valid, from the client's own clocks.
  *
  * <p>A session is valid until (monotonic time at which the last confirmed renewal was <i>sent</i>)
- * + TTL - margin. The margin is 1 % for clocks that run apart, plus the suspension that the wall
- * clock can't show. Nothing sets validity to false: it is computed at each check, so that the first
- * check after a pause of any kind is right.
+ * + TTL - margin. The margin is 1% for clock drift, plus the longest system suspend that goes
+ * undetected. Validity is not stored but computed at each check, so the first check after any pause
+ * is correct.
  *
- * <p>The monotonic clock stands still while a machine is suspended. So a wall clock that has moved
- * on more than the monotonic one by {@link #suspendThresholdNanos} since the last confirmation
- * makes the session <i>doubtful</i> until the next confirmation; a stepped wall clock does the
- * same, harmless.
+ * <p>The monotonic clock stops while a machine is suspended. If the wall clock has gained more than
+ * {@link #suspendThresholdNanos} on it since the last confirmation, the session is suspect until
+ * the next one. A forward step of the wall clock has the same effect, which is harmless.
  *
- * <p>Thread-safe: one immutable confirmation in a volatile field.
+ * <p>Thread-safe: the state is one immutable confirmation in a volatile field.
  */
 final class LeaseClock {
 
@@ -34,7 +33,7 @@ final class LeaseClock {
   // Written under mutex, read without it: an immutable value.
   private volatile Confirmation last;
 
-  /** Starts with an opening that was sent at the given times, which the store has confirmed. */
+  /** Starts from the times at which the confirmed open call was sent. */
   LeaseClock(TimeSource time, Duration ttl, long sentNanos, long sentWallMillis) {
     this.time = time;
     this.ttlNanos = ttl.toNanos();
@@ -44,9 +43,10 @@ final class LeaseClock {
   }
 
   /**
-   * The store has confirmed what was sent at these times. Late confirmations never shorten.
+   * Records a confirmed renewal that was sent at these times. A late confirmation never shortens
+   * the validity.
    *
-   * @return whether this is news
+   * @return whether the validity was extended
    */
   boolean confirm(long sentNanos, long sentWallMillis) {
     mutex.lock();
@@ -82,7 +82,7 @@ final class LeaseClock {
     if (gapNanos(confirmation) <= suspendThresholdNanos) {
       return false;
     }
-    // A pause between the two readings looks like a suspension; a second pair tells them apart.
+    // A pause between the two clock reads looks like a suspend, so read both again.
     long secondGap = gapNanos(confirmation);
     return secondGap > suspendThresholdNanos;
   }

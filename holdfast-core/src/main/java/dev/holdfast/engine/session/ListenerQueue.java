@@ -10,11 +10,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells one listener what happens: one event at a time, in the order in which they were added, on
- * the callback executor. So a listener that blocks costs one thread.
+ * Delivers events to one listener, one at a time and in FIFO order, on the callback executor. A
+ * listener that blocks therefore occupies one thread.
  *
- * <p>Whoever adds an event never waits. While the listener is behind, up to {@link #CAPACITY}
- * events are kept for it and further ones are dropped, which is logged with their number.
+ * <p>Adding an event never blocks. Up to {@link #CAPACITY} events are buffered; further ones are
+ * dropped, and their number is logged.
  *
  * <p>Thread-safe; the mutex is never held while calling out.
  */
@@ -22,7 +22,7 @@ final class ListenerQueue {
 
   static final int CAPACITY = 16_384;
 
-  /** Events after which the thread is given back, so that listeners share a small executor. */
+  /** The events per task, so that several listeners can share a small executor. */
   private static final int BATCH_SIZE = 64;
 
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -35,19 +35,19 @@ final class ListenerQueue {
   private final ReentrantLock mutex = new ReentrantLock();
   // Guarded by mutex.
   private final ArrayDeque<Consumer<LockListener>> events = new ArrayDeque<>();
-  // Guarded by mutex: whether a task is on its way to the executor, or runs there.
+  // Guarded by mutex: whether a delivery task is submitted or running.
   private boolean scheduled;
-  // Guarded by mutex: when that task was given to the executor, or took its present event.
+  // Guarded by mutex: when that task was submitted, or started its current event.
   private long sinceNanos;
-  // Guarded by mutex: whether it was told that the listener is slow, since it was last up to date.
+  // Guarded by mutex: whether the slow-listener warning was logged since the queue was last empty.
   private boolean slowWarned;
-  // Guarded by mutex: events since the listener was last up to date.
+  // Guarded by mutex: the events dropped since the queue was last empty.
   private long dropped;
 
   /**
-   * Begins with nothing to tell.
+   * Creates an empty queue.
    *
-   * @param warn writes a warning to the log
+   * @param warn logs a warning
    */
   ListenerQueue(LockListener listener, Executor executor, TimeSource time, Consumer<String> warn) {
     this.listener = listener;
@@ -95,7 +95,7 @@ final class ListenerQueue {
     }
   }
 
-  /** On the callback executor. */
+  /** Runs on the callback executor. */
   private void deliverBatch() {
     for (int i = 0; i < BATCH_SIZE; i++) {
       Consumer<LockListener> event = pollEvent();
@@ -130,7 +130,7 @@ final class ListenerQueue {
     return event;
   }
 
-  /** Its class, because its text may be anything. */
+  /** Uses the class name, because {@code toString} is application code. */
   private String name() {
     return "Listener " + listener.getClass().getName();
   }

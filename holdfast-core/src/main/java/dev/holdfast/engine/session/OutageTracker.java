@@ -55,9 +55,9 @@ public final class OutageTracker {
   }
 
   /**
-   * A call has failed.
+   * Records a failed call.
    *
-   * @return what is to be done outside of the mutex; nothing, most of the time
+   * @return an action to run outside the mutex, which usually does nothing
    */
   public Runnable recordFailure(
       LockStore store, ResourceId resource, long nowNanos, HoldfastException cause) {

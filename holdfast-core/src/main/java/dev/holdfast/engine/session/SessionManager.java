@@ -12,8 +12,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one live session per shard: opened by the first request, one opening at a time however many
- * ask, replaced by a fresh one after a loss.
+ * Maintains the live session of one shard. The first request opens it, concurrent requests share
+ * that attempt, and a lost session is replaced on demand.
  */
 public final class SessionManager {
 
@@ -28,7 +28,6 @@ public final class SessionManager {
   // Guarded by mutex.
   private boolean closed;
 
-  /** Opens nothing yet. */
   public SessionManager(EngineContext context, int shard, Duration ttl) {
     this.context = context;
     this.shard = shard;
@@ -42,10 +41,10 @@ public final class SessionManager {
   }
 
   /**
-   * The live session, opened if there is none.
+   * Returns the live session, and opens one if there is none.
    *
-   * @return completes on a thread of the store, or at once; exceptionally when the opening failed,
-   *     and then the next call tries again
+   * @return completes on a store thread, or immediately. If opening fails, it completes
+   *     exceptionally and the next call retries
    */
   public CompletableFuture<ClientSession> session() {
     CompletableFuture<ClientSession> existing = current;
@@ -94,7 +93,7 @@ public final class SessionManager {
     }
   }
 
-  /** The live session for people; empty if there is none. Opens none. */
+  /** A snapshot of the live session; empty if there is none. Never opens one. */
   public Optional<ClientStatus.Session> status(long nowNanos) {
     CompletableFuture<ClientSession> existing = current;
     if (existing == null || !existing.isDone() || existing.isCompletedExceptionally()) {
@@ -105,9 +104,9 @@ public final class SessionManager {
   }
 
   /**
-   * Ends the session, if there is one, and opens no other.
+   * Closes the session, if there is one, and prevents new ones.
    *
-   * @return completes when the store has confirmed, or has failed to
+   * @return completes when the store has confirmed, or the call has failed
    */
   public CompletableFuture<@Nullable Void> close() {
     return end(ClientSession::close);

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The requests that hang on a session. Thread-safe; tells members on the caller's thread. */
+/** The requests that belong to a session. Thread-safe; notifies members on the calling thread. */
 final class SessionMembers {
 
   private final Map<RequestId, SessionMember> members = new ConcurrentHashMap<>();
@@ -33,7 +33,7 @@ final class SessionMembers {
     return members.size();
   }
 
-  /** A view of all, as they are at the moment. */
+  /** A live view of the members. */
   Collection<SessionMember> all() {
     return members.values();
   }
@@ -47,7 +47,7 @@ final class SessionMembers {
     return all;
   }
 
-  /** What the members know of themselves for a new connection. */
+  /** The requests that the store should have, for verification after a reconnect. */
   List<Known> known() {
     return all().stream().flatMap(member -> member.known().stream()).toList();
   }
@@ -59,7 +59,10 @@ final class SessionMembers {
     }
   }
 
-  /** Removes all; each is told by whoever removes it, so only once. */
+  /**
+   * Removes all members. Only the thread that removes a member notifies it, so each is notified
+   * once.
+   */
   void notifyLost(LossReason reason) {
     for (RequestId id : List.copyOf(members.keySet())) {
       SessionMember member = members.remove(id);

@@ -15,22 +15,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews one session until it ends. One error never ends it: only "renewed" and "lost" end a
- * period.
+ * Renews one session until it ends. Failed attempts are retried until the session is renewed or
+ * lost.
  *
  * <pre>
- *   IDLE --timer, TTL/3 after the last sending--> SENT --renewed--> IDLE
- *                                                  |--gone--> (the session is lost) ENDED
- *                                                  |--failed--> PAUSING --short timer--> SENT
- *                                                  '--no answer for TTL/6--> SENT (another one beside)
+ * idle    --TTL/3 after the last attempt was sent--> sent
+ * sent    --renewed-->                               idle
+ * sent    --session gone-->                          stopped
+ * sent    --failed-->                                backoff
+ * sent    --no response for TTL/6-->                 sent (a second attempt in parallel)
+ * backoff --short delay-->                           sent
  * </pre>
  *
- * <p>Doubled or late renewals only extend, so a slow attempt is never waited for. The first attempt
- * of a period also looks after some requests that are held; those that follow a failure don't, so
- * that nothing but the session itself can be in their way.
+ * <p>Duplicate or late renewals can only extend the session, so a slow attempt is never awaited.
+ * The first attempt of a period also verifies some held locks. Retries do not, so that only the
+ * session itself can make them fail.
  *
- * <p>Runs on the timer and on the store's threads; the mutex is held for a few instructions, never
- * while calling out.
+ * <p>Runs on the timer and on store threads. The mutex is held briefly, and never while calling
+ * out.
  */
 final class SessionRenewer {
 
@@ -46,29 +48,29 @@ final class SessionRenewer {
   private final ReentrantLock mutex = new ReentrantLock();
   // Guarded by mutex.
   private boolean stopped;
-  // Guarded by mutex: attempts that were sent and have no answer.
+  // Guarded by mutex: attempts without a response.
   private int inFlight;
-  // Guarded by mutex: whether the last attempt that has ended failed.
+  // Guarded by mutex: whether the last completed attempt failed.
   private boolean failed;
-  // Guarded by mutex: both clocks at the start and at each attempt, as far back as is still needed.
+  // Guarded by mutex: both clocks at the start and at each attempt, as far back as still needed.
   private final Deque<ClockReading> readings = new ArrayDeque<>();
 
   private record ClockReading(long nanos, long wallMillis) {}
 
-  /** What became of an attempt. Called on a thread of the store. */
+  /** Receives the result of an attempt. Called on a store thread. */
   interface Listener {
 
     /** The store has confirmed an attempt that was sent at these times. */
     void onRenewed(long sentNanos, long sentWallMillis);
 
-    /** The store says that the session has ended. */
+    /** The store reported that the session has ended. */
     void onGone();
   }
 
   /**
-   * Prepares the renewals of a session.
+   * Creates a renewer, which is idle until {@link #start}.
    *
-   * @param heldSample chooses the requests to look after
+   * @param heldSample selects the held requests to verify
    */
   SessionRenewer(
       EngineContext context,
@@ -96,7 +98,7 @@ final class SessionRenewer {
     timer.schedule(this::attempt, periodNanos);
   }
 
-  /** Sends an attempt now unless one is on its way. */
+  /** Sends an attempt now, unless one is in flight. */
   void renewNow() {
     mutex.lock();
     try {
@@ -162,7 +164,7 @@ final class SessionRenewer {
     } else if (renewed) {
       timer.schedule(this::attempt, periodNanos - tookNanos);
       long fromNanos = session.renewedFrom(sent.nanos());
-      // Counting back from the sending would hide a suspension in between from the lease clock.
+      // Counting back from the send time would hide a suspend in between from the lease clock.
       ClockReading base = lastReadingUpTo(fromNanos, sent);
       listener.onRenewed(fromNanos, base.wallMillis() + (fromNanos - base.nanos()) / 1_000_000);
     } else {
@@ -170,7 +172,10 @@ final class SessionRenewer {
     }
   }
 
-  /** Drops the readings before it: a renewal that counts from earlier extends nothing. */
+  /**
+   * Returns the last reading up to a time, and drops older ones: a renewal that counts from earlier
+   * extends nothing.
+   */
   private ClockReading lastReadingUpTo(long nanos, ClockReading sent) {
     mutex.lock();
     try {

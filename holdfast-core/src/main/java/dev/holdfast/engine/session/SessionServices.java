@@ -47,7 +47,10 @@ public interface SessionServices {
     return context().store().address();
   }
 
-  /** How long a first response is awaited past a deadline: one call opens, a second requests. */
+  /**
+   * How long a first response is awaited past a deadline. It allows for two calls: opening the
+   * session, and the request.
+   */
   default long graceNanos() {
     return context().store().commandTimeout().toNanos() * 2 + TimeUnit.MILLISECONDS.toNanos(500);
   }

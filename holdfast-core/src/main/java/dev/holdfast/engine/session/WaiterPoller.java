@@ -87,7 +87,7 @@ final class WaiterPoller {
     long interval = Math.max(INTERVAL_NANOS_MIN, Math.min(intervalNanosMax, suggestedNanos));
     long nowNanos = context.time().nanos();
     if (interval == intervalNanosMax) {
-      // A holder's own end is worth waiting for exactly; only the idle interval is spread.
+      // A holder's expiry is polled at its exact time; only the default interval gets jitter.
       interval -= Jitter.below(interval / 5 + 1, nowNanos, member.id());
     }
     long dueNanos = nowNanos + interval;
@@ -122,7 +122,6 @@ final class WaiterPoller {
     return queue;
   }
 
-  /** The member no longer waits. */
   void remove(RequestId id) {
     mutex.lock();
     try {

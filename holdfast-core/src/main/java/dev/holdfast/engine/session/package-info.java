@@ -1,4 +1,4 @@
-/** A client's proof of life in a store: renewal, the lease clock, the slow check, loss. */
+/** Client sessions: renewal, validity, polling of waiters, loss handling and callbacks. */
 @NullMarked
 package dev.holdfast.engine.session;
 

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/** Blocks a caller's thread until a stage is done, with a bound and without being interrupted. */
+/** Uninterruptible waits with a timeout, for callers' threads. */
 public final class Blocking {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -28,10 +28,10 @@ public final class Blocking {
   }
 
   /**
-   * Waits for a stage. An interrupt stays pending.
+   * Waits for a stage. The interrupt status is preserved.
    *
-   * @return whether it is done
-   * @throws RuntimeException what it failed with
+   * @return false on timeout
+   * @throws RuntimeException the stage's failure
    */
   public static boolean await(CompletableFuture<?> stage, long nanos, TimeSource time) {
     boolean interrupted = false;

@@ -9,7 +9,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A timer on one daemon thread of its own. Tasks are short and never run application code. */
+/** A scheduler with one daemon thread. Tasks are short and never run application code. */
 public final class TimerThread implements Scheduler, AutoCloseable {
 
   private static final Logger LOGGER = System.getLogger(TimerThread.class.getName());
@@ -17,7 +17,7 @@ public final class TimerThread implements Scheduler, AutoCloseable {
 
   private final ScheduledThreadPoolExecutor executor;
 
-  /** Starts no thread until the first task comes. */
+  /** The thread starts with the first task. */
   public TimerThread(String name) {
     executor =
         new ScheduledThreadPoolExecutor(
@@ -38,7 +38,7 @@ public final class TimerThread implements Scheduler, AutoCloseable {
           executor.schedule(() -> runLogged(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
       return () -> future.cancel(false);
     } catch (RejectedExecutionException closed) {
-      // After the client's end nothing is left that a task could do.
+      // The client is closed, so the task has nothing left to do.
       return NO_OP;
     }
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 /** Validates and caps durations at the API boundary, so that deadlines cannot overflow. */
 public final class Waits {
 
-  /** A hundred years: far beyond any use, and safe to add to any moment of the clocks. */
+  /** A hundred years: longer than any real wait, and safe to add to any clock value. */
   public static final Duration MAX = Duration.ofDays(36_500);
 
   public static final long NANOS_MAX = MAX.toNanos();
@@ -17,7 +17,7 @@ public final class Waits {
 
   private Waits() {}
 
-  /** A wait as nanoseconds; negative ones are refused. */
+  /** Converts a wait to nanoseconds, and rejects a negative one. */
   public static long checkedNanos(Duration wait) {
     Objects.requireNonNull(wait, "wait");
     if (wait.isNegative()) {
@@ -27,25 +27,28 @@ public final class Waits {
     return wait.compareTo(MAX) > 0 ? NANOS_MAX : wait.toNanos();
   }
 
-  /** A wait as {@link java.util.concurrent.locks.Lock} takes it: negative means not to wait. */
+  /**
+   * Converts a wait as {@link java.util.concurrent.locks.Lock} defines it: negative means not to
+   * wait.
+   */
   public static long nanos(long wait, TimeUnit unit) {
     Objects.requireNonNull(unit, "unit");
     return Math.max(0, Math.min(NANOS_MAX, unit.toNanos(wait)));
   }
 
-  /** A lease time, positive; what is longer than the maximum counts as the maximum. */
+  /** Validates a lease time and caps it at {@link #MAX}. */
   public static Duration checkedLeaseTime(Duration leaseTime) {
     Objects.requireNonNull(leaseTime, "leaseTime");
     if (leaseTime.compareTo(LEASE_TIME_MIN) < 0) {
       throw new IllegalArgumentException(
           "A lease time must be at least one millisecond: "
               + DurationText.of(leaseTime)
-              + ". For a lease that the session keeps, leave it out.");
+              + ". Omit it for a lease that is renewed with the session.");
     }
     return leaseTime.compareTo(MAX) > 0 ? MAX : leaseTime;
   }
 
-  /** A lease time in a unit; empty for -1. */
+  /** Validates a lease time in a unit; returns empty for -1. */
   public static Optional<Duration> checkedLeaseTime(long leaseTime, TimeUnit unit) {
     Objects.requireNonNull(unit, "unit");
     if (leaseTime == -1) {
@@ -58,7 +61,7 @@ public final class Waits {
     return Optional.of(checkedLeaseTime(Duration.ofNanos(unit.toNanos(leaseTime))));
   }
 
-  /** A minimum hold time that fits into the lease time. */
+  /** Validates a minimum hold time, which must not exceed the lease time. */
   public static Duration checkedMinimum(Duration minimum, Optional<Duration> leaseTime) {
     if (Objects.requireNonNull(minimum, "minimum").isNegative()) {
       throw new IllegalArgumentException(

@@ -1,4 +1,7 @@
-/** The real clocks and the real timer: the only classes that read or use the system's. */
+/**
+ * The system clocks and timers, and time limits for waits. No other engine package uses the system
+ * clocks directly.
+ */
 @NullMarked
 package dev.holdfast.engine.time;
 

@@ -23,9 +23,9 @@ final class GrantPolicy {
   }
 
   /**
-   * Refuses to go on when there is no number for another grant.
+   * Checks that a sequence is available for another grant.
    *
-   * @throws IllegalStateException if sequences are used up
+   * @throws IllegalStateException if the sequences are exhausted
    */
   void requireSequence(Moment now, long highestSeen) {
     if (nextSequence(now, highestSeen) > Token.SEQUENCE_MAX) {
@@ -34,10 +34,10 @@ final class GrantPolicy {
   }
 
   /**
-   * Serves those who wait, and tells them, but for the one that asks and gets it as its answer.
+   * Grants the waiters that fit, and notifies them. The requester is not notified, because its
+   * response carries the grant.
    *
-   * @return whether a newcomer may be served, if enough is free: nobody waits that would be
-   *     overtaken
+   * @return whether a new request may be granted without overtaking a waiter
    */
   boolean grantWaiters(
       Moment now, long highestSeen, LockRecord lock, @Nullable RequestRecord requester) {
@@ -68,21 +68,21 @@ final class GrantPolicy {
     return noneBlocked;
   }
 
-  /** Makes a request a holder, for whom enough is free. */
+  /** Grants a request. The caller has checked that enough units are free. */
   void grant(Moment now, long highestSeen, LockRecord lock, RequestRecord request) {
     lastSequence = nextSequence(now, highestSeen);
     request.grant(now, lastSequence);
     lock.addHolder(request);
   }
 
-  /** A number of the same order for something that is no grant. */
+  /** Allocates a sequence for a latch round. */
   long allocateSequence(Moment now, long highestSeen) {
     requireSequence(now, highestSeen);
     lastSequence = nextSequence(now, highestSeen);
     return lastSequence;
   }
 
-  /** The clock is a floor, so that sequences rise even after everything was lost. */
+  /** The clock is a floor, so that sequences increase even after all state was lost. */
   private long nextSequence(Moment now, long highestSeen) {
     return Math.max(Math.max(lastSequence, highestSeen) + 1, now.wallMicros());
   }

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The last round of a latch, and who awaits its end. Touched by {@link LatchTable} only. */
+/** The latest round of a latch and its subscribers. Accessed only by {@link LatchTable}. */
 final class LatchRecord {
 
-  /** How long an ended round is remembered for those who have missed its end. */
+  /** How long an ended round is retained for waiters that missed its end. */
   static final Duration RETENTION = Duration.ofDays(1);
 
   final ResourceId resource;
@@ -26,7 +26,7 @@ final class LatchRecord {
 
   private final long total;
 
-  /** The count-downs of the round, by which one that comes again is known. */
+  /** The ids of the round's countdowns, for deduplication. */
   private final Set<RequestId> applied = new HashSet<>();
 
   private final Map<RequestId, SessionRecord> subscribers = new LinkedHashMap<>();
@@ -50,7 +50,7 @@ final class LatchRecord {
     return !ended;
   }
 
-  /** Whether it has ended so long ago that it is not remembered any more. */
+  /** Whether the round has ended and its retention time has passed. */
   boolean isExpired(Moment now) {
     return ended && now.until(endNanos + RETENTION.toNanos()) <= 0;
   }
@@ -70,7 +70,9 @@ final class LatchRecord {
     }
   }
 
-  /** Remembers who awaits the end; the same request of another session takes its place. */
+  /**
+   * Subscribes to the end of the round. Replaces another session's subscription with the same id.
+   */
   void subscribe(RequestId id, SessionRecord session) {
     SessionRecord previous = subscribers.put(id, session);
     if (previous != null) {
@@ -91,7 +93,7 @@ final class LatchRecord {
     return session != null;
   }
 
-  /** Those who await, by request; they do no more. */
+  /** Removes and returns all subscriptions. */
   Map<RequestId, SessionRecord> drainSubscribers() {
     Map<RequestId, SessionRecord> all = new LinkedHashMap<>(subscribers);
     List.copyOf(subscribers.keySet()).forEach(this::unsubscribe);

@@ -19,16 +19,13 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The latches of a space, and what each request does to them. Used by {@link LockSpace} only, for
- * sessions that live.
- */
+/** The latches of a {@link LockSpace}, and their operations. Called only for live sessions. */
 final class LatchTable {
 
   private final SessionNotifier notifier;
   private final Map<ResourceId, LatchRecord> latches = new HashMap<>();
 
-  /** The rounds that have ended, first the one that is forgotten first. */
+  /** The ended rounds, in order of expiry. */
   private final Set<LatchRecord> ended = new LinkedHashSet<>();
 
   LatchTable(SessionNotifier notifier) {
@@ -36,9 +33,9 @@ final class LatchTable {
   }
 
   /**
-   * Carries out a request.
+   * Executes a request.
    *
-   * @param rounds gives the number of a new round, higher than all before it
+   * @param rounds supplies the number of a new round, higher than all earlier ones
    */
   LatchAnswer execute(
       Moment now, SessionRecord session, LongSupplier rounds, LatchRequest request) {
@@ -107,19 +104,19 @@ final class LatchTable {
         .forEach((id, session) -> notifier.latchEnded(session.id, id, latch.round, end));
   }
 
-  /** Takes an await back. */
+  /** Cancels a subscription. */
   boolean unsubscribe(ResourceId resource, RequestId id) {
     LatchRecord latch = latches.get(resource);
     return latch != null && latch.unsubscribe(id);
   }
 
-  /** A session is over. */
+  /** Cancels the subscriptions of an ended session. */
   void onSessionEnded(SessionRecord session) {
     List.copyOf(session.subscriptions.entrySet())
         .forEach(entry -> entry.getValue().unsubscribe(entry.getKey()));
   }
 
-  /** Forgets a latch without telling anyone. */
+  /** Deletes a latch without notifying its subscribers. */
   void forget(ResourceId resource) {
     LatchRecord latch = latches.remove(resource);
     if (latch != null) {
@@ -128,7 +125,7 @@ final class LatchTable {
     }
   }
 
-  /** The count of a latch; who awaits it is not told. */
+  /** A view with the latch's count. Subscribers are not listed. */
   LockView view(Moment now, ResourceId resource) {
     removeExpired(now);
     LatchRecord latch = latches.get(resource);
@@ -136,7 +133,6 @@ final class LatchTable {
     return new LockView(resource.name(), LockKind.LATCH, count, List.of(), List.of());
   }
 
-  /** How many requests await the end of a latch's round. */
   int subscriberCount(ResourceId resource) {
     LatchRecord latch = latches.get(resource);
     return latch == null ? 0 : latch.subscriberCount();

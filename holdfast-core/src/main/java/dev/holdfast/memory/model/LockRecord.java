@@ -15,12 +15,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lock or semaphore: how many units it has, who holds them and who waits. Confined to its
- * {@link LockSpace}.
+ * One lock or semaphore: its capacity, holders and waiters. Confined to its {@link LockSpace}.
  *
- * <p>Requests of ended sessions are taken out where the end is noticed, so everything here is alive
- * or within its minimum hold time; a lock without a holder but with a queue is one whose holder has
- * died unnoticed by those who wait, or whose waiters' clients do not listen.
+ * <p>The requests of a session are removed when its end is detected, so every request here is alive
+ * or within its minimum hold time. A lock can have waiters but no holder if the holder died and no
+ * waiter has polled since, or if the waiters' clients are disconnected.
  */
 final class LockRecord {
 
@@ -32,7 +31,7 @@ final class LockRecord {
   private final Map<RequestId, RequestRecord> holders = new LinkedHashMap<>();
   private final Map<RequestId, RequestRecord> queue = new LinkedHashMap<>();
 
-  /** The sum of what the holders hold. */
+  /** The total units of all holders. */
   private long unitsHeld;
 
   LockRecord(ResourceId resource) {
@@ -58,12 +57,12 @@ final class LockRecord {
     return permits == null ? 0 : permits.capacity();
   }
 
-  /** How many units nobody holds; negative after a reduction. */
+  /** The number of free units; negative after a reduction. */
   long free() {
     return capacity() - unitsHeld;
   }
 
-  /** What is set and what is free of it; leases whose bound has passed count no more. */
+  /** The total and available permits. Expired leases do not count as held. */
   Optional<Permits> asPermits(Moment now) {
     long ended =
         holders.values().stream()
@@ -95,7 +94,7 @@ final class LockRecord {
     return holders.get(id);
   }
 
-  /** Who lives and holds it by a grant. */
+  /** The live holder with a grant's sequence; null if there is none. */
   @Nullable RequestRecord holder(Moment now, long sequence) {
     for (RequestRecord holder : holders.values()) {
       if (holder.sequence() == sequence && !holder.remaining(now).isZero()) {
@@ -120,7 +119,7 @@ final class LockRecord {
     waiter.session.requests.put(waiter.request.id(), waiter);
   }
 
-  /** Makes a request a holder, whether it waited or is new. */
+  /** Makes a queued or new request a holder. */
   void addHolder(RequestRecord granted) {
     queue.remove(granted.request.id());
     granted.session.requests.put(granted.request.id(), granted);
@@ -128,13 +127,13 @@ final class LockRecord {
     unitsHeld += granted.units();
   }
 
-  /** Lets a holder keep fewer units. */
+  /** Reduces a holder's units. */
   void shrink(RequestRecord holder, int units) {
     unitsHeld -= holder.units() - units;
     holder.setUnits(units);
   }
 
-  /** Takes a request out, whether it waits or holds. */
+  /** Removes a waiting or granted request. */
   void remove(RequestRecord removed) {
     removed.session.requests.remove(removed.request.id());
     if (holders.remove(removed.request.id(), removed)) {
@@ -144,12 +143,12 @@ final class LockRecord {
     }
   }
 
-  /** Whether somebody of another session than the holder's waits. */
+  /** Whether a session other than the holder's is waiting. */
   boolean othersWait(RequestRecord holder) {
     return firstForeignWaiter(holder) != null;
   }
 
-  /** The first waiter of another session than the holder's. */
+  /** The first waiter of a session other than the holder's. */
   @Nullable RequestRecord firstForeignWaiter(RequestRecord holder) {
     for (RequestRecord waiter : queue.values()) {
       if (waiter.session != holder.session) {
@@ -159,7 +158,7 @@ final class LockRecord {
     return null;
   }
 
-  /** The place of a waiter in the queue, 1 being the first. */
+  /** The position of a waiter in the queue, starting at 1. */
   int position(RequestRecord waiter) {
     int position = 1;
     for (RequestRecord other : queue.values()) {
@@ -171,7 +170,7 @@ final class LockRecord {
     throw new IllegalStateException("Not in the queue: " + waiter.request.id());
   }
 
-  /** How long it lasts until the first holder ends if nobody renews anything. */
+  /** The time until the first holder expires if nothing is renewed. */
   Duration shortestRemaining(Moment now) {
     return holders.values().stream()
         .map(holder -> holder.remaining(now))

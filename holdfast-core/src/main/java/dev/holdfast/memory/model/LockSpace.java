@@ -57,7 +57,7 @@ public final class LockSpace {
   private final LockTable locks;
   private final LatchTable latches;
 
-  /** Makes an empty space. Messages are sent while a command is carried out. */
+  /** Creates an empty model. The notifier is called synchronously, during commands. */
   public LockSpace(SessionNotifier notifier) {
     this.notifier = notifier;
     this.policy = new GrantPolicy(notifier);
@@ -65,12 +65,12 @@ public final class LockSpace {
     this.latches = new LatchTable(notifier);
   }
 
-  /** Opens a session. Never overwrites: an id is used once. */
+  /** Opens a session. The id must not be in use. */
   public void open(Moment now, String id, Duration ttl, ClientInfo clientInfo) {
     sessions.open(now, id, ttl, clientInfo);
   }
 
-  /** Extends a session that lives; never creates one. */
+  /** Extends a live session; never creates one. */
   public RenewAnswer renew(Moment now, String sessionId) {
     SessionRecord session = sessions.live(now, sessionId);
     if (session == null) {
@@ -81,7 +81,7 @@ public final class LockSpace {
     return RenewAnswer.RENEWED;
   }
 
-  /** Those of some requests that do not hold what they are said to hold. */
+  /** Returns those of the given requests that do not hold their resource. */
   public Set<RequestId> missing(Moment now, List<Known> held) {
     sessions.expire(now);
     Set<RequestId> missing = new LinkedHashSet<>();
@@ -95,10 +95,10 @@ public final class LockSpace {
   }
 
   /**
-   * Asks for units of a lock or semaphore, or asks again.
+   * Requests units of a lock or semaphore, or repeats a request.
    *
    * @param highestSeen the highest sequence that the calling client has seen
-   * @throws IllegalStateException if sequences are used up; nothing was changed
+   * @throws IllegalStateException if the sequences are exhausted; nothing was changed
    */
   public RequestAnswer request(Moment now, String sessionId, long highestSeen, Request request) {
     SessionRecord session = sessions.live(now, sessionId);
@@ -109,7 +109,7 @@ public final class LockSpace {
   }
 
   /**
-   * Asks for several in order, none of which waits: see {@code StoreSession.requestTogether}.
+   * Requests several locks in order, without waiting: see {@code StoreSession.requestTogether}.
    *
    * @param highestSeen the highest sequence that the calling client has seen
    */
@@ -143,7 +143,7 @@ public final class LockSpace {
     return locks.wouldBeGranted(now, highestSeen, lock, request);
   }
 
-  /** Takes a request back, whether it waits or holds, and hands on what it leaves. */
+  /** Removes a waiting or granted request, and grants the freed units to waiters. */
   public ReleaseAnswer release(
       Moment now, String sessionId, long highestSeen, ResourceId resource, RequestId id) {
     boolean alive = sessions.live(now, sessionId) != null;
@@ -166,10 +166,10 @@ public final class LockSpace {
   }
 
   /**
-   * Asks something of a latch, or asks it again.
+   * Executes or repeats a latch request.
    *
-   * @param highestSeen the highest sequence, or number of a round, that the calling client has seen
-   * @throws IllegalStateException if sequences are used up; nothing was changed
+   * @param highestSeen the highest sequence or round number that the calling client has seen
+   * @throws IllegalStateException if the sequences are exhausted; nothing was changed
    */
   public LatchAnswer latch(Moment now, String sessionId, long highestSeen, LatchRequest request) {
     SessionRecord session = sessions.live(now, sessionId);
@@ -178,7 +178,7 @@ public final class LockSpace {
         : latches.execute(now, session, () -> policy.allocateSequence(now, highestSeen), request);
   }
 
-  /** Bounds a granted request from now on, unless it is bounded already. */
+  /** Starts the lease time of a granted request, unless it already has one. */
   public SettleAnswer settle(
       Moment now, String sessionId, ResourceId resource, RequestId id, Duration leaseTime) {
     RequestRecord holder = holder(now, sessionId, resource, id);
@@ -189,7 +189,7 @@ public final class LockSpace {
     return SettleAnswer.SETTLED;
   }
 
-  /** Lets a granted request keep fewer units, and hands on the others. */
+  /** Reduces the units of a granted request, and grants the freed ones to waiters. */
   public ShrinkAnswer shrink(
       Moment now,
       String sessionId,
@@ -216,7 +216,7 @@ public final class LockSpace {
     return holder == null || holder.leaseRemaining(now).isZero() ? null : holder;
   }
 
-  /** Changes the permits of a semaphore, and serves or refuses those who wait. */
+  /** Changes the permits of a semaphore, and grants or refuses its waiters. */
   public PermitsAnswer changePermits(
       Moment now, String sessionId, long highestSeen, PermitsChange change) {
     if (sessions.live(now, sessionId) == null) {
@@ -232,14 +232,14 @@ public final class LockSpace {
     return semaphore == null ? Optional.empty() : semaphore.asPermits(now);
   }
 
-  /** Has the holder's client give a lease up; whoever waits is served when it has released. */
+  /** Notifies the holder's client of a revocation. Waiters are granted once it has released. */
   public RevokeAnswer revoke(
       Moment now, ResourceId resource, long sequence, OptionalLong token, boolean force, Party by) {
     sessions.expire(now);
     return locks.revoke(now, resource, sequence, token, force, by);
   }
 
-  /** The client has done what a revocation asks for. */
+  /** Acknowledges a revocation. */
   public void acknowledge(Moment now, String sessionId, RequestId id) {
     SessionRecord session = sessions.live(now, sessionId);
     if (session != null) {
@@ -247,7 +247,7 @@ public final class LockSpace {
     }
   }
 
-  /** Ends a session and all that still hangs on it, without serving those who wait. */
+  /** Ends a session and removes its requests, without granting waiters. */
   public void close(Moment now, String sessionId) {
     SessionRecord session = sessions.live(now, sessionId);
     if (session != null) {
@@ -255,7 +255,7 @@ public final class LockSpace {
     }
   }
 
-  /** Who holds a lock and who waits for it; the count of a latch. */
+  /** The holders and waiters of a lock or semaphore, or the count of a latch. */
   public LockView inspect(Moment now, ResourceId resource) {
     sessions.expire(now);
     if (resource.kind() == ResourceKind.LATCH) {
@@ -272,7 +272,7 @@ public final class LockSpace {
     return (lock == null ? new LockRecord(resource) : lock).head(now);
   }
 
-  /** Some of what is held or waited for, in order, and where to go on if others follow. */
+  /** One sorted page of the resources in use, with a cursor if more may follow. */
   public ListPage list(Moment now, NamePattern pattern, String after) {
     sessions.expire(now);
     List<LockView> found =
@@ -300,17 +300,16 @@ public final class LockSpace {
     return kind + " " + name;
   }
 
-  /** Whether a session lives. */
   public boolean isAlive(Moment now, String sessionId) {
     return sessions.live(now, sessionId) != null;
   }
 
-  /** Says whether messages to a session have a receiver. */
+  /** Sets whether a session's client is connected and receives events. */
   public void setListening(String sessionId, boolean listening) {
     sessions.setListening(sessionId, listening);
   }
 
-  /** Forgets a lock, holders and queue, without telling anyone: a fault, for tests. */
+  /** Deletes a resource with its holders and waiters, without notifying them. A fault for tests. */
   public void forget(ResourceId resource) {
     latches.forget(resource);
     LockRecord lock = locks.remove(resource);
@@ -326,7 +325,7 @@ public final class LockSpace {
     }
   }
 
-  /** The sessions that live. */
+  /** The ids of the live sessions. */
   public List<String> sessions(Moment now) {
     sessions.expire(now);
     return sessions.all().stream().map(session -> session.id).toList();

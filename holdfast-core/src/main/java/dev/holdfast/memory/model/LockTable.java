@@ -71,7 +71,7 @@ final class LockTable {
       return refusal;
     }
     if (entry == null) {
-      // It is new, or its own bound had passed: what is asked for now is a new lease.
+      // The request is new, or its lease time has passed, so this call is for a new lease.
       entry = new RequestRecord(request, session, now);
       boolean wantsAllFree = request.units() == Request.WHAT_IS_FREE;
       if (wantsAllFree) {
@@ -160,7 +160,7 @@ final class LockTable {
   private void removeOrKeepMinimum(Moment now, LockRecord lock, RequestRecord request) {
     if (request.abandon(now)) {
       abandoned.add(lock.resource);
-      // Waiters ask again, and so learn when the minimum hold ends.
+      // Waiters repeat their request, and so learn when the minimum hold ends.
       lock.waiters().forEach(waiter -> notifier.refused(waiter.session.id, waiter.request.id()));
     } else {
       lock.remove(request);

@@ -3,10 +3,10 @@ package dev.holdfast.memory.model;
 import java.time.Instant;
 
 /**
- * When a command is carried out, by the clocks of the space.
+ * The time at which a command executes, on the store's clocks.
  *
  * @param nanos the monotonic clock, for deadlines
- * @param wallMillis the wall clock, for sequences and for people
+ * @param wallMillis the wall clock, for sequences and for display
  */
 public record Moment(long nanos, long wallMillis) {
 

@@ -7,12 +7,12 @@ import dev.holdfast.spi.RequestId;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** How many permits a semaphore has, and by which changes, of which one may come again. */
+/** A semaphore's total permits, and its recent changes for deduplicating retries. */
 final class PermitsRecord {
 
   private record AppliedChange(RequestId id, long nanos) {}
 
-  // The latest first.
+  // Newest first.
   private final Deque<AppliedChange> changes = new ArrayDeque<>();
   private int capacity;
 
@@ -25,7 +25,7 @@ final class PermitsRecord {
     return capacity;
   }
 
-  /** Carries out a change of what is set. */
+  /** Applies a change to a semaphore whose permits are set. */
   PermitsAnswer change(Moment now, PermitsChange change) {
     if (changes.stream().anyMatch(applied -> applied.id().equals(change.id()))) {
       return new PermitsAnswer(Outcome.CHANGED, capacity);

@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A request that waits or holds. Touched by {@link LockSpace} only. */
+/** A waiting or granted request. Confined to its {@link LockSpace}. */
 final class RequestRecord {
 
-  /** Longest bound that a deadline can be compared with: half of the clock's range. */
+  /** The longest lease time whose deadline can be compared safely: half of the clock's range. */
   private static final Duration LEASE_TIME_MAX = Duration.ofNanos(Long.MAX_VALUE / 2);
 
   final Request request;
@@ -35,7 +35,7 @@ final class RequestRecord {
     this.units = request.units();
   }
 
-  /** How many units it asks for or holds. */
+  /** The units requested or held. */
   int units() {
     return units;
   }
@@ -53,7 +53,7 @@ final class RequestRecord {
     return sequence;
   }
 
-  /** Bounds the lease from now on; only the first bound counts. */
+  /** Starts the lease time. Only the first call has an effect. */
   void startLeaseTime(Moment now, Duration leaseTime) {
     if (hasLeaseTime) {
       return;
@@ -63,7 +63,9 @@ final class RequestRecord {
     deadlineNanos = now.nanos() + capped.toNanos();
   }
 
-  /** How long the lease lasts if nobody renews the session; zero when its own bound has passed. */
+  /**
+   * How long the lease lasts if the session is not renewed; zero once its lease time has passed.
+   */
   Duration leaseRemaining(Moment now) {
     long nanos = abandoned ? 0 : now.until(session.deadlineNanos);
     if (hasLeaseTime) {

@@ -6,21 +6,24 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
 
-/** What a space tells sessions unasked, in the order of the events. */
+/** Receives the events that a {@link LockSpace} pushes to sessions, in order of occurrence. */
 public interface SessionNotifier {
 
-  /** A queued request of a session was granted by somebody else's command. */
+  /** A queued request was granted during another request's command. */
   void grant(String session, RequestId id, ResourceId resource, Grant grant);
 
-  /** A request of another session waits for what a request of this session holds. */
+  /** Another session is waiting for a lock that this session holds. */
   void othersWait(String session, RequestId id);
 
-  /** A queued request of a session waits no more, because it asks for more than there is. */
+  /**
+   * A queued request must be repeated: it exceeds the total permits, or a minimum hold now blocks
+   * it.
+   */
   void refused(String session, RequestId id);
 
-  /** The round of a latch that a session awaits is over. */
+  /** An awaited latch round has ended. */
   void latchEnded(String session, RequestId id, long round, LatchEnd end);
 
-  /** An operator takes a lease away from a session. */
+  /** An operator has revoked a lease of the session. */
   void revoked(String session, Revocation revocation);
 }

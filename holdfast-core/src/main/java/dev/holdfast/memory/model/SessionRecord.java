@@ -5,25 +5,25 @@ import dev.holdfast.spi.Revocation;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A session that has not ended. Touched by {@link LockSpace} only. */
+/** A live session. Confined to its {@link LockSpace}. */
 final class SessionRecord {
 
   final String id;
   final ClientInfo clientInfo;
   final long ttlNanos;
 
-  /** Everything that hangs on the session, holding or waiting. */
+  /** The session's granted and waiting requests. */
   final Map<RequestId, RequestRecord> requests = new LinkedHashMap<>();
 
   /** The latches that the session awaits. */
   final Map<RequestId, LatchRecord> subscriptions = new LinkedHashMap<>();
 
-  /** What operators have taken away from the session and its client has not acknowledged. */
+  /** Revocations that the client has not acknowledged. */
   final Map<RequestId, Revocation> revocations = new LinkedHashMap<>();
 
   long deadlineNanos;
 
-  /** Whether a message to the session has a receiver. */
+  /** Whether the client is connected and receives events. */
   boolean listening = true;
 
   SessionRecord(String id, ClientInfo clientInfo, long ttlNanos) {

@@ -1,6 +1,6 @@
 /**
- * What a store does, without time, threads and network: one command after the other, a moment given
- * with each. The reference for every other store; not exported.
+ * A deterministic model of a store, without clocks, threads or network. Commands run one at a time,
+ * each at a given moment. It is the reference for every other store. Not exported.
  */
 @NullMarked
 package dev.holdfast.memory.model;

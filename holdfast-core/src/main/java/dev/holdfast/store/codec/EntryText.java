@@ -32,7 +32,7 @@ public record EntryText(
    * A minimum hold.
    *
    * @param sequence the grant that it belongs to
-   * @param owner the holder's session; 0 if nobody works under this entry
+   * @param owner the holder's session; 0 if only the minimum hold remains
    * @param endsMillis its end: enforced on ZooKeeper's leader clock, only displayed on etcd
    */
   public record Minimum(long sequence, long owner, long endsMillis) {}
@@ -58,17 +58,20 @@ public record EntryText(
         context.clientName(), context.host(), context.pid(), truncate(thread), truncate(note));
   }
 
-  /** The same with fewer units. */
+  /** A copy with fewer units. */
   public EntryText withUnits(int newUnits) {
     return new EntryText(request, newUnits, sinceMillis, leaseTime, endsMillis, party, minimum);
   }
 
-  /** The same with another minimum hold, or none. */
+  /** A copy with another minimum hold, or none. */
   public EntryText withMinimum(Optional<Minimum> newMinimum) {
     return new EntryText(request, units, sinceMillis, leaseTime, endsMillis, party, newMinimum);
   }
 
-  /** Only a minimum hold. It has another id, so that a repeated release does not find it. */
+  /**
+   * An entry for the minimum hold alone. It has another id, so that a repeated release does not
+   * find it.
+   */
   public EntryText holdOnly(long sequence, long untilMillis) {
     return new EntryText(
         "hold:" + request,
@@ -80,7 +83,7 @@ public record EntryText(
         Optional.of(new Minimum(sequence, 0, untilMillis)));
   }
 
-  /** The same with a bounded lease. */
+  /** A copy with a lease time that starts now. */
   public EntryText withLeaseTime(Duration leaseTime, long nowMillis) {
     long millis = millis(leaseTime);
     return new EntryText(

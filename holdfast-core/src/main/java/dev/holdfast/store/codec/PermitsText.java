@@ -19,22 +19,22 @@ import java.util.List;
 public record PermitsText(
     int permits, long granted, List<RequestId> changes, long unsettled, boolean deleted) {
 
-  /** A number with no change in progress. */
+  /** A total with no change in progress. */
   public PermitsText(int permits, long granted, List<RequestId> changes) {
     this(permits, granted, changes, 0, false);
   }
 
-  /** The same with entries up to a revision in doubt. */
+  /** A copy in which the entries up to a revision may hold although they appear to wait. */
   public PermitsText unsettledUpTo(long revision) {
     return new PermitsText(permits, granted, changes, revision, deleted);
   }
 
-  /** The tombstone that replaces this. */
+  /** The tombstone that replaces this value on deletion. */
   public PermitsText tombstone(long lastHolderSequence) {
     return new PermitsText(0, Math.max(granted, lastHolderSequence), List.of(), unsettled, true);
   }
 
-  /** The same after a change. */
+  /** A copy with a new total, and the change added to the history. */
   public PermitsText withChange(int newPermits, long lastHolderSequence, RequestId change) {
     List<RequestId> history = new ArrayList<>();
     history.add(change);

@@ -106,7 +106,7 @@ final class AcquireOperation {
             });
   }
 
-  /** Answers for an existing entry. Only the first answer applies the lease time. */
+  /** Builds the response for an existing entry. Only the first response applies the lease time. */
   private CompletableFuture<RequestAnswer> decide(Position position, boolean first) {
     QueueEntry ownEntry = position.own().orElseThrow();
     QueueSnapshot queue = position.queue();

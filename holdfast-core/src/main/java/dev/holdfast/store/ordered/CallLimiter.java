@@ -10,11 +10,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the calls in flight that a store starts on its own, so that renewals do not queue behind
- * them. The others start in FIFO order. Callers bound that backlog, by submitting one call at a
- * time for each entry or watch.
+ * Limits the calls in flight that a store starts on its own, so that renewals do not queue behind
+ * them. The others start in FIFO order. Callers limit that backlog by submitting one call at a time
+ * for each entry or watch.
  *
- * <p>Any thread may call. All state is confined to tasks of the serial.
+ * <p>Thread-safe. All state is confined to tasks of the {@link Serial}.
  */
 public final class CallLimiter {
   private static final int DEFAULT_LIMIT = 32;
@@ -28,7 +28,7 @@ public final class CallLimiter {
     this(DEFAULT_LIMIT);
   }
 
-  /** A limiter that allows so many calls in flight. */
+  /** A limiter that allows the given number of calls in flight. */
   public CallLimiter(int limit) {
     this.free = limit;
   }

@@ -139,6 +139,6 @@ public interface EntryStore {
   /** Drops local state of a request that has no entry and will not get one. */
   default void finished(RequestId id) {}
 
-  /** The error for an operation that concurrent changes have defeated too often. */
+  /** The error for an operation that has conflicted with concurrent changes too often. */
   RuntimeException contended(ResourceId resource);
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The engine polls about one waiter per queue, so each poll checks them all.
  *
- * <p>Any thread may call. All state is confined to tasks of the serial.
+ * <p>Thread-safe. All state is confined to tasks of the {@link Serial}.
  */
 final class GrantTracker {
   private static final long FRESH_NANOS = Duration.ofMillis(100).toNanos();
@@ -35,7 +35,8 @@ final class GrantTracker {
   private static final int CONFIRM_BATCH = 100;
 
   /**
-   * A call sent at or after {@code seenNanos} saw the entry, and was over by {@code addedNanos}.
+   * A call that was sent at or after {@code seenNanos} saw the entry, and completed by {@code
+   * addedNanos}.
    */
   private record Waiter(QueueEntry entry, long seenNanos, long addedNanos) {}
 
@@ -143,7 +144,9 @@ final class GrantTracker {
       }
     }
 
-    /** Settles every waiter from one poll, in case the watch has missed a change. */
+    /**
+     * Checks every waiter against the result of one poll, in case the watch has missed a change.
+     */
     void checkAll(QueueSnapshot seen, long seenNanos) {
       if (seen.partial()) {
         return;

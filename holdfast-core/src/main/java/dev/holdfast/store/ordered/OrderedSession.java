@@ -69,7 +69,7 @@ public abstract class OrderedSession implements StoreSession {
   /** Maps a driver's failure to a {@link SessionGoneException} or an exception of the API. */
   protected abstract RuntimeException translate(Throwable failure, String lockName);
 
-  /** Whether anybody holds a resource. Called after this session has ended. */
+  /** Whether a resource has any holder. Called after this session has ended. */
   protected abstract CompletableFuture<Boolean> isHeld(ResourceId resource);
 
   /** Frees the subclass's local resources. Called once, when the session expires or is closed. */
@@ -116,7 +116,7 @@ public abstract class OrderedSession implements StoreSession {
             () -> remove(resource, id)));
   }
 
-  /** Deletes a request's entry. One that is not known is searched for. */
+  /** Deletes a request's entry, and searches the queue for it if it is not tracked. */
   protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
     waiters.remove(resource, id);
     long deadlineNanos = store.deadline();
@@ -293,7 +293,7 @@ public abstract class OrderedSession implements StoreSession {
   }
 
   /**
-   * Runs an operation and translates its failure; answers {@code ifGone} if the session has ended.
+   * Runs an operation and translates its failure; returns {@code ifGone} if the session has ended.
    */
   public final <T extends @Nullable Object> CompletableFuture<T> call(
       String lockName, T ifGone, Supplier<CompletionStage<T>> operation) {

@@ -7,8 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * A client's releases in flight. Calls may execute in any order, so a try or a query waits for
- * these; otherwise it could find what was just released. Thread-safe.
+ * A client's releases in flight. Calls may execute in any order, so a non-waiting request or a
+ * query waits for these; otherwise it could find a lock that was just released still held.
+ * Thread-safe.
  */
 public final class PendingReleases {
   private record Release(ResourceId resource, CompletableFuture<?> response) {}

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param queue the whole queue before it, with loaded entries
  */
 public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
-  /** The answer, if nothing is to be written. */
+  /** The result, if the change needs no write. */
   public Optional<PermitsAnswer> answerWithoutWrite() {
     return Optional.ofNullable(outcome()).map(known -> new PermitsAnswer(known, queue.capacity()));
   }

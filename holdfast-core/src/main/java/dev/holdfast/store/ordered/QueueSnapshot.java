@@ -88,7 +88,7 @@ public record QueueSnapshot(
         capacity, permits, List.copyOf(holders), List.copyOf(waiters), free, partial, 0);
   }
 
-  /** The same with the revision at which it was read. */
+  /** A copy with the revision at which it was read. */
   public QueueSnapshot at(long readAt) {
     return new QueueSnapshot(capacity, permits, holders, waiters, free, partial, readAt);
   }
@@ -98,7 +98,7 @@ public record QueueSnapshot(
     return partial && holders.isEmpty() && waiters.isEmpty();
   }
 
-  /** The same, with entries at the tail possibly omitted. */
+  /** A copy that is marked as possibly omitting entries at the tail. */
   public QueueSnapshot asPartial() {
     return new QueueSnapshot(capacity, permits, holders, waiters, free, true, revision);
   }
@@ -108,7 +108,7 @@ public record QueueSnapshot(
     return permits.isPresent() ? !permits.get().deleted() : capacity > 0;
   }
 
-  /** Whether a request for so many units cannot be granted, however long it waits. */
+  /** Whether a request for this many units can never be granted. */
   public boolean isUnsatisfiable(int units) {
     return !isSet() || units > capacity;
   }

@@ -31,7 +31,7 @@ final class RequestTable {
     rows.put(entry.id(), new Row(entry, true));
   }
 
-  /** Grants a waiter; false if it has given up. */
+  /** Marks a waiter as granted; false if it was removed first. */
   boolean promote(QueueEntry entry) {
     Row row =
         rows.computeIfPresent(
@@ -39,7 +39,7 @@ final class RequestTable {
     return row != null && row.entry().isSame(entry);
   }
 
-  /** Records that a request keeps waiting or gives up; false if it was granted first. */
+  /** Keeps or removes a waiting request; false if it was granted first. */
   boolean updateUnlessGranted(QueueEntry entry, boolean keepsWaiting) {
     Row next = keepsWaiting ? new Row(entry, false) : null;
     Row row =

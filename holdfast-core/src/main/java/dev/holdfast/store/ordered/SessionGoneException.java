@@ -4,7 +4,8 @@ import dev.holdfast.store.support.Futures;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation found that its session has ended. {@link OrderedSession} turns it into an answer.
+ * Signals that an operation's session has ended. {@link OrderedSession} converts it into a normal
+ * response.
  */
 public final class SessionGoneException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the result, which must be immutable
  */
 public final class SharedReads<K, V> {
-  // A key is present while its read is in flight. The value is the next read, if anybody awaits it.
+  // A key is present while its read is in flight. The value is the next read, if a caller awaits
+  // it.
   private final Map<K, @Nullable CompletableFuture<V>> running = new HashMap<>();
 
   /** Starts without reads. */
@@ -51,7 +52,7 @@ public final class SharedReads<K, V> {
                 }
                 return;
               }
-              // First, so that callers who read again share the next read.
+              // Completed first, so that callers that read again share the next read.
               result.complete(value);
               CompletableFuture<V> next = takeNext(key, true);
               if (next != null) {

@@ -16,7 +16,7 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a flight recording shows of locks. */
+/** Tests the lock events in a flight recording. */
 class FlightEventsTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);

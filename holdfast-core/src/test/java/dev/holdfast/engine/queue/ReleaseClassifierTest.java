@@ -11,7 +11,7 @@ class ReleaseClassifierTest {
 
   @ParameterizedTest
   @CsvSource({
-    // answer, held by other, shared, sent before, process changed -> verdict
+    // response, held by other, shared, retried, process changed -> outcome
     "RELEASED,    false, false, false, false, RELEASED",
     "RELEASED,    true,  false, false, false, RELEASED",
     "RELEASED,    false, false, true,  true,  RELEASED",

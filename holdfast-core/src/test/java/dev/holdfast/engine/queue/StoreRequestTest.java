@@ -509,7 +509,7 @@ class StoreRequestTest {
     @Override
     public CompletionStage<SettleAnswer> settle(
         ResourceId resource, RequestId id, Duration leaseTime) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
@@ -519,33 +519,33 @@ class StoreRequestTest {
 
     @Override
     public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<LatchAnswer> latch(LatchRequest request) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<Void> acknowledge(RequestId id) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<RevokeAnswer> revoke(
         ResourceId resource, long sequence, OptionalLong token, boolean force) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
@@ -602,7 +602,7 @@ class StoreRequestTest {
 
     @Override
     public CompletionStage<LockView> inspect(ResourceId resource) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
   }
 }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class ThreadHoldTest {
 
-  /** The lease plays no part in counting. */
+  /** The lease is null, because counting does not use it. */
   private static ThreadHold holdWithCount(int count) {
     return new ThreadHold(new Thread("worker-3"), null, LockMode.WRITE, count);
   }

@@ -10,7 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
-/** On which executor a callback runs, and that it runs once. */
+/** Tests which executor runs a callback, and that it runs once. */
 class CallbacksTest {
 
   private final Queue<Runnable> pool = new ArrayDeque<>();
@@ -39,7 +39,7 @@ class CallbacksTest {
   @Test
   void inlineExecutor_fallsBackToThePool() {
     callbacks(Runnable::run).run(() -> ran.add("task"));
-    assertThat(ran).as("ran on the thread that handed it over").isEmpty();
+    assertThat(ran).as("tasks run on the submitting thread").isEmpty();
     runPool();
     assertThat(ran).containsExactly("task");
   }
@@ -62,7 +62,7 @@ class CallbacksTest {
     callbacks(
             task -> {
               tasks.add(task);
-              throw new IllegalStateException("after all");
+              throw new IllegalStateException("failure after accepting the task");
             })
         .run(() -> ran.add("task"));
     tasks.remove().run();
@@ -99,7 +99,7 @@ class CallbacksTest {
     Callbacks callbacks = callbacks(Runnable::run);
     callbacks.run(
         () -> {
-          throw new AssertionError("of the application");
+          throw new AssertionError("callback failure");
         });
     callbacks.run(() -> ran.add("next"));
     runPool();

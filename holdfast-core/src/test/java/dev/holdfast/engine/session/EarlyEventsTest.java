@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Events that come before their session does. */
+/** Tests events that arrive before their session object exists. */
 class EarlyEventsTest {
 
   private final EarlyEvents events = new EarlyEvents();

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
-/** Which held requests a renewal looks after. */
+/** Tests which held locks a renewal verifies. */
 class HeldLockSamplerTest {
 
   private final Map<RequestId, SessionMember> members = new ConcurrentHashMap<>();
@@ -107,6 +107,6 @@ class HeldLockSamplerTest {
     rest.addAll(nextSample());
     assertThat(rest).filteredOn(name -> name.startsWith("held-2")).hasSize(30);
     rest.removeIf(name -> name.startsWith("held-2"));
-    assertThat(rest).as("at most the one at which the round stood").hasSizeLessThan(2);
+    assertThat(rest).as("at most the member that the iterator had prefetched").hasSizeLessThan(2);
   }
 }

@@ -13,7 +13,7 @@ import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What one listener is told, in which order, and what happens when it is slow. */
+/** Tests the order of a listener's events, and the handling of a slow listener. */
 class ListenerQueueTest {
 
   private final ManualTime time = new ManualTime();
@@ -72,7 +72,7 @@ class ListenerQueueTest {
   void failingListener_receivesTheNextEvent() {
     queue.add(
         listener -> {
-          throw new IllegalStateException("of the listener");
+          throw new IllegalStateException("listener failure");
         });
     add(1);
     runAll();

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Clocks and a timer that stand still until the test moves them. Used by one thread. */
+/** Clocks and a timer that advance only when the test says so. Not thread-safe. */
 public final class ManualTime implements TimeSource, Scheduler {
 
   private record Task(Runnable action, long atNanos, long number) {}
@@ -35,7 +35,7 @@ public final class ManualTime implements TimeSource, Scheduler {
     return () -> tasks.remove(entry);
   }
 
-  /** Lets time pass, running what becomes due in order. */
+  /** Advances the clocks, and runs the tasks that become due, in order. */
   public void advance(Duration duration) {
     long end = nanos + duration.toNanos();
     while (true) {
@@ -62,7 +62,7 @@ public final class ManualTime implements TimeSource, Scheduler {
     wallMillis += nanos / 1_000_000 - before / 1_000_000;
   }
 
-  /** The machine was suspended: only the wall clock has moved on. */
+  /** Simulates a system suspend, in which only the wall clock advances. */
   public void suspend(Duration duration) {
     wallMillis += duration.toMillis();
   }

@@ -13,9 +13,9 @@ class OutageTrackerTest {
 
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "k");
   private final HoldfastException migrating =
-      new StoreUnavailableException("it moves", "k", "store", null);
+      new StoreUnavailableException("migrating", "k", "store", null);
   private final HoldfastException unreachable =
-      new StoreUnavailableException("it is away", "k", "store", null);
+      new StoreUnavailableException("unreachable", "k", "store", null);
 
   private final OutageTracker outage = new OutageTracker();
 

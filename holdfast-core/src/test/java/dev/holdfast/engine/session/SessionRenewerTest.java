@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Which attempts are made when; the store's side is played by the test, answer by answer. */
+/** Tests the timing of renewal attempts, with responses that the test controls. */
 class SessionRenewerTest {
 
   private static final Known HELD =
@@ -168,7 +168,7 @@ class SessionRenewerTest {
     assertThat(session.renewals).hasSize(1);
   }
 
-  /** A session whose answers the test gives. */
+  /** A session whose renewals the test completes. */
   private static final class FakeSession implements StoreSession {
     Duration ttl = Duration.ofSeconds(30);
 
@@ -199,43 +199,43 @@ class SessionRenewerTest {
 
     @Override
     public CompletionStage<RequestAnswer> request(Request request) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<LatchAnswer> latch(LatchRequest request) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<SettleAnswer> settle(
         ResourceId resource, RequestId id, Duration leaseTime) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<Void> acknowledge(RequestId id) {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public CompletionStage<Void> close() {
-      throw new AssertionError("not asked here");
+      throw new AssertionError("unexpected call");
     }
   }
 }

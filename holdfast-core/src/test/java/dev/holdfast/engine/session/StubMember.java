@@ -10,7 +10,7 @@ import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
 
-/** A member of a session that must not be told anything but what a test overrides. */
+/** A session member that fails on every event that a test does not override. */
 class StubMember implements SessionMember {
 
   private final String name;

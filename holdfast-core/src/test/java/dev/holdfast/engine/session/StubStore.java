@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
-/** Stands where a store is required and must not be asked. */
+/** A store that fails on every remote call, for tests that must not make any. */
 final class StubStore implements LockStore {
 
   @Override
@@ -28,7 +28,7 @@ final class StubStore implements LockStore {
     return "unused:";
   }
 
-  /** Its messages say whether it moves. */
+  /** Classifies a failure by its message. */
   @Override
   public boolean isMoving(HoldfastException failure) {
     return String.valueOf(failure.getMessage()).contains("migrating");
@@ -51,38 +51,38 @@ final class StubStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    throw new AssertionError("not asked here");
+    throw new AssertionError("unexpected call");
   }
 
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    throw new AssertionError("not asked here");
+    throw new AssertionError("unexpected call");
   }
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
-    throw new AssertionError("not asked here");
+    throw new AssertionError("unexpected call");
   }
 
   @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    throw new AssertionError("not asked here");
+    throw new AssertionError("unexpected call");
   }
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    throw new AssertionError("not asked here");
+    throw new AssertionError("unexpected call");
   }
 
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    throw new AssertionError("not asked here");
+    throw new AssertionError("unexpected call");
   }
 
   @Override
   public CompletionStage<Void> close() {
-    throw new AssertionError("not asked here");
+    throw new AssertionError("unexpected call");
   }
 }

@@ -102,7 +102,7 @@ class WaiterPollerTest {
     assertThat(time.timerCount()).isZero();
   }
 
-  /** A member that notes when it is asked to ask. */
+  /** A member that records its polls. */
   private final class RecordingWaiter extends StubMember {
 
     private final String name;

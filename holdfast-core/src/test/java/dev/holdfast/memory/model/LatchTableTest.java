@@ -21,7 +21,10 @@ import dev.holdfast.spi.Token;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Rounds over time, and sessions that end. What any store does stands in the contract. */
+/**
+ * Tests the retention of latch rounds and the end of sessions. The store contracts cover the
+ * behaviour common to all stores.
+ */
 class LatchTableTest {
 
   private static final ResourceId LATCH = new ResourceId(ResourceKind.LATCH, "k");

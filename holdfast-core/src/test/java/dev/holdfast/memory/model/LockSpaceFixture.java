@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** A space with a clock and an ear, and short words for its commands. Sessions live 30 seconds. */
+/**
+ * A {@link LockSpace} with a manual clock, recorded events and shorthands for its commands. The
+ * session TTL is 30 seconds.
+ */
 final class LockSpaceFixture implements SessionNotifier {
 
   static final Duration TTL = Duration.ofSeconds(30);
@@ -32,7 +35,7 @@ final class LockSpaceFixture implements SessionNotifier {
 
   final LockSpace space = new LockSpace(this);
 
-  /** What was said, as "session: event request". */
+  /** The pushed events, as "session: event request". */
   final List<String> events = new ArrayList<>();
 
   final List<Grant> pushedGrants = new ArrayList<>();

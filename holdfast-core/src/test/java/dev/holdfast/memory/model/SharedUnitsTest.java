@@ -32,7 +32,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Requests for a part of the units: readers, and permits of a semaphore. */
+/** Tests requests for some of the units: readers, and the permits of a semaphore. */
 class SharedUnitsTest {
 
   private static final Duration SECOND = Duration.ofSeconds(1);
