@@ -9,31 +9,31 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The key in etcd by which a lease is held, for transactions that write to the same etcd only while
- * it is: they compare the key's create revision.
+ * The etcd key that holds a lease. A transaction on the same etcd can compare its create revision
+ * to write only while the lease is held:
  *
  * <pre>{@code
  * If(createRevision(key) == revision) Then(put(…))
  * }</pre>
  *
- * <p>etcd decides that in one step with the write. So the write of a holder that was paused past
- * its lease is refused, whatever the clocks say, and no highest token has to be remembered
- * anywhere.
+ * <p>etcd evaluates the comparison atomically with the write. It therefore rejects the write of a
+ * holder that was paused past its lease, regardless of clocks, and no highest token has to be
+ * stored.
  *
- * @param key the key, UTF-8
- * @param createRevision the revision at which it was created; no other lease whose entry was asked
- *     for has the same
+ * @param key the key, in UTF-8
+ * @param createRevision the revision at which the key was created; unique among the leases passed
+ *     to {@link #of}
  */
 public record EtcdEntry(String key, long createRevision) {
 
   /**
-   * The entry of a lease. From then on the lease is not handed on to other threads of this JVM:
-   * they would have the same entry. It costs no call to etcd.
+   * Returns the entry of a lease, without a call to etcd. This disables local handoff for the
+   * lease, because the next thread would get the same entry.
    *
-   * @param lease a lease of one lock in etcd, in any layout; one of the members of several
-   * @return its entry
-   * @throws dev.holdfast.LockLostException if the lease was given back or lost
-   * @throws IllegalArgumentException if it is none of a lock in etcd
+   * @param lease a lease of a single etcd lock, in any layout; for a multi-lock, one of its members
+   * @return the lease's entry
+   * @throws dev.holdfast.LockLostException if the lease was released or lost
+   * @throws IllegalArgumentException if it is not the lease of a single etcd lock
    */
   public static EtcdEntry of(Lease lease) {
     Objects.requireNonNull(lease, "lease");
@@ -43,7 +43,7 @@ public record EtcdEntry(String key, long createRevision) {
     }
     Optional<OwnRequest> ownRequest = storeLease.ownRequest();
     if (ownRequest.isEmpty()) {
-      // Says what has become of it.
+      // Throws an exception that says whether the lease was released or lost.
       lease.requireRemaining(Duration.ZERO);
     }
     OwnRequest request = ownRequest.orElseThrow();

@@ -32,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** Locks kept in etcd. */
+/** The etcd lock store. */
 final class EtcdStore implements LockStore {
 
   private final EtcdOptions options;

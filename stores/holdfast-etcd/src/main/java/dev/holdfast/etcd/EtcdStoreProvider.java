@@ -8,17 +8,17 @@ import dev.holdfast.spi.StoreContext;
 import java.util.Set;
 
 /**
- * Keeps locks in etcd, of version 3.4 or newer.
+ * Provides the lock store for etcd 3.4 or newer.
  *
- * <p>Addresses: {@code etcd://host1:2379,host2:2379,host3:2379} and, with TLS, {@code etcds://…};
- * with a user {@code etcd://user:password@…}. Options: {@code timeout} (of a call, 2s), {@code
- * connectTimeout} (of the first connection, 5s), {@code prefix} (of all keys, hf); with TLS {@code
- * ca} (a PEM file with the issuers to trust), {@code cert} and {@code key} (PEM files of the
- * client).
+ * <p>Addresses: {@code etcd://host1:2379,host2:2379,host3:2379}, {@code etcds://…} with TLS, and
+ * {@code etcd://user:password@…} with authentication. Options: {@code timeout} (per call, default
+ * 2s), {@code connectTimeout} (for the first connection, default 5s) and {@code prefix} (for all
+ * keys, default hf). With TLS: {@code ca} (a PEM file of trusted issuers), and {@code cert} and
+ * {@code key} (the client's PEM files).
  */
 public final class EtcdStoreProvider implements LockStoreProvider {
 
-  /** For {@link java.util.ServiceLoader}. */
+  /** Called by {@link java.util.ServiceLoader}. */
   public EtcdStoreProvider() {}
 
   @Override

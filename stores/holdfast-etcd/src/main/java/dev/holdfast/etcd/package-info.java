@@ -1,4 +1,4 @@
-/** Locks kept in etcd. */
+/** The etcd lock store. */
 @NullMarked
 package dev.holdfast.etcd;
 

@@ -5,7 +5,7 @@ import dev.holdfast.tck.SessionContracts;
 import dev.holdfast.tck.StoreUnderTest;
 import org.junit.platform.suite.api.ConfigurationParameter;
 
-/** The part of the contracts that is about sessions, in the layout that other programs share. */
+/** Runs the session contracts with {@code layout=concurrency}. */
 @SessionContracts
 @ConcurrentContracts
 @ConfigurationParameter(

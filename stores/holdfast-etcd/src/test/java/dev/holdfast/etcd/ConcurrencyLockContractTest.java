@@ -6,7 +6,7 @@ import dev.holdfast.tck.StoreUnderTest;
 import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.IncludePackages;
 
-/** The part of the contracts that is about locks, in the layout that other programs share. */
+/** Runs the lock contracts with {@code layout=concurrency}. */
 @StoreContracts
 @ConcurrentContracts
 @ConfigurationParameter(

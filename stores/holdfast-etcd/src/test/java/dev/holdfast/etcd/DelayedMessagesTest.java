@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What was sent before, and has its effect or its answer only when its caller has gone on. */
+/** Requests and responses that arrive after the caller has timed out or retried. */
 class DelayedMessagesTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);
@@ -49,7 +49,7 @@ class DelayedMessagesTest {
     server.close();
   }
 
-  /** With two addresses, as of a cluster: the first is behind the network. */
+  /** Connects with two addresses, as if to a cluster. The first goes through the proxy. */
   private LockClient client(String timeout) {
     return LockClient.connect(
         "etcd://127.0.0.1:"
@@ -75,7 +75,8 @@ class DelayedMessagesTest {
       long before = server.raw().metric(TRANSACTIONS);
       CompletableFuture<Optional<Permits>> attempt =
           CompletableFuture.supplyAsync(() -> client.semaphore("s").tryAcquire());
-      awaitTransactionAfter(before); // It sees a free permit; what it sends then is late.
+      awaitTransactionAfter(
+          before); // The read sees a free permit; the write that follows is delayed.
       network.delay(Direction.TO_SERVER, Duration.ofSeconds(7));
       network.heal();
       Permits held = other.semaphore("s").tryAcquire().orElseThrow();

@@ -7,8 +7,8 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 
 /**
- * What concerns several members. All contracts run on them with {@code -Detcd.members=3} and the
- * other suites.
+ * Runs the session contracts on three members. With {@code -Detcd.members=3}, the other suites also
+ * use a cluster.
  */
 @SessionContracts
 @ConcurrentContracts

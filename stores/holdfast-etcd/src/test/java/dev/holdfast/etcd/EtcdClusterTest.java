@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three members, of which some fail. */
+/** Member failures in a cluster of three. */
 @Tag("slow")
 class EtcdClusterTest {
 
@@ -57,7 +57,7 @@ class EtcdClusterTest {
         long start = System.nanoTime();
         long last = 0;
         while (System.nanoTime() - start < TTL.multipliedBy(3).toNanos()) {
-          try (Lease lease = b.lock("passed on").acquire(WAIT)) {
+          try (Lease lease = b.lock("contended").acquire(WAIT)) {
             assertThat(lease.fencingToken()).isGreaterThan(last);
             last = lease.fencingToken();
           }
@@ -66,7 +66,7 @@ class EtcdClusterTest {
       } finally {
         frozen.resume();
       }
-      // It may have led, and take what it has not heard of for ended.
+      // A former leader may wrongly report leases as expired, since it missed their renewals.
       await().during(TTL).atMost(TTL.multipliedBy(2)).until(held::isHeld);
     }
   }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Writes to etcd that are refused once their lease is over, by jetcd. */
+/** Writes through jetcd that are fenced with an {@link EtcdEntry}. */
 class EtcdEntryTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);
@@ -93,7 +93,6 @@ class EtcdEntryTest {
     }
   }
 
-  /** C021. */
   @Test
   @Tag("slow")
   void processPausedPastItsLease_writeIsRejected_andLossIsDetected() throws Exception {
@@ -105,7 +104,7 @@ class EtcdEntryTest {
       assertThat(paused.await("held", WAIT)).isEqualTo("held true, written true");
       paused.pause();
       try (Lease next = other.lock("paused").acquire(WAIT)) {
-        assertThat(write(EtcdEntry.of(next), "of the next")).isTrue();
+        assertThat(write(EtcdEntry.of(next), "next holder")).isTrue();
         paused.resume();
         paused.send("late");
         assertThat(paused.await("held", WAIT)).isEqualTo("held false, written false");
@@ -113,11 +112,11 @@ class EtcdEntryTest {
       assertThat(server.raw().keys("report"))
           .singleElement()
           .extracting("value")
-          .isEqualTo("of the next");
+          .isEqualTo("next holder");
     }
   }
 
-  /** They pass the lock on among themselves, and still none has the entry of another. */
+  /** A local handoff would otherwise give successive threads the same entry. */
   @Test
   void threadsOfOneClient_getDistinctEntries() throws Exception {
     List<EtcdEntry> entries = new ArrayList<>();
@@ -163,7 +162,6 @@ class EtcdEntryTest {
     }
   }
 
-  /** What the page of the guards shows is what these tests do. */
   @Test
   void documentedTransaction_matchesTheTestedOne() throws Exception {
     String page = Files.readString(Path.of("..", "docs", "guards.md"));

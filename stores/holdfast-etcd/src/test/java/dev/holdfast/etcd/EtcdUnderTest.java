@@ -12,7 +12,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** An etcd for the contract suite, seen through its JSON gateway. */
+/** An etcd deployment for the contract suite, inspected through its JSON gateway. */
 public abstract sealed class EtcdUnderTest implements StoreUnderTest {
 
   /** One member; with {@code -Detcd.members=3} a cluster. */
@@ -33,7 +33,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
     }
   }
 
-  /** One member, in which locks have the keys that other programs use. */
+  /** One member, with {@code layout=concurrency}. */
   public static final class SharedLayout extends EtcdUnderTest {
 
     /** Called by the suite. */
@@ -66,7 +66,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
   /** Dozens of clients connect while other suites start their servers. */
   private static final String CONNECT_TIMEOUT = "?connectTimeout=1m";
 
-  /** What runs, how to reach it, and how to end it. */
+  /** A running server or cluster. */
   private record Deployment(String uri, RawEtcd raw, Runnable stop) {}
 
   private static Deployment singleMember() {
@@ -87,7 +87,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
     this(deployment, "hf/session/");
   }
 
-  /** On a busy machine the first connection of a JVM takes longer than a call may. */
+  /** Warms up: on a busy machine, a JVM's first connection takes longer than the call timeout. */
   private EtcdUnderTest(Deployment deployment, String sessions) {
     LockClient.builder(deployment.uri() + CONNECT_TIMEOUT).connect().close();
     this.deployment = deployment;
@@ -118,7 +118,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
   final List<String> leftovers(String prefix) {
     return raw.keys(prefix).stream()
         .map(RawEtcd.StoredKey::key)
-        // The number of permits stays until it is deleted, and the end of a round for a day.
+        // Permits remain until they are deleted, and a completed latch round remains for a day.
         .filter(key -> !key.startsWith(sessions) && !isRetained(key))
         .toList();
   }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code etcdctl lock}, etcd's own lock service and we exclude each other. */
+/** Mutual exclusion between Holdfast, {@code etcdctl lock} and etcd's lock service. */
 @Tag("slow")
 class EtcdctlTest {
 
@@ -54,7 +54,7 @@ class EtcdctlTest {
     return server.uri() + "?layout=concurrency";
   }
 
-  /** Says the key of its entry when it holds the lock, or runs a command then. */
+  /** Starts etcdctl. Once it holds the lock, it prints its key or runs the given command. */
   private static LineProcess etcdctl(String... arguments) {
     List<String> command = new ArrayList<>(List.of("etcdctl", "--endpoints", server.hostAndPort()));
     command.addAll(List.of(arguments));
@@ -130,7 +130,7 @@ class EtcdctlTest {
     }
   }
 
-  /** What jetcd's Lock calls. */
+  /** jetcd's Lock client uses this service. */
   @Test
   void etcdLockServiceAndHoldfast_excludeEachOther() throws Exception {
     server.raw().call("lease/grant", "{\"ID\":\"4711\",\"TTL\":\"60\"}");

@@ -11,18 +11,18 @@ import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.PutOption;
 import java.util.concurrent.TimeUnit;
 
-/** A write to etcd by jetcd that is made only while a lease is held. */
+/** A jetcd write that is applied only while a lease is held. */
 final class GuardedWrite {
 
   private static final long WAIT_SECONDS = 20;
 
   private GuardedWrite() {}
 
-  /** Whether it was made. */
+  /** Returns whether the write was applied. */
   static boolean to(Client jetcd, EtcdEntry entry, String key, String value) throws Exception {
     ByteSequence report = ByteSequence.from(key, UTF_8);
     ByteSequence content = ByteSequence.from(value, UTF_8);
-    // The page of the guards shows this.
+    // The manual's page on guards shows this transaction.
     TxnResponse answer =
         jetcd
             .getKVClient()

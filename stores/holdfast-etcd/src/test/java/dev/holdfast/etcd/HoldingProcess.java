@@ -3,10 +3,10 @@ package dev.holdfast.etcd;
 import dev.holdfast.LockClient;
 import java.time.Duration;
 
-/** A process that holds or wants something until it is killed. */
+/** A process that holds or waits for a lock until it is killed. */
 public final class HoldingProcess {
 
-  /** The lease time of a bounded lease. */
+  /** The lease time in the {@code bounded} mode. */
   public static final Duration LEASE_TIME = Duration.ofSeconds(4);
 
   private static final Duration WAIT = Duration.ofSeconds(30);
@@ -15,11 +15,11 @@ public final class HoldingProcess {
   private HoldingProcess() {}
 
   /**
-   * Says {@code ready} when it has what it is to have.
+   * Prints {@code ready} once it holds or waits.
    *
-   * @param arguments the store's address; a name; and {@code lock} to hold the lock, {@code
-   *     bounded} to hold it for a time, {@code permit} to hold it and the one permit of the
-   *     semaphore, {@code wait} to wait for the lock with many requests
+   * @param arguments the store's address, a name, and a mode: {@code lock} holds the lock, {@code
+   *     bounded} holds it with a lease time, {@code permit} also holds the semaphore's only permit,
+   *     and {@code wait} queues many requests
    */
   public static void main(String[] arguments) throws Exception {
     // On a busy machine a new JVM is slow.

@@ -14,7 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What only latches in etcd have: an end that is written by whoever sees it. */
+/**
+ * Latch behavior specific to etcd: any client that observes a count of zero completes the round.
+ */
 class LatchTest {
 
   private final EtcdServer server = EtcdServer.start();
@@ -40,8 +42,8 @@ class LatchTest {
     CompletableFuture<Void> awaited = latch.awaitAsync();
     raw.put("hf/latch/left/tally/of-a-dead-client", "", 0);
     awaited.get(10, TimeUnit.SECONDS);
-    await("the end").until(() -> raw.keys("hf/latch/left/").size() == 1);
-    assertThat(completionRecord("left").lease()).as("is forgotten some day").isNotZero();
+    await("round completion").until(() -> raw.keys("hf/latch/left/").size() == 1);
+    assertThat(completionRecord("left").lease()).as("the record expires eventually").isNotZero();
   }
 
   @Test

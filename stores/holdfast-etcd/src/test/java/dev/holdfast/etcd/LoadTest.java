@@ -128,7 +128,10 @@ class LoadTest {
     assertThat(waits).noneMatch(CompletableFuture::isDone);
   }
 
-  /** Each holder's departure makes the client read a queue, and nobody else limits those reads. */
+  /**
+   * Each release makes the client read a queue, and the engine's flow control does not limit those
+   * reads.
+   */
   @Test
   void manyHandoffsOverASlowLink_letRenewalsPass() throws Exception {
     LockClient first = clientWithLongTimeouts(server.port());

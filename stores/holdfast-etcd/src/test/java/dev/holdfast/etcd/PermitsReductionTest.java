@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Permits become fewer while more hold or wait than one transaction has room for: whoever holds by
- * then keeps what it has.
+ * Reduces the permits of a semaphore with more holders or waiters than fit into one transaction.
+ * Current holders must keep their permits.
  */
 class PermitsReductionTest {
 
@@ -79,7 +79,7 @@ class PermitsReductionTest {
     CompletableFuture<Integer> lowered =
         CompletableFuture.supplyAsync(() -> adminClient.semaphore("p").addPermits(-1));
     await().atMost(WAIT).until(() -> server.raw().keys(KEYS).get(0).value().contains("permits=1 "));
-    // The client hears of that in three seconds, and only then deletes the last who wait in vain.
+    // The response is delayed by 3 s. Only then does the client delete the last refused waiters.
     assertThat(holderClient.semaphore("p").addPermits(1)).isEqualTo(2);
     first.close();
     await().atMost(WAIT).until(() -> countHeld(all) == 1);

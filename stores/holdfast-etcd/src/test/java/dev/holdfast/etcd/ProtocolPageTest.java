@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Carries out the dialogue of the protocol's page and compares what is printed. */
+/** Runs the console transcript on the protocol page and compares the output. */
 class ProtocolPageTest {
 
   private static final Path PAGE = Path.of("../docs/protocol/etcd.md");
@@ -27,7 +27,7 @@ class ProtocolPageTest {
     return LockClient.builder(server.uri()).clientName(name).connect();
   }
 
-  /** What differs from run to run is one and the same. */
+  /** Replaces the values that differ between runs with placeholders. */
   private static List<String> normalize(String text) {
     return text.lines()
         .filter(line -> !line.isBlank())

@@ -52,7 +52,7 @@ class QuotaTest {
     return raw.keys("hf/lock/").stream().filter(stored -> stored.key().contains(name)).toList();
   }
 
-  /** Waits until the lease lasts longer than any renewal before this call could promise. */
+  /** Waits until the lease is valid for longer than any renewal before this call could make it. */
   private static void awaitRenewal(Lease lease) {
     long beforeNanos = System.nanoTime() + TTL.toNanos();
     await()

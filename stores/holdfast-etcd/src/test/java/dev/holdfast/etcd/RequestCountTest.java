@@ -11,7 +11,7 @@ import dev.holdfast.testing.server.RawEtcd;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** What a lock costs etcd, by its own counters, however slowly a busy machine answers. */
+/** Counts the requests and writes per lock with etcd's own metrics, independently of timing. */
 class RequestCountTest {
 
   private static final int ROUNDS = 50;
@@ -43,7 +43,7 @@ class RequestCountTest {
                 .sessionTtl(Duration.ofMinutes(5))
                 .connect()) {
       RawEtcd raw = server.raw();
-      // The server writes that once for itself, now or some seconds after its start.
+      // The server writes its cluster version once, up to a few seconds after it starts.
       await()
           .until(
               () ->

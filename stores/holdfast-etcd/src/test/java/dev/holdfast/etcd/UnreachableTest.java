@@ -9,7 +9,7 @@ import dev.holdfast.testing.server.Ports;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Every call has an end, also when nobody answers. */
+/** Every call terminates, even if the server does not respond. */
 class UnreachableTest {
 
   @Test

@@ -9,16 +9,16 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** A process that holds a lock and writes to etcd what it is told, on condition that it does. */
+/** A process that holds a lock and writes each line of its input to etcd, fenced by that lock. */
 public final class WritingProcess {
 
   private WritingProcess() {}
 
   /**
-   * Says {@code ready} when it holds the lock; and for each line of input, which it writes, what it
-   * believed and what came of it.
+   * Prints {@code ready} once it holds the lock. For each line, prints whether the lease appeared
+   * to be held and whether the write was applied.
    *
-   * @param arguments the store's address, the lock's name
+   * @param arguments the store's address and the lock's name
    */
   public static void main(String[] arguments) throws Exception {
     String endpoint = "http://" + URI.create(arguments[0]).getAuthority();

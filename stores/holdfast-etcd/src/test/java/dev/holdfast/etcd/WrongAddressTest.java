@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An address that is not that of an etcd is told as such. */
+/** The error messages for addresses that do not lead to etcd. */
 class WrongAddressTest {
 
   private static final int PREFACE_BYTES = 24;
@@ -57,7 +57,7 @@ class WrongAddressTest {
     }
   }
 
-  /** HTTP/2 with nothing at any path, until the port is closed. */
+  /** Responds with 404 to every HTTP/2 request, until the port is closed. */
   private static void serveNotFound(ServerSocket port) {
     while (!port.isClosed()) {
       try (Socket client = port.accept()) {
@@ -77,7 +77,7 @@ class WrongAddressTest {
           }
         }
       } catch (IOException closed) {
-        // The client has gone, or the test.
+        // The client has disconnected, or the test has closed the port.
       }
     }
   }

@@ -11,7 +11,7 @@ import java.lang.annotation.Target;
 public @interface Needs {
 
   /**
-   * What the test needs.
+   * The capabilities that the test requires.
    *
    * @return the capabilities
    */

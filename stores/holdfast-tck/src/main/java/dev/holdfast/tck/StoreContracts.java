@@ -20,7 +20,7 @@ import org.junit.platform.suite.api.Suite;
  * class RedisContractTest {}
  * }</pre>
  *
- * <p>With {@code -Dtck.only=} and a part of a class's name only those classes run.
+ * <p>{@code -Dtck.only=TEXT} runs only the classes whose simple name contains the text.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

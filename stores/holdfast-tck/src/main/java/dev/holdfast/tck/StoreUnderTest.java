@@ -17,14 +17,14 @@ public interface StoreUnderTest extends AutoCloseable {
   String PARAMETER = "dev.holdfast.tck.store";
 
   /**
-   * The address for clients.
+   * Returns the address for clients.
    *
-   * @return a URI that {@code LockClient.connect} takes
+   * @return a URI that {@code LockClient.connect} accepts
    */
   String uri();
 
   /**
-   * What the store can do.
+   * Returns the optional features that the store supports.
    *
    * @return its capabilities
    */
@@ -59,10 +59,10 @@ public interface StoreUnderTest extends AutoCloseable {
   void forget(ResourceId resource);
 
   /**
-   * Counts the clients that wait for a lock, where no queue in the store shows it.
+   * Counts the clients that wait for a lock. Required of stores without a queue.
    *
    * @param lock the lock
-   * @return how many
+   * @return the number of waiting clients
    */
   default int waiting(ResourceId lock) {
     throw new UnsupportedOperationException("needed without " + Capability.QUEUE);
@@ -72,7 +72,7 @@ public interface StoreUnderTest extends AutoCloseable {
    * Counts the sessions that the store will notify when a latch's round ends.
    *
    * @param latch the latch
-   * @return how many live ones
+   * @return the number of live sessions that await it
    */
   default int awaiting(ResourceId latch) {
     throw new UnsupportedOperationException("needed by " + Capability.LATCHES);

@@ -14,8 +14,8 @@ public final class Stores {
   /**
    * Creates a store without connecting.
    *
-   * @param uri its address
-   * @param context what it shares with its user
+   * @param uri the store's address
+   * @param context the client identity, clock and scheduler
    * @return the store
    */
   public static LockStore create(String uri, StoreContext context) {

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A session in virtual time, for tests on one thread. */
+/** A store session in virtual time, for single-threaded tests. */
 public final class VirtualSession {
 
   public static final Duration TTL = Duration.ofSeconds(30);
@@ -36,7 +36,7 @@ public final class VirtualSession {
     this.session = await(store.openSession(0, ttl, log));
   }
 
-  /** Lets the stage complete without time passing. */
+  /** Runs the due tasks, which must complete the stage without time passing. */
   public <T> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
     time.runDueTasks();

@@ -24,7 +24,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What remains in the tree, and for how long (C081, C082). */
+/** Checks which nodes remain in the tree, and for how long. */
 class CleanupTest extends ServerFixture {
   @Test
   void emptyParents_areRemoved() throws Exception {

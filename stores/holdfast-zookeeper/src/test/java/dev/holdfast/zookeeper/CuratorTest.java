@@ -18,7 +18,7 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryOneTime;
 import org.junit.jupiter.api.Test;
 
-/** {@code layout=curator} beside the real Curator. */
+/** Tests {@code layout=curator} against the real Curator. */
 class CuratorTest extends ServerFixture {
   private static final String PATH = "/locks/orders";
 

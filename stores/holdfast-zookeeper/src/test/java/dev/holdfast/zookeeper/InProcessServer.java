@@ -17,7 +17,7 @@ import org.apache.zookeeper.server.Request;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
-/** A real standalone server in this JVM, for tests that look at or change its internals. */
+/** A real standalone server in this JVM, for tests that inspect or change its internals. */
 public final class InProcessServer extends ZooKeeperServer implements AutoCloseable {
   private final Path folder;
   private final ServerCnxnFactory connections;
@@ -56,7 +56,7 @@ public final class InProcessServer extends ZooKeeperServer implements AutoClosea
     return getZKDatabase().getDataTree();
   }
 
-  /** Sees each request before it is processed. */
+  /** Sets a callback that receives each request before it is processed. */
   public void observe(Consumer<Request> next) {
     observer = next;
   }

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.junit.jupiter.api.Test;
 
-/** What the server sees of a free lock and of a handoff (C068). */
+/** Counts the server requests of an uncontended acquisition and of a handoff. */
 class RequestCountTest extends ServerFixture {
   @Test
   void freeLock_costsOneRequestEachWay() throws Exception {
@@ -63,7 +63,7 @@ class RequestCountTest extends ServerFixture {
     return all;
   }
 
-  /** Otherwise the write could overtake the ping response that it vouches for. */
+  /** Otherwise the write could overtake the ping response whose delivery it is meant to prove. */
   @Test
   void renewalInAnEnsemble_syncsBeforeItWrites() throws Exception {
     server.setZxid(1L << 32);

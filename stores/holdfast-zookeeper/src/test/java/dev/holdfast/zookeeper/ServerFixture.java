@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 public abstract class ServerFixture {
   protected static final Duration WAIT = Duration.ofSeconds(30);
 
-  /** No renewal or ping disturbs a test with this option. */
+  /** An address option with such a long TTL that no renewal or ping occurs during a test. */
   protected static final String QUIET = "ttl=10m";
 
   protected final InProcessServer server = InProcessServer.start();

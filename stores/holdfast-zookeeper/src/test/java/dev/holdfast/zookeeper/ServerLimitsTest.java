@@ -35,7 +35,8 @@ class ServerLimitsTest extends ServerFixture {
       awaitChildren(path("k"), i + 2);
     }
     assertThat(children(path("k"))).filteredOn(name -> name.endsWith("2147483647")).hasSize(4);
-    // What a create gets that is prepared while another is outstanding.
+    // The counter that the server assigns to a create that is prepared while another is
+    // outstanding.
     raw()
         .create(
             path("k") + "/lock--2147483648",

@@ -23,7 +23,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Disconnects, expiry and lost responses (C012, C013, C036, C042, C043, C100, C146). */
+/** Tests disconnects, session expiry and lost responses. */
 class SessionLossTest extends ServerFixture {
   @Test
   void shortDisconnect_keepsTheLease() throws Exception {
@@ -76,7 +76,7 @@ class SessionLossTest extends ServerFixture {
     long session = EntryName.parse(children(path("k")).get(0)).orElseThrow().session();
     CompletableFuture<Lease> other = client().lock("k").acquireAsync(WAIT);
     awaitChildren(path("k"), 2);
-    // The client gives its session up, while the server keeps its lock node.
+    // The client abandons its session, while the server keeps its lock node.
     raw().delete("/hf/session/" + NodePaths.sessionId(session), -1);
     await(() -> !old.isHeld());
     CompletableFuture<Lease> reacquired = client.lock("k").acquireAsync(WAIT);

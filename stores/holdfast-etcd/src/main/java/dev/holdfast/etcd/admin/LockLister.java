@@ -80,7 +80,7 @@ public final class LockLister {
     return Optional.of(cluster.keys().requests(next).first());
   }
 
-  /** A resource whose keys fill a page. */
+  /** Builds the page for a resource whose keys fill a whole page. */
   private CompletableFuture<ListPage> longQueuePage(ResourceId resource) {
     Optional<String> next = Optional.of(cluster.keys().requests(resource).end());
     return pattern.matches(resource.name())

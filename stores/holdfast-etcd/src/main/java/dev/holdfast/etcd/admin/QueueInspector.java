@@ -29,7 +29,7 @@ public final class QueueInspector {
   private final Cluster cluster;
   private final long deadlineNanos;
 
-  /** For an operation with this deadline. */
+  /** Creates an inspector for one operation. */
   public QueueInspector(Cluster cluster, long deadlineNanos) {
     this.cluster = cluster;
     this.deadlineNanos = deadlineNanos;

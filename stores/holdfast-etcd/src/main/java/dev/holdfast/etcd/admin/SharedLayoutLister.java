@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class SharedLayoutLister {
 
-  /** A transaction of etcd has at most 128 steps. */
+  /** An etcd transaction has at most 128 operations by default. */
   private static final int KEYS_PER_PAGE = 128;
 
   private final Cluster cluster;

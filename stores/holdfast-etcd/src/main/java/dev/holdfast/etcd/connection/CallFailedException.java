@@ -4,10 +4,10 @@ import dev.holdfast.store.support.Futures;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** A call had no answer, or one that is an error. */
+/** A gRPC call timed out or returned an error status. */
 public final class CallFailedException extends RuntimeException {
 
-  // Not sent anywhere: exceptions are serializable by inheritance only.
+  // This exception is never serialized.
   private final transient Status status;
 
   CallFailedException(Status status) {
@@ -17,7 +17,7 @@ public final class CallFailedException extends RuntimeException {
 
   private static String messageOf(Status status) {
     String description = status.getDescription();
-    // Behind the first line the driver tells of its own parts, and what a foreign server has sent.
+    // Later lines contain gRPC internals, or the response body of a server that is not etcd.
     return description == null
         ? status.getCode().toString()
         : description.lines().findFirst().orElse("");
@@ -31,14 +31,13 @@ public final class CallFailedException extends RuntimeException {
     return String.valueOf(getMessage());
   }
 
-  /** The failed call in a failure of a stage. */
+  /** Unwraps the failure of a stage; null if it is not a failed call. */
   static @Nullable CallFailedException from(Throwable failure) {
     return Futures.cause(failure) instanceof CallFailedException failed ? failed : null;
   }
 
   /**
-   * Whether another member, or the same a little later, may answer; nobody knows whether this one
-   * did what it was asked.
+   * Whether a retry may succeed, later or at another member. The outcome of this call is unknown.
    */
   public static boolean isTransient(Throwable failure) {
     CallFailedException failed = from(failure);
@@ -50,7 +49,7 @@ public final class CallFailedException extends RuntimeException {
         };
   }
 
-  /** Whether the lease that was named does not exist. */
+  /** Whether the call named a lease that does not exist. */
   public static boolean isLeaseNotFound(Throwable failure) {
     CallFailedException failed = from(failure);
     return failed != null
@@ -76,7 +75,7 @@ public final class CallFailedException extends RuntimeException {
     return failed != null && failed.description().contains("permission denied");
   }
 
-  /** Whether the user has to be logged in anew: tokens end, and rights change. */
+  /** Whether a new login is needed, because the token has expired or permissions have changed. */
   static boolean requiresLogin(Throwable failure) {
     CallFailedException failed = from(failure);
     return failed != null

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The connections to a cluster, from the first to the end. */
+/** The client's access to an etcd cluster: owns the connections, calls and watches. Thread-safe. */
 public final class Cluster {
 
   private static final Logger LOGGER = System.getLogger(Cluster.class.getName());
@@ -37,7 +37,7 @@ public final class Cluster {
   // Written once, by the network thread that completes the check.
   private volatile List<String> warnings = List.of();
 
-  /** Connects to nothing yet. */
+  /** Does not connect yet. */
   public Cluster(EtcdOptions options, EtcdErrors errors, StoreContext context) {
     this.options = options;
     this.context = context;
@@ -64,17 +64,17 @@ public final class Cluster {
     return context;
   }
 
-  /** The calls. */
+  /** Sends unary calls. */
   public RpcClient rpcClient() {
     return rpcClient;
   }
 
-  /** Makes an idempotent call with a deadline of its own. */
+  /** Sends an idempotent call with a new deadline. */
   public <T> CompletableFuture<T> call(Rpc<T> rpc) {
     return rpcClient.callWithRetry(rpc, rpcClient.deadline());
   }
 
-  /** Runs an operation that no caller waits for, once few enough of them are in flight. */
+  /** Runs an operation that no caller waits for. The number in flight is limited. */
   public <T> CompletableFuture<T> runInBackground(Supplier<CompletableFuture<T>> operation) {
     return background.submit(operation);
   }
@@ -84,21 +84,21 @@ public final class Cluster {
     var unused = context.scheduler().schedule(task, nanos);
   }
 
-  /** The watches. */
+  /** Manages the watch stream. */
   public Watches watches() {
     return watches;
   }
 
-  /** Whether it was closed. */
+  /** Whether {@link #close} was called. */
   public boolean isClosed() {
     return closed.get() != null;
   }
 
   /**
-   * Looks whether the cluster can hold locks.
+   * Checks that the cluster is reachable and has a supported version.
    *
    * @param ownKey a key that the user must be able to read
-   * @return fails as users are to hear it
+   * @return a stage that fails with a user-facing exception
    */
   public CompletionStage<Void> check(String ownKey) {
     return rpcClient
@@ -144,9 +144,9 @@ public final class Cluster {
   }
 
   /**
-   * Ends all watches and calls, and disconnects.
+   * Cancels all watches and calls, and disconnects.
    *
-   * @return completes when nothing runs any more
+   * @return a stage that completes when the threads have terminated
    */
   public CompletionStage<Void> close() {
     CompletableFuture<Void> closing = new CompletableFuture<>();

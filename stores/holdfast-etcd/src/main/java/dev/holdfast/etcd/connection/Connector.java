@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The connection to one endpoint. Each connection gets a new gRPC channel: one that reconnects by
  * itself keeps its certificates, caches addresses, and never gets past an address that accepts TCP
- * connections without answering.
+ * connections without responding.
  *
- * <p>Thread-safe. Only tasks of the serial write state.
+ * <p>Thread-safe. State is written only on the serial executor.
  */
 final class Connector {
 
@@ -54,7 +54,7 @@ final class Connector {
   private volatile boolean failed;
   private volatile boolean closed;
 
-  // Confined to the serial.
+  // Confined to the serial executor.
   private @Nullable Attempt latest;
   private long endedNanos;
   private int firstRoute;
@@ -134,7 +134,9 @@ final class Connector {
     return closed && open.stream().allMatch(ManagedChannel::isTerminated);
   }
 
-  /** Races the routes; the first to complete its handshakes wins. Confined to the serial. */
+  /**
+   * Races the routes; the first to complete its handshakes wins. Confined to the serial executor.
+   */
   private final class Attempt {
 
     private final CompletableFuture<ManagedChannel> result = new CompletableFuture<>();

@@ -57,7 +57,7 @@ final class EtcdDoctor {
   }
 
   private CompletionStage<List<StoreFinding>> check(Member member, String ownKey, Duration ttl) {
-    // A login of its own: a shared one could be in progress at a member that is down.
+    // Uses a separate login: the shared one could be in progress at a member that is down.
     RpcClient direct =
         new RpcClient(options, context, members, new Login(options, context, errors));
     // Each stage happens before the next.

@@ -15,10 +15,13 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Says what a failed call means: it will pass, or somebody has to change something. */
+/**
+ * Translates failed calls into Holdfast exceptions: unavailable if the failure is transient, and
+ * refused if it needs intervention.
+ */
 public final class EtcdErrors {
 
-  /** How the driver says that it was not understood, or did not understand. */
+  /** gRPC messages that indicate a protocol mismatch. */
   private static final List<String> OTHER_PROTOCOL =
       List.of(
           "First received frame was not SETTINGS",
@@ -35,7 +38,7 @@ public final class EtcdErrors {
   // Written at each login, because a credentials supplier may override the address's user.
   private volatile String user;
 
-  /** Names the store of an address in messages. */
+  /** Creates a translator whose messages name all hosts of the address. */
   public EtcdErrors(EtcdOptions options) {
     this(options, options.hosts(), options.user());
   }
@@ -56,10 +59,9 @@ public final class EtcdErrors {
   }
 
   /**
-   * Says what a failure means.
+   * Translates a failure.
    *
-   * @param failure what came
-   * @param lockName the lock concerned; empty if none
+   * @param lockName the affected lock; empty if none
    */
   public HoldfastException of(Throwable failure, String lockName) {
     Throwable cause = Futures.cause(failure);
@@ -72,7 +74,7 @@ public final class EtcdErrors {
     }
     CallFailedException failed = CallFailedException.from(cause);
     if (failed == null) {
-      // An answer that no version of the server that we know of gives.
+      // A response that no known etcd version sends.
       return refused(String.valueOf(cause.getMessage()), lockName, cause);
     }
     if (isProtocolMismatch(failed)) {
@@ -97,7 +99,7 @@ public final class EtcdErrors {
     return refused(messageOf(failed) + advice(failed), lockName, failed);
   }
 
-  /** As {@link #of}, of the first call, which has more time. */
+  /** Like {@link #of}, for the first call, which has the connect timeout. */
   HoldfastException ofInitialCall(Throwable failure) {
     CallFailedException failed = CallFailedException.from(failure);
     return failed != null && failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED
@@ -106,9 +108,9 @@ public final class EtcdErrors {
   }
 
   /**
-   * Why a TLS handshake failed; empty for any other failure to connect.
+   * The reason for a failed TLS handshake; empty for any other failure to connect.
    *
-   * @param usesTls whether the endpoint is known to speak TLS. Then a dropped connection counts:
+   * @param usesTls whether the endpoint is known to use TLS. A dropped connection then counts too:
    *     with TLS 1.3, it often hides the alert that rejects a client certificate
    */
   static Optional<String> tlsProblem(Throwable failure, boolean usesTls) {
@@ -140,7 +142,7 @@ public final class EtcdErrors {
     return messageOf(failed);
   }
 
-  /** Also a web server, which answers in HTTP only; but not a proxy whose etcd is away. */
+  /** Includes a plain web server, but not a proxy whose etcd backend is down. */
   private static boolean isProtocolMismatch(CallFailedException failed) {
     String text = messageOf(failed);
     return OTHER_PROTOCOL.stream().anyMatch(text::contains)
@@ -157,7 +159,7 @@ public final class EtcdErrors {
     return false;
   }
 
-  /** What has happened, without what the driver tells of itself. */
+  /** The underlying message, without gRPC's generic wrappers. */
   private static String messageOf(CallFailedException failed) {
     String text = failed.description();
     Throwable cause = failed.getCause();
@@ -192,18 +194,18 @@ public final class EtcdErrors {
     return "";
   }
 
-  /** Somebody has to change something. */
+  /** A permanent failure that needs intervention. */
   public StoreRefusedException refused(String detail, String lockName, @Nullable Throwable cause) {
     return new StoreRefusedException(
         "etcd at " + hosts + " refused: " + detail, lockName, options.address(), cause);
   }
 
-  /** What was asked for can't be done, though etcd has refused nothing. */
+  /** A request that the client rejects itself, without a refusal from etcd. */
   public StoreRefusedException invalidRequest(String detail, String lockName) {
     return new StoreRefusedException(detail, lockName, options.address(), null);
   }
 
-  /** The layout that other programs share can't carry something. */
+  /** A feature that the shared layout does not support. */
   public StoreRefusedException notInLayout(String detail, String lockName) {
     return refused(
         "layout=concurrency does not support " + detail + "; use etcd:// without that option",
@@ -217,7 +219,7 @@ public final class EtcdErrors {
         "has too many concurrent changes of '" + lockName + "'; retry later", lockName, null);
   }
 
-  /** It may pass by itself. */
+  /** A transient failure. */
   public StoreUnavailableException unavailable(
       String detail, String lockName, @Nullable Throwable cause) {
     return new StoreUnavailableException(

@@ -8,10 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The address of an etcd, checked. A class and not a record, so that no text form can show the
- * password.
- */
+/** A validated etcd address. Not a record, so that {@code toString} cannot reveal the password. */
 public final class EtcdOptions {
 
   private static final List<String> KNOWN_OPTIONS =
@@ -54,20 +51,23 @@ public final class EtcdOptions {
   }
 
   /**
-   * Checks an address.
+   * Validates an address.
    *
-   * @throws IllegalArgumentException if it can't be that of an etcd; the message has no password
+   * @throws IllegalArgumentException if it is invalid; the message contains no password
    */
   public static EtcdOptions of(StoreAddress address) {
     return of(address, false);
   }
 
-  /** Checks an address, which needs no password if there is a credentials supplier. */
+  /** Validates an address, which needs no password if there is a credentials supplier. */
   public static EtcdOptions of(StoreAddress address, boolean hasSupplier) {
     return new EtcdOptions(address, hasSupplier);
   }
 
-  /** In the shared layout it is the beginning of every lock's name, and so may be anything. */
+  /**
+   * In the shared layout the prefix is simply prepended to lock names, so it has fewer
+   * restrictions.
+   */
   private static String prefix(String text, boolean shared) {
     boolean printable = text.matches("[!-~]{0," + PREFIX_MAX + "}");
     if (!printable || (!shared && (text.isEmpty() || text.endsWith("/")))) {
@@ -82,17 +82,17 @@ public final class EtcdOptions {
     return text;
   }
 
-  /** A file that an option names. */
+  /** The file named by an option. */
   Optional<Path> file(String option) {
     return options.file(option);
   }
 
-  /** The address for people. */
+  /** The address without secrets, for messages. */
   public String address() {
     return address.withoutSecrets();
   }
 
-  /** Where messages say that it is: every member that is named. */
+  /** All hosts and ports, for messages. */
   public String hosts() {
     return String.join(",", endpoints.stream().map(Endpoint::toString).toList());
   }
@@ -101,7 +101,7 @@ public final class EtcdOptions {
     return endpoints;
   }
 
-  /** Empty if the address names none. */
+  /** Empty if the address has no user. */
   String user() {
     return address.user();
   }
@@ -110,7 +110,7 @@ public final class EtcdOptions {
     return address.password().orElse("");
   }
 
-  /** What may explain a refused login; see {@link AddressOptions#strayCharacterHint}. */
+  /** A hint for a rejected login; see {@link AddressOptions#strayCharacterHint}. */
   String loginHint() {
     return AddressOptions.strayCharacterHint("the user", address.user())
         + AddressOptions.strayCharacterHint("the password", address.password().orElse(""));
@@ -120,22 +120,22 @@ public final class EtcdOptions {
     return address.scheme().equals("etcds");
   }
 
-  /** How long a call may stay without an answer, further attempts included. */
+  /** The timeout of a call, including retries. */
   public Duration timeout() {
     return options.timeout();
   }
 
-  /** How long the first connection may take, its checks included. */
+  /** The timeout of the first connection, including its checks. */
   public Duration connectTimeout() {
     return options.connectTimeout();
   }
 
-  /** Whether the keys are those of etcd's own locks, which other programs use as well. */
+  /** Whether the keys follow etcd's own lock recipe, which other programs also use. */
   public boolean sharedLayout() {
     return shared;
   }
 
-  /** What all keys begin with. */
+  /** The prefix of all keys. */
   public String prefix() {
     return prefix;
   }

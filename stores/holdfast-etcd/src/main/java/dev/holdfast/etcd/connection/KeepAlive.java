@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Renews a lease once. A deposed leader that was paused may report a live lease as expired, so that
- * answer is verified against the session's key, and the renewal retried on the next member.
+ * response is verified against the session's key, and the renewal is retried on the next member.
  */
 public final class KeepAlive {
 

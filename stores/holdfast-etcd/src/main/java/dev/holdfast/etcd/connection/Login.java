@@ -26,7 +26,7 @@ final class Login {
   private final StoreContext context;
   private final EtcdErrors errors;
 
-  /** The login that is in force or in progress. */
+  /** The current login, completed or in progress. */
   private final AtomicReference<@Nullable Attempt> current = new AtomicReference<>();
 
   private record Attempt(
@@ -60,7 +60,7 @@ final class Login {
         attempt.token(), context.scheduler(), limitNanos, () -> timedOut(attempt));
   }
 
-  /** etcd has rejected the token. A newer one is kept. */
+  /** Discards a token that etcd has rejected, unless a newer one has replaced it. */
   void invalidate(String token) {
     Attempt attempt = current.get();
     if (attempt != null

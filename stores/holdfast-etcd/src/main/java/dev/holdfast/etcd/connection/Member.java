@@ -18,10 +18,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One member of the cluster, and what is known of how it does. Thread-safe. */
+/** One cluster member and its recent health. Thread-safe. */
 final class Member {
 
-  /** How long a member that did not answer is asked last. */
+  /** How long other members are preferred after this one has failed. */
   private static final long AVOIDED_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final String name;
@@ -29,9 +29,9 @@ final class Member {
   private final Scheduler scheduler;
   private final TimeSource time;
   private final ScheduledExecutorService loop;
-  // Written by the thread of the connections.
+  // Written by the network thread.
   private volatile @Nullable Reply lastReply;
-  // Written whenever a call ends, by whichever thread; a stale value costs a failed attempt.
+  // Written by any thread that completes a call; a stale value costs one failed attempt.
   private volatile boolean failed;
   private volatile long failedNanos;
 
@@ -54,7 +54,7 @@ final class Member {
     return connector;
   }
 
-  /** Whether it is to be asked only when there is no better one. */
+  /** Whether to use this member only if no healthy one is available. */
   boolean isAvoided() {
     return (failed && time.nanos() - failedNanos < AVOIDED_NANOS) || connector.isDown();
   }
@@ -80,10 +80,10 @@ final class Member {
   }
 
   /**
-   * Makes a call, once. The limit restarts with each reply to an earlier call.
+   * Sends a call without retries. The timeout restarts with each reply to an earlier call.
    *
-   * @return the answer, or fails with a {@link CallFailedException}, after the limit; completes on
-   *     the thread of the connections, the resolver or the timer
+   * @return the response, or a {@link CallFailedException}; completes on the network, resolver or
+   *     timer thread
    */
   <T> CompletableFuture<T> call(Rpc<T> rpc, Metadata headers, long limitNanos) {
     ManagedChannel ready = connector.ready();
@@ -140,7 +140,7 @@ final class Member {
     return call;
   }
 
-  /** Replaces gRPC's deadline, which cannot be extended. Fires on the thread of the connections. */
+  /** Replaces gRPC's deadline, which cannot be extended. Fires on the network thread. */
   private final class Timeout {
     private final CompletableFuture<?> reply;
     private final long limitNanos;
@@ -194,7 +194,7 @@ final class Member {
 
     private final Rpc<T> rpc;
     private final CompletableFuture<T> response;
-    // Touched by the call's own events only, which come one after the other.
+    // Accessed only by the call's callbacks, which gRPC serializes.
     private byte @Nullable [] message;
 
     UnaryListener(Rpc<T> rpc, CompletableFuture<T> response) {

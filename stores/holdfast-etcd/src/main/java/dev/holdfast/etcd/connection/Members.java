@@ -15,12 +15,12 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * The members of a cluster, and which one to ask. All connections share one thread; a second one
- * resolves host names and reads certificates, which may block.
+ * The members of a cluster, and the choice of a member for each call. All connections share one
+ * network thread. A second thread resolves host names and reads certificates, which may block.
  */
 final class Members {
 
-  /** Tells at the first connection, as news for everybody, which sockets it could use. */
+  /** Logs the available socket types at INFO level on the first connection, which is noise. */
   private static final Logger TCP_METRICS_LOGGER =
       Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.TcpMetrics");
 
@@ -57,7 +57,7 @@ final class Members {
     return List.copyOf(members);
   }
 
-  /** The thread that may block. */
+  /** The executor for blocking work. */
   Executor blockingExecutor() {
     return resolverExecutor;
   }
@@ -66,7 +66,7 @@ final class Members {
     return members.size();
   }
 
-  /** The member to ask: the one that answered last, else the next one that may. */
+  /** Returns the preferred member if it is healthy, or else the next healthy one. */
   Member choose() {
     int first = preferred.get();
     int chosen = firstHealthy(first);
@@ -76,7 +76,9 @@ final class Members {
     return members.get(chosen);
   }
 
-  /** The member for a renewal: each in turn, so that one that hangs can't cost the session. */
+  /**
+   * Rotates renewals over the members, so that one hanging member cannot make the session expire.
+   */
   Member chooseForRenewal() {
     return members.get(firstHealthy(Math.floorMod(lastRenewed.incrementAndGet(), members.size())));
   }
@@ -91,18 +93,18 @@ final class Members {
     return from;
   }
 
-  /** The member has not answered: others are asked from now on. */
+  /** Records a failed call, and prefers the next member. */
   void markFailed(Member member) {
     member.markFailed();
     int index = members.indexOf(member);
-    // Also when none is good: each gets its turn.
+    // Advances even if no member is healthy, so that all are tried.
     preferred.compareAndSet(index, (index + 1) % members.size());
   }
 
   /**
-   * Disconnects; calls that are on their way fail.
+   * Disconnects; calls in flight fail.
    *
-   * @return completes when the threads have ended
+   * @return a future that completes when the threads have terminated
    */
   CompletableFuture<Void> close() {
     members.forEach(member -> member.connector().close());
@@ -112,8 +114,8 @@ final class Members {
   }
 
   /**
-   * Ends the threads as soon as no connection needs them. To let Netty find that out by itself
-   * takes a tenth of a second.
+   * Stops the threads as soon as all connections have terminated. Netty's own quiet period would
+   * take 100 ms.
    */
   private void stop(CompletableFuture<Void> closed, long remainingMillis) {
     boolean used = members.stream().anyMatch(member -> !member.connector().isTerminated());

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The methods of etcd as gRPC wants them described; messages are encoded and decoded by us. */
+/** gRPC descriptors for etcd's methods. Messages pass as bytes; the wire package encodes them. */
 final class Methods {
 
   private static final Set<String> STREAMS = Set.of(Rpcs.KEEP_ALIVE, Rpcs.WATCH);

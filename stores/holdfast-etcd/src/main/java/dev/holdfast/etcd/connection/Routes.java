@@ -69,7 +69,7 @@ final class Routes {
     return options.tls();
   }
 
-  /** Whether the endpoint is an IP address, so that every connection goes to the same place. */
+  /** Whether the endpoint is an IP address, and so has only one route. */
   boolean isIpLiteral() {
     return NetUtil.isValidIpV4Address(endpoint.host())
         || NetUtil.isValidIpV6Address(endpoint.host());

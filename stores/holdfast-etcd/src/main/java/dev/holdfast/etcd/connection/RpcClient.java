@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Makes calls to a cluster, each bounded: by a limit for each attempt, so that one member that
- * hangs leaves time for another, and by one for all of them.
+ * Sends calls to the cluster. Each attempt has its own timeout within the call's deadline, so that
+ * a hanging member leaves time to try another.
  *
- * <p>Stages complete on the thread of the connections or the caller's, and while connecting or
- * logging in also on that of the resolver, the timer or the credentials supplier. A failed call is
- * a {@link CallFailedException}.
+ * <p>Stages complete on the network thread or the caller's thread. While connecting or logging in,
+ * they may also complete on the thread of the resolver, the timer or the credentials supplier.
+ * Calls fail with {@link CallFailedException}.
  */
 public final class RpcClient {
 
@@ -34,17 +34,17 @@ public final class RpcClient {
     this.txnLimit = new TxnLimit(options.hosts());
   }
 
-  /** How long a call may take, further attempts included. */
+  /** The timeout of a call, including retries. */
   public Duration timeout() {
     return options.timeout();
   }
 
-  /** The point in time at which a call that begins now has to be answered. */
+  /** The deadline of a call that starts now. */
   public long deadline() {
     return context.time().nanos() + options.timeout().toNanos();
   }
 
-  /** Whether so much time is left that another attempt is worth it. */
+  /** Whether enough time remains for another attempt. */
   public boolean hasTimeForRetry(long deadlineNanos) {
     return remaining(deadlineNanos) > attemptNanos() / 4;
   }
@@ -53,7 +53,7 @@ public final class RpcClient {
     return deadlineNanos - context.time().nanos();
   }
 
-  /** Half of the time is left for another member, if there is one. */
+  /** Reserves half of the time for another member, if there is one. */
   private long attemptNanos(Duration total) {
     return members.size() == 1 ? total.toNanos() : total.toNanos() / 2;
   }
@@ -67,26 +67,22 @@ public final class RpcClient {
     return txnLimit;
   }
 
-  /** Makes any number of independent reads: see {@link TxnLimit#read}. */
+  /** Runs any number of independent reads: see {@link TxnLimit#read}. */
   public CompletableFuture<List<OpResult>> readEach(List<Op> reads, long deadlineNanos) {
     return txnLimit.read(reads, rpc -> callWithRetry(rpc, deadlineNanos));
   }
 
-  /** How many members may be tried one after the other. */
+  /** The maximum number of attempts per call: one for each member. */
   public int maxAttempts() {
     return members.size();
   }
 
-  /**
-   * Makes a call which may be carried out twice without harm: tries one member after the other.
-   *
-   * @param deadlineNanos when it has to be answered
-   */
+  /** Sends an idempotent call, and retries transient failures at the next member. */
   public <T> CompletableFuture<T> callWithRetry(Rpc<T> rpc, long deadlineNanos) {
     return callWithRetry(rpc, deadlineNanos, attemptNanos(), members.size());
   }
 
-  /** Makes the first call of all, which has to connect before: that may take longer. */
+  /** Sends the client's first call, which may take until the connect timeout. */
   <T> CompletableFuture<T> callInitial(Rpc<T> rpc) {
     Duration limit = options.connectTimeout();
     long deadlineNanos = context.time().nanos() + limit.toNanos();
@@ -105,31 +101,23 @@ public final class RpcClient {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /**
-   * Makes a call one time.
-   *
-   * @param deadlineNanos when it has to be answered at the latest
-   */
+  /** Sends a call without retries. */
   public <T> CompletableFuture<T> callOnce(Rpc<T> rpc, long deadlineNanos) {
     return callMember(
         members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptNanos()), true);
   }
 
-  /** Makes a call one time, with a limit that may exceed the timeout. */
+  /** Sends a call without retries, with a limit that may exceed the configured timeout. */
   public <T> CompletableFuture<T> callWithTimeout(Rpc<T> rpc, Duration limit) {
     return callMember(members.choose(), rpc, limit.toNanos(), true);
   }
 
-  /**
-   * Makes a call one time, to each member in turn.
-   *
-   * @param limit when it has to be answered at the latest, from now
-   */
+  /** Sends a call without retries, choosing the member round-robin. */
   public <T> CompletableFuture<T> callRoundRobin(Rpc<T> rpc, Duration limit) {
     return callMember(members.chooseForRenewal(), rpc, limit.toNanos(), true);
   }
 
-  /** Makes a call one time, to a given member, which may have to be connected first. */
+  /** Sends a call to the given member without retries, allowing time to connect. */
   <T> CompletableFuture<T> callMember(Member member, Rpc<T> rpc) {
     return callMember(member, rpc, options.connectTimeout().toNanos(), true);
   }

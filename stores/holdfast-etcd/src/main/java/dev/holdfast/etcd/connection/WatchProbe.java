@@ -82,6 +82,6 @@ final class WatchProbe implements Watches.Watcher {
 
   @Override
   public void onInterrupted() {
-    // A missed event ends in the timeout.
+    // A missed event results in a timeout.
   }
 }

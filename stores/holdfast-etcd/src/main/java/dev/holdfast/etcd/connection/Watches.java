@@ -21,18 +21,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All watches of a client, over one stream to one member. Every watch begins "now" and has no past:
- * after each beginning its watcher reads once, and so misses nothing. When the stream ends or falls
- * silent, it is made anew at another member, and every watch begins again.
+ * Multiplexes all watches of a client over one stream to one member. A watch starts at the current
+ * revision and replays no history, so its watcher must read once after each start to miss nothing.
+ * When the stream closes or stops responding, a new one is opened at another member and every watch
+ * restarts.
  *
- * <p>Watchers are told one thing at a time, for all watches together, on the thread of the
- * connections or the timer.
+ * <p>The callbacks of all watches run one at a time, on the network thread or the timer thread.
  */
 public final class Watches {
 
   private static final Logger LOGGER = System.getLogger(Watches.class.getName());
 
-  /** So often a stream that says nothing is asked for a sign of life; it has as long to give it. */
+  /** An idle stream is sent a progress request after this time, and has as long to respond. */
   private static final long IDLE_CHECK_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final long PAUSE_NANOS_MIN = Duration.ofMillis(20).toNanos();
@@ -43,7 +43,7 @@ public final class Watches {
 
   private static final int REFUSALS_UNTIL_WARNING = 3;
 
-  /** A member without a leader says so, instead of staying silent. */
+  /** Makes a member without a leader close the stream, instead of staying silent. */
   private static final Metadata.Key<String> LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -53,7 +53,7 @@ public final class Watches {
   private final long loginNanos;
   private final Serial serial = new Serial();
 
-  // All touched by tasks of the serial only.
+  // Confined to the serial executor.
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
   private long lastId;
   private @Nullable Stream stream;
@@ -68,25 +68,25 @@ public final class Watches {
     this.loginNanos = loginNanos;
   }
 
-  /** What a watch tells. */
+  /** Receives the notifications of one watch. */
   public interface Watcher {
 
-    /** The watch has begun: all changes after this revision will be told. */
+    /** The watch has started: all changes after this revision will be reported. */
     void onStarted(long revision);
 
-    /** Something has changed. */
+    /** Keys in the watched range have changed. */
     void onEvents(long revision, List<Event> events);
 
-    /** Changes may be missed from now on, until it begins again. */
+    /** Changes may be missed from now until the watch restarts. */
     void onInterrupted();
   }
 
-  /** A watch that was asked for. */
+  /** The handle of a registered watch. */
   public final class Watch {
 
     private final KeyRange range;
     private final Watcher watcher;
-    // Touched by tasks of the serial only: its number on the present stream.
+    // The watch's id on the current stream. Confined to the serial executor.
     private long id;
 
     private Watch(KeyRange range, Watcher watcher) {
@@ -94,13 +94,13 @@ public final class Watches {
       this.watcher = watcher;
     }
 
-    /** Ends it; nothing is told after that, but what is being told now. */
+    /** Cancels the watch. A callback that is already in progress still completes. */
     public void cancel() {
       serial.run(() -> remove(this));
     }
   }
 
-  /** Begins to watch. */
+  /** Starts watching a range. */
   public Watch watch(KeyRange range, Watcher watcher) {
     Watch watch = new Watch(range, watcher);
     serial.run(() -> add(watch));
@@ -122,7 +122,7 @@ public final class Watches {
     }
   }
 
-  /** Numbers are never used twice, so that nothing late is taken for another watch. */
+  /** Ids are never reused, so that a late message cannot be attributed to another watch. */
   private void assignId(Watch watch) {
     lastId++;
     watch.id = lastId;
@@ -233,7 +233,7 @@ public final class Watches {
     }
   }
 
-  /** Connects again after a pause, which grows while nobody answers. */
+  /** Reconnects with exponential backoff. */
   private void scheduleReconnect() {
     long pause = PAUSE_NANOS_MIN << Math.min(failures, PAUSE_DOUBLINGS_MAX);
     failures++;
@@ -272,7 +272,7 @@ public final class Watches {
       return;
     }
     if (message.canceled()) {
-      // Not by us: such a watch is not among ours any more. It begins again under a new number.
+      // The server cancelled it, since watches cancelled here are no longer in the map. Restart it.
       watches.remove(watch.id);
       watch.watcher.onInterrupted();
       assignId(watch);
@@ -284,7 +284,7 @@ public final class Watches {
     }
   }
 
-  /** Ends all watches, and takes no more. */
+  /** Cancels all watches, and ignores new ones. */
   void close() {
     serial.run(
         () -> {
@@ -297,7 +297,7 @@ public final class Watches {
         });
   }
 
-  /** One stream, from its start to its end. Its state is touched by tasks of the serial only. */
+  /** One gRPC watch stream. Its state is confined to the serial executor. */
   private final class Stream extends ClientCall.Listener<byte[]> {
 
     private final Member member;

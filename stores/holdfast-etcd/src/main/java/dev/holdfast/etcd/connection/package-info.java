@@ -1,4 +1,4 @@
-/** Connections to the members of a cluster, calls over them, and what their failures mean. */
+/** Connections to cluster members, calls and watches, and the translation of failures. */
 @NullMarked
 package dev.holdfast.etcd.connection;
 

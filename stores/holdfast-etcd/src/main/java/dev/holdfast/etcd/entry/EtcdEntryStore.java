@@ -44,7 +44,7 @@ public final class EtcdEntryStore implements EntryStore {
   // Holders whose notification is not sent yet.
   private final Set<RequestId> notifying = ConcurrentHashMap.newKeySet();
 
-  /** For a session whose key was last written at the revision {@code epoch}. */
+  /** Creates the store for a session whose key was last written at the revision {@code epoch}. */
   public EtcdEntryStore(Cluster cluster, long lease, long epoch) {
     this.cluster = cluster;
     this.rpcClient = cluster.rpcClient();
@@ -99,7 +99,7 @@ public final class EtcdEntryStore implements EntryStore {
       QueueLayout layout, EntryText text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
     String key = slots.assign(layout.resource(), id);
-    // A waiter in a long queue gets its position from the mirror.
+    // A waiter in a long queue gets its position from the watch's {@code QueueMirror}.
     boolean isLong = condition == ALWAYS && watches.isLong(layout.resource());
     Op queueRead = isLong ? Op.get(layout.permitsKey()) : layout.limitedRead().get(0);
     long[] sentEpoch = new long[1];
@@ -170,7 +170,7 @@ public final class EtcdEntryStore implements EntryStore {
   public CompletableFuture<Position> refresh(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
     QueueLayout layout = layout(resource);
-    // After a reconnect every waiter is refreshed, so a long queue is left to the mirror.
+    // After a reconnect every waiter is refreshed, so a long queue is read only by its watch.
     boolean isLong = watches.isLong(resource);
     Op session = Op.getMetadata(sessionKey);
     Op own = Op.get(entry.key());

@@ -32,7 +32,9 @@ public final class KeySlots {
     this.lease = lease;
   }
 
-  /** The key of a request, which it keeps until it is freed. */
+  /**
+   * Returns the request's key, assigning one if necessary. It keeps the key until {@link #free}.
+   */
   public String assign(ResourceId resource, RequestId id) {
     return key(assigned.computeIfAbsent(id, first -> new Slot(resource, reserveLowest(resource))));
   }
@@ -50,7 +52,7 @@ public final class KeySlots {
     return number[0];
   }
 
-  /** The key of a request that has one. */
+  /** Returns the request's key, if one is assigned. */
   public Optional<String> find(RequestId id) {
     return Optional.ofNullable(assigned.get(id)).map(this::key);
   }
@@ -59,7 +61,7 @@ public final class KeySlots {
     return keys.request(slot.resource(), lease, slot.number());
   }
 
-  /** Passes a key to another id, so that a repeated release of the first cannot free it. */
+  /** Transfers a key to another id, so that a repeated release of the first cannot free it. */
   public void rename(RequestId from, RequestId to) {
     Slot slot = assigned.remove(from);
     if (slot != null) {

@@ -122,7 +122,7 @@ public final class SessionEpoch {
             .whenComplete(
                 (response, failure) -> {
                   if (failure == null) {
-                    // If an earlier attempt has written it, that one counts.
+                    // If an earlier attempt has written the key, its revision is the new epoch.
                     long found =
                         response.succeeded()
                             ? response.revision()

@@ -13,13 +13,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** The etcd leases of minimum holds, which nobody renews. One instance serves one operation. */
+/** The etcd leases of minimum holds, which are never renewed. One instance serves one operation. */
 public final class HoldLeases {
 
   private final Cluster cluster;
   private final long deadlineNanos;
 
-  /** For an operation with this deadline. */
+  /** Creates an instance for one operation. */
   public HoldLeases(Cluster cluster, long deadlineNanos) {
     this.cluster = cluster;
     this.deadlineNanos = deadlineNanos;
@@ -29,14 +29,14 @@ public final class HoldLeases {
     return cluster.rpcClient().callWithRetry(rpc, deadlineNanos);
   }
 
-  /** Grants a lease that lasts at least so long, and writes under it. */
+  /** Grants a lease that lasts at least the given time, and runs a write with it. */
   <T> CompletableFuture<T> withLease(Duration time, Function<Long, CompletableFuture<T>> write) {
     long lease = Rpcs.newLeaseId();
     return cluster
         .rpcClient()
         .callOnce(Rpcs.grant(lease, time), deadlineNanos)
         .thenCompose(granted -> write.apply(lease))
-        // It must not be mistaken for the end of the session.
+        // A missing hold lease must not be mistaken for an expired session.
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
@@ -72,7 +72,7 @@ public final class HoldLeases {
         .thenApply(TxnResult::succeeded);
   }
 
-  /** Revokes the hold lease that an entry has left for good; if that fails, it expires. */
+  /** Revokes the hold lease that an entry no longer uses; if that fails, the lease expires. */
   void revokeVacatedLease(QueueEntry before) {
     if (before.session() != before.owner()) {
       var unused = revoke(before.session());
@@ -88,7 +88,7 @@ public final class HoldLeases {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Runs a cleanup when a hold has surely ended: etcd rounds leases up to seconds. */
+  /** Runs a cleanup once a hold has certainly ended: etcd rounds leases up to seconds. */
   void scheduleCleanup(Duration remaining, Function<HoldLeases, CompletableFuture<?>> cleanup) {
     cluster.schedule(
         () -> {

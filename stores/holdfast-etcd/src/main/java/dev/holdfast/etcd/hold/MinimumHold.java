@@ -33,14 +33,14 @@ import java.util.function.UnaryOperator;
 
 /**
  * The minimum hold of one request. A key has one lease, so the entry is attached to whichever ends
- * later: the session's, or one that lasts for the minimum. A renewal that promises more than the
- * latter counts only once the entry is back on the session's lease.
+ * later: the session's lease, or a hold lease that lasts for the minimum. A renewal that reaches
+ * beyond the hold lease counts only once the entry is back on the session's lease.
  *
- * <p>At its quota etcd moves no entry. A request that cannot return to the session's lease is then
- * lost, and one that is released keeps its entry until the minimum ends.
+ * <p>At its quota, etcd refuses to move entries. A request that cannot return to the session's
+ * lease is then lost, and one that is released keeps its entry until the minimum ends.
  *
- * <p>Operations run one after the other, on etcd's threads. Each write compares the entry's
- * revision, so that a late copy of an earlier one has no effect.
+ * <p>Operations run sequentially, on the connection's threads. Each write compares the entry's
+ * revision, so that a delayed duplicate of an earlier write has no effect.
  */
 public final class MinimumHold {
 
@@ -107,7 +107,7 @@ public final class MinimumHold {
 
   private CompletableFuture<Boolean> moveToHoldLease(
       HoldLeases leases, Duration minimum, UnaryOperator<EntryText> text) {
-    // Set first: a renewal that is sent while the lease is being granted must not promise more.
+    // Set first, so that a concurrent renewal does not assume validity beyond the new lease.
     OptionalLong before = expiryNanos;
     if (!expiresBefore(endNanos)) {
       expiryNanos = OptionalLong.of(endNanos);
@@ -162,10 +162,10 @@ public final class MinimumHold {
     return expiry.isPresent() && expiry.getAsLong() - nanos < 0;
   }
 
-  /** The session was renewed: completes when the entry lasts as long, or is reported missing. */
+  /** Completes when the entry lasts as long as the renewed session, or is reported missing. */
   public CompletableFuture<?> onSessionRenewed(long validUntilNanos, Duration limit) {
     if (releaseDelayed) {
-      // The timer's attempt may have failed, and the session's lease would keep the entry for good.
+      // The timer's attempt may have failed, and the session's lease would keep the entry forever.
       if (endNanos - cluster.context().time().nanos() <= 0) {
         var unused = finishRelease();
       }
@@ -209,7 +209,10 @@ public final class MinimumHold {
     return needsSession;
   }
 
-  /** Leaves the entry to the rest of its minimum; false if there is none, so it may be deleted. */
+  /**
+   * Keeps the entry only until its minimum ends. Returns false if no time remains, in which case
+   * the caller may delete it.
+   */
   public CompletableFuture<Boolean> detach() {
     return runSequentially(cluster.rpcClient().timeout(), this::detach);
   }
@@ -259,7 +262,7 @@ public final class MinimumHold {
         : session.release(resource, id).toCompletableFuture();
   }
 
-  /** The key stays reserved until the entry is surely gone. */
+  /** The key stays reserved until the entry is certainly gone. */
   private CompletableFuture<Boolean> onDetached(HoldLeases leases, Duration remaining) {
     session.forget(id);
     store.slots().rename(id, holdId());

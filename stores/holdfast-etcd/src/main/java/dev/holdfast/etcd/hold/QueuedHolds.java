@@ -29,7 +29,7 @@ public final class QueuedHolds {
 
   private final Cluster cluster;
   private final OrderedSession session;
-  // The leases under which a request may have a hold, also where the write had no answer.
+  // The leases under which a request may have a hold, including writes with an unknown outcome.
   private final Map<RequestId, List<Long>> holdLeases = new ConcurrentHashMap<>();
 
   /** Starts without holds. */

@@ -184,7 +184,7 @@ public final class LatchOperation {
                 response.succeeded() ? applied(LatchState.NONE) : retry(delete, attemptsLeft));
   }
 
-  /** Registers a waiter for the open round, unless its key is already {@code registered}. */
+  /** Registers a waiter for the open round, and writes its key unless it exists. */
   private CompletableFuture<LatchAnswer> await(
       LatchRequest request,
       LatchSnapshot snapshot,

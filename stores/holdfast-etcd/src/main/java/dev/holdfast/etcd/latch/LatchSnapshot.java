@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A latch as it was read at one moment.
+ * The state of a latch at one revision.
  *
- * @param openRound the number of the round whose record is there; 0 if none is
- * @param endedAt the revision at which the last end was written; 0 if none is known
- * @param text the value of whichever of the two exists
+ * @param openRound the number of the open round; 0 if there is none
+ * @param endedAt the revision at which the last completed round was recorded; 0 if unknown
+ * @param text the record of the open round, or else of the completed one
  * @param countDowns how often the open round was counted down
  */
 record LatchSnapshot(long openRound, long endedAt, LatchText text, long countDowns) {
@@ -30,7 +30,7 @@ record LatchSnapshot(long openRound, long endedAt, LatchText text, long countDow
     return steps;
   }
 
-  /** Decodes their results, which start at an index. */
+  /** Decodes the results of those reads, which start at the given index. */
   static LatchSnapshot of(List<OpResult> steps, int index) {
     OpResult record = steps.get(index);
     OpResult ended = steps.get(index + 1);
@@ -48,12 +48,12 @@ record LatchSnapshot(long openRound, long endedAt, LatchText text, long countDow
     return openRound > 0 ? openRound : text.round();
   }
 
-  /** Whether the round was counted down to zero, and its end is not written yet. */
+  /** Whether the count has reached zero, but the round's completion is not yet written. */
   boolean isDone() {
     return openRound > 0 && countDowns >= text.count();
   }
 
-  /** The end of the open round, as it is to be written. */
+  /** The record to write when the open round completes. */
   LatchText endRecord() {
     return new LatchText(openRound, firstUnbrokenRound(), text.count(), text.setter());
   }

@@ -49,7 +49,7 @@ public final class LatchViews {
     return new LockView(latch.name(), LockKind.LATCH, count, List.of(), List.of());
   }
 
-  /** A page of open latches, from a key on. */
+  /** Lists a page of open latches, starting at the cursor's key. */
   public CompletableFuture<ListPage> page(NamePattern pattern, String cursor) {
     KeyRange all = cluster.keys().requests(ResourceKind.LATCH);
     return cluster
@@ -64,7 +64,7 @@ public final class LatchViews {
     ResourceId last = null;
     for (KeyValue stored : found.keys()) {
       last = cluster.keys().resourceOf(ResourceKind.LATCH, stored.key());
-      // The record is the first key of a latch, so that the first page that reaches it has it.
+      // The record is a latch's first key, so it is on the first page that contains the latch.
       if (stored.key().equals(cluster.keys().latch(last).record())
           && pattern.matches(last.name())) {
         open.put(last, LatchText.parse(stored.value()));

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Notifies this client's waiters when a round of one latch ends. A read after each start of the
- * watch finds missed events. All state is confined to the serial.
+ * watch finds missed events. All state is confined to the serial executor.
  */
 final class LatchWatch implements Watches.Watcher {
 
@@ -45,7 +45,7 @@ final class LatchWatch implements Watches.Watcher {
 
   private boolean ended;
 
-  /** A waiter that saw the round open at the revision {@code seen}. */
+  /** A waiter that saw the round open at {@code seenRevision}. */
   record Await(
       long session, SessionEventDispatcher events, RequestId id, long round, long seenRevision) {}
 

@@ -11,28 +11,27 @@ import java.util.HexFormat;
 import java.util.Locale;
 
 /**
- * The keys under which everything is kept.
+ * Builds and parses the keys of both layouts.
  *
  * <pre>
- *   hf/session/SESSION          a session's record, under its lease
- *   hf/session/SESSION/wait     the request of it for which somebody has begun to wait
- *   hf/session/SESSION/revoke/REQUEST   an operator's note: the request is to give its lease up
- *   hf/lock/NAME/SESSION.N      a request for a lock, holding or waiting
- *   hf/semaphore/NAME/SESSION.N   a request for permits
- *   hf/semaphore/NAME/          how many permits there are
- *   hf/latch/NAME/…             a latch, see {@link LatchKeys}
+ * hf/session/SESSION                 the session's record, attached to its lease
+ * hf/session/SESSION/wait            names a held request that now has a waiter
+ * hf/session/SESSION/revoke/REQUEST  a revocation notice for the request
+ * hf/lock/NAME/SESSION.N             a lock request, holding or waiting
+ * hf/semaphore/NAME/SESSION.N        a request for permits
+ * hf/semaphore/NAME/                 the number of permits
+ * hf/latch/NAME/…                    a latch, see {@link LatchKeys}
  * </pre>
  *
- * <p>A name is written with {@code %XX} for each of its bytes that is not a printable ASCII
- * character, and for {@code /} and {@code %}. So no lock's keys lie among those of another.
+ * <p>In names, {@code /}, {@code %} and every byte that is not printable ASCII are escaped as
+ * {@code %XX}, so the key ranges of two locks never overlap.
  *
- * <p>The <i>shared</i> layout is that of etcd's concurrency package for Go, of which {@code etcdctl
- * lock} and etcd's own lock service are made. It knows locks only, and has room for one request of
- * a session for each:
+ * <p>The <i>shared</i> layout is that of etcd's Go concurrency package, which {@code etcdctl lock}
+ * and etcd's lock service use. It supports only locks, with one request per session and lock:
  *
  * <pre>
- *   NAME/LEASE                  a request for a lock; the lease in hexadecimal digits
- *   hf:session:SESSION…         as hf/session/SESSION…; without a '/' it is in no lock's folder
+ * NAME/LEASE           a lock request; the lease id is hexadecimal
+ * hf:session:SESSION…  like hf/session/SESSION…; without a '/' it is in no lock's range
  * </pre>
  */
 public final class Keys {
@@ -45,7 +44,7 @@ public final class Keys {
   private final String semaphores;
   private final String latches;
 
-  /** Keys that begin with a prefix. */
+  /** Creates the default layout under a prefix. */
   public Keys(String prefix) {
     this(false, prefix, prefix + "/session/", prefix + "/lock/");
   }
@@ -58,45 +57,45 @@ public final class Keys {
     this.latches = prefix + "/latch/";
   }
 
-  /** Keys of the shared layout, all of which begin with a prefix; it may be empty. */
+  /** Creates the shared layout under a prefix, which may be empty. */
   public static Keys shared(String prefix) {
     return new Keys(true, prefix, prefix + "hf:session:", prefix);
   }
 
-  /** Whether other programs use the same keys, and so tell less than we do. */
+  /** Whether other programs use the same keys. Their entries carry no Holdfast metadata. */
   public boolean isShared() {
     return shared;
   }
 
-  /** The id of a session, made of its lease as etcdctl writes it. */
+  /** The id of a session: its lease id, formatted as etcdctl does. */
   public static String sessionId(long lease) {
     return String.format(Locale.ROOT, "%016x", lease);
   }
 
-  /** The record of a session. */
+  /** The key of a session's record. */
   public String session(long lease) {
     return sessions + sessionId(lease);
   }
 
-  /** Where a session hears that somebody has begun to wait. */
+  /** The key that notifies a session of a new waiter. */
   public String waiterNotice(long lease) {
     return session(lease) + "/wait";
   }
 
-  /** Where a session hears that a lease of it is to be given up. */
+  /** The key that notifies a session of the revocation of a request. */
   public String revocation(long lease, RequestId id) {
     return revocations(lease).first() + id.value();
   }
 
-  /** All leases of a session that are to be given up. */
+  /** The range of a session's revocation notices. */
   public KeyRange revocations(long lease) {
     return KeyRange.startingWith(session(lease) + "/revoke/");
   }
 
-  /** All that is about a session; ids are of one length. */
+  /** The range of all keys of a session. Session ids have a fixed length. */
   public KeyRange sessionRange(long lease) {
     String record = session(lease);
-    // '0' follows '/', so the range has the record and what stands below it.
+    // '0' follows '/' in ASCII, so the range covers the record and the keys below it.
     return new KeyRange(record, record + "0");
   }
 
@@ -115,18 +114,18 @@ public final class Keys {
         });
   }
 
-  /** Whether a key is about a resource of a kind. */
+  /** Whether a key belongs to a resource of the given kind. */
   public boolean isOfKind(ResourceKind kind, String key) {
     return key.startsWith(requests(kind).first());
   }
 
-  /** The lock of the shared layout that a request is for. */
+  /** The lock that a request key of the shared layout belongs to. */
   public ResourceId lockOf(KeyValue request) {
     String folder = request.key().substring(0, request.key().lastIndexOf('/'));
     return new ResourceId(ResourceKind.LOCK, folder.substring(locks.length()));
   }
 
-  /** The resource that a key is about. */
+  /** The resource that a key belongs to. */
   public ResourceId resourceOf(ResourceKind kind, String key) {
     String rest = key.substring(requests(kind).first().length());
     int end = rest.indexOf('/');
@@ -136,15 +135,15 @@ public final class Keys {
   /**
    * The key of a request for a resource.
    *
-   * @param lease the session that asks
-   * @param number tells its requests for the resource from each other; 0 in the shared layout
+   * @param lease the requesting session
+   * @param number distinguishes the session's requests for this resource; 0 in the shared layout
    */
   public String request(ResourceId resource, long lease, int number) {
     return keyPrefix(resource)
         + (shared ? Long.toHexString(lease) : sessionId(lease) + "." + number);
   }
 
-  /** Whether a key that stands among the requests for a resource is one of them. */
+  /** Whether a key in a resource's range is a request, rather than unrelated data. */
   public boolean isRequest(KeyRange requests, KeyValue stored) {
     return !shared
         || (stored.lease() != 0
@@ -156,7 +155,7 @@ public final class Keys {
     return new LatchKeys(requests(latch));
   }
 
-  /** The id of a request that is the last part of a key. */
+  /** Extracts the request id from the end of a key. */
   public static RequestId requestOf(KeyRange folder, String key) {
     return new RequestId(key.substring(folder.first().length()));
   }
@@ -167,7 +166,7 @@ public final class Keys {
         : requests(resource.kind()).first() + escaped(resource.name()) + "/";
   }
 
-  /** The name as it stands in keys. */
+  /** Escapes a name for use in keys. */
   static String escaped(String name) {
     StringBuilder text = new StringBuilder(name.length() + 8);
     for (byte b : name.getBytes(StandardCharsets.UTF_8)) {

@@ -7,13 +7,13 @@ import dev.holdfast.spi.RequestId;
  * The keys of one latch.
  *
  * <pre>
- *   hf/latch/NAME/              the round that is open; its number is the revision that created it
- *   hf/latch/NAME/await/REQUEST somebody awaits the end of that round, under its session's lease
- *   hf/latch/NAME/ended         the last round that has ended, if none is open
- *   hf/latch/NAME/tally/REQUEST one count-down of the open round
+ * hf/latch/NAME/               the open round; its number is the key's create revision
+ * hf/latch/NAME/await/REQUEST  a waiter for that round, attached to its session's lease
+ * hf/latch/NAME/ended          the last completed round, if none is open
+ * hf/latch/NAME/tally/REQUEST  one countdown of the open round
  * </pre>
  *
- * <p>Count-downs come last, so that who awaits can watch all but them.
+ * <p>Countdowns sort last, so that waiters can watch a range that excludes them.
  */
 public final class LatchKeys {
 
@@ -41,27 +41,27 @@ public final class LatchKeys {
     return all.first() + "ended";
   }
 
-  /** Where a request awaits the end of the open round. */
+  /** The key of a waiter for the open round. */
   public String await(RequestId id) {
     return all.first() + AWAIT + id.value();
   }
 
-  /** All who await. */
+  /** The keys of all waiters. */
   public KeyRange awaits() {
     return KeyRange.startingWith(all.first() + AWAIT);
   }
 
-  /** A count-down. */
+  /** The key of a countdown. */
   public String countDown(RequestId id) {
     return all.first() + COUNT_DOWN + id.value();
   }
 
-  /** All count-downs of the open round. */
+  /** The keys of all countdowns of the open round. */
   public KeyRange countDowns() {
     return KeyRange.startingWith(all.first() + COUNT_DOWN);
   }
 
-  /** All but the count-downs. */
+  /** All keys except the countdowns. */
   public KeyRange watched() {
     return new KeyRange(all.first(), all.first() + COUNT_DOWN);
   }

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
  * @param range its keys
  */
 public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
-  /** An acquire reads at most so many entries; only the watch reads a longer queue. */
+  /** An acquire reads at most this many entries; only the watch reads a longer queue. */
   public static final int READ_LIMIT = 32;
 
   /** The layout of a resource. */

@@ -1,4 +1,4 @@
-/** Names and contents of what is kept in etcd. */
+/** The key layouts, and the decoding of stored queues. */
 @NullMarked
 package dev.holdfast.etcd.layout;
 

@@ -25,8 +25,8 @@ import java.util.function.Function;
  * <p>A holder that leaves after the queue was read can promote a waiter, whose entry must then
  * stay. Range comparisons do not see deletions, so a reduction compares each holder. If they do not
  * fit into one transaction, it writes the number and reads the queue atomically, and then records
- * who held at that moment. In between, a promoted waiter may appear to wait, which is safe because
- * nobody overtakes it and {@link PermitsText#unsettled} protects its entry.
+ * the holders at that revision. In between, a promoted waiter may appear to wait, which is safe
+ * because no request overtakes it and {@link PermitsText#unsettled} protects its entry.
  */
 final class PermitsWrite {
 
@@ -51,7 +51,7 @@ final class PermitsWrite {
   private final List<Compare> unchanged;
   private final boolean deletes;
 
-  /** Starts from the answer of {@link EtcdEntryStore#readWithSession}. */
+  /** Starts from the response of {@link EtcdEntryStore#readWithSession}. */
   PermitsWrite(
       Cluster cluster, long session, PermitsChange change, TxnResult seen, long deadlineNanos) {
     this.cluster = cluster;

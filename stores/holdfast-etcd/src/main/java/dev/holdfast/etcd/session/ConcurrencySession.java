@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A session in the shared layout. An entry is named after the session's lease, so the store has
- * room for one request per session and lock. Further requests wait locally and are enqueued in
- * turn.
+ * room for one request per session and lock. Further requests wait locally and are enqueued one at
+ * a time.
  */
 final class ConcurrencySession implements EntrySession {
 

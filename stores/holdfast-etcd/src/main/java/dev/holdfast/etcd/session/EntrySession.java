@@ -4,9 +4,9 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreSession;
 
-/** A session whose requests are keys of etcd. */
+/** A session whose requests are stored as etcd keys. */
 public sealed interface EntrySession extends StoreSession permits EtcdSession, ConcurrencySession {
 
-  /** The key of a request that this session has made. */
+  /** The key of one of this session's requests. */
   String keyOf(ResourceId resource, RequestId id);
 }

@@ -202,7 +202,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   /**
    * Raising an epoch that is in doubt is a put, which etcd refuses at its quota. A granted request
-   * can do without: its own unanswered enqueues were fenced off before it got its entry.
+   * needs no fence: its enqueues with an unknown outcome were fenced off before it got its entry.
    */
   private CompletableFuture<ReleaseAnswer> delete(ResourceId resource, RequestId id) {
     return super.remove(resource, id)

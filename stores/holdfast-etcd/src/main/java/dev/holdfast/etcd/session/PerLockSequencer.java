@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PerLockSequencer {
 
-  /** A lock for which there are requests. */
+  /** The pending requests and calls for one lock. */
   static final class LockQueue {
 
     /** The requests in FIFO order; only the first is stored. Confined to the running call. */
@@ -30,11 +30,11 @@ final class PerLockSequencer {
     /** The request whose release was attempted. Confined to the running call. */
     @Nullable RequestId releasing;
 
-    // Touched by tasks of the serial only.
+    // Confined to the serial executor.
     private final Deque<Runnable> calls = new ArrayDeque<>();
     private boolean busy;
 
-    /** Whether a request has its turn. */
+    /** Whether a request is at the head of the local queue. */
     boolean isFirst(RequestId id) {
       return !queue.isEmpty() && queue.keySet().iterator().next().equals(id);
     }
@@ -42,7 +42,7 @@ final class PerLockSequencer {
 
   private final Serial serial = new Serial();
 
-  // Touched by tasks of the serial only.
+  // Confined to the serial executor.
   private final Map<ResourceId, LockQueue> queues = new HashMap<>();
 
   /** Runs a call when the earlier calls for the lock have completed. */

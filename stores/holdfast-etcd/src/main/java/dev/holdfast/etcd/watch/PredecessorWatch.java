@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves one waiter behind an exclusive request by watching only that request's key, so a release
  * wakes one client instead of all. Each change of the key costs a read of the queue, since the
- * predecessor may have given up rather than held. Keys are reused, so clients that take turns keep
- * their watches. Confined to the serial of {@link QueueWatches}.
+ * predecessor may have been cancelled without holding the lock. Keys are reused, so clients that
+ * alternate keep their watches. Confined to the serial executor of {@link QueueWatches}.
  */
 final class PredecessorWatch {
   /** After a longer wait, a local read would soon need a second one to confirm the grant. */

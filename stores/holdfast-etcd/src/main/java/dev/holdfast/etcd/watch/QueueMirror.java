@@ -13,7 +13,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A local copy of one resource's queue, updated from watch events. Confined to the watch's serial.
+ * A local copy of one resource's queue, updated from watch events. Confined to the watch's serial
+ * executor.
  */
 final class QueueMirror {
 
@@ -26,7 +27,7 @@ final class QueueMirror {
   private Optional<PermitsText> permits = Optional.empty();
   private long revision;
 
-  /** Events up to this revision are part of what was read. */
+  /** Events up to this revision are already included in the loaded state. */
   private long loadedRevision;
 
   QueueMirror(QueueLayout layout) {

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Mirrors the queue of a resource while a session waits for it, unless a {@link PredecessorWatch}
- * suffices. The watch starts at the present revision and is followed by one read, again after every
- * reconnect. Confined to the serial of {@link QueueWatches}.
+ * suffices. The watch starts at the current revision and is followed by one read, as is every
+ * reconnect. Confined to the serial executor of {@link QueueWatches}.
  */
 final class QueueWatch implements Watches.Watcher {
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
@@ -47,7 +47,7 @@ final class QueueWatch implements Watches.Watcher {
 
   // Identifies the read that may load the mirror.
   private int generation;
-  // The last generation for which the watch has begun.
+  // The last generation for which the watch has started.
   private int requestedGeneration;
   private boolean reading;
   private int failures;
@@ -159,7 +159,7 @@ final class QueueWatch implements Watches.Watcher {
     read();
   }
 
-  /** One read at a time, however often the watch restarts while it awaits its turn. */
+  /** Keeps one read in flight, however often the watch restarts while that read is queued. */
   private void read() {
     requestedGeneration = generation;
     if (!reading && watch != null) {

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The queue watches of one session. An idle watch lingers, so that the next waiter need not start
- * it. Any thread may call; state changes only in tasks of the serial.
+ * it. Thread-safe: state changes only on the serial executor.
  */
 public final class QueueWatches {
   private static final long SWEEP_NANOS = Duration.ofSeconds(5).toNanos();

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Detects a watch that has stopped delivering events. While none arrive, it periodically checks
  * that the holders still exist, and reloads the mirror if one does not. Confined to the watch's
- * serial.
+ * serial executor.
  */
 final class WatchStallDetector {
 

@@ -1,6 +1,6 @@
 package dev.holdfast.etcd.wire;
 
-/** A condition of a transaction. Of a key that does not exist both revisions are 0. */
+/** A condition of a transaction. For a missing key, the create and mod revisions are 0. */
 public final class Compare {
 
   private static final int EQUAL = 0;
@@ -41,19 +41,19 @@ public final class Compare {
     return absent;
   }
 
-  /** No key of the range was written after a revision. What was deleted does not count. */
+  /** No key of the range was written after a revision. Deletions are not detected. */
   public static Compare unchangedSince(KeyRange range, long revision) {
     Compare compare = of(LESS, TARGET_MOD, 6, range.first(), revision + 1);
     compare.message.text(64, range.end());
     return compare;
   }
 
-  /** The key is the one that was created at this revision. */
+  /** The key's create revision is the given one. */
   public static Compare createdAt(String key, long revision) {
     return of(EQUAL, TARGET_CREATE, 5, key, revision);
   }
 
-  /** The key was written last at this revision. */
+  /** The key's mod revision is the given one. */
   public static Compare writtenAt(String key, long revision) {
     return of(EQUAL, TARGET_MOD, 6, key, revision);
   }

@@ -1,10 +1,10 @@
 package dev.holdfast.etcd.wire;
 
 /**
- * Some keys that lie beside each other.
+ * A contiguous range of keys.
  *
- * @param first the first key
- * @param end the first key behind them; empty for the first key alone
+ * @param first the first key, inclusive
+ * @param end the end of the range, exclusive; empty for a single key
  */
 public record KeyRange(String first, String end) {
 
@@ -14,9 +14,9 @@ public record KeyRange(String first, String end) {
   }
 
   /**
-   * All keys that begin so.
+   * All keys with a prefix.
    *
-   * @param prefix ends with an ASCII character; or is empty, for all keys
+   * @param prefix must end with an ASCII character, or be empty to select all keys
    */
   public static KeyRange startingWith(String prefix) {
     if (prefix.isEmpty()) {

@@ -1,13 +1,13 @@
 package dev.holdfast.etcd.wire;
 
 /**
- * A key as it is stored.
+ * A stored key with its value and metadata.
  *
  * @param key the key
- * @param value its value; empty when only keys were asked for
- * @param createRevision the revision of the whole store at which it was created
- * @param modRevision the revision at which it was written last
- * @param lease the lease that it hangs on; 0 if none
+ * @param value its value; empty for a keys-only read
+ * @param createRevision the store revision at which it was created
+ * @param modRevision the store revision of its last write
+ * @param lease the lease that it is attached to; 0 if none
  */
 public record KeyValue(
     String key, String value, long createRevision, long modRevision, long lease) {

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The answer to {@code Maintenance/Status}.
+ * The response to {@code Maintenance/Status}.
  *
  * @param version the member's release
  * @param size the size of its database in bytes

@@ -1,7 +1,7 @@
 package dev.holdfast.etcd.wire;
 
 /**
- * The answer to {@code Cluster/MemberList}.
+ * The response to {@code Cluster/MemberList}.
  *
  * @param cluster the cluster's id
  * @param voters how many members are not learners

@@ -1,6 +1,6 @@
 package dev.holdfast.etcd.wire;
 
-/** One step of a transaction. */
+/** One operation of a transaction. */
 public final class Op {
 
   private static final int ASCENDING = 1;
@@ -19,7 +19,7 @@ public final class Op {
     return new Op(1, new ProtoWriter().text(1, key));
   }
 
-  /** Tells of one key all but its value. */
+  /** Reads one key without its value. */
   public static Op getMetadata(String key) {
     return new Op(1, new ProtoWriter().text(1, key).flag(8, true));
   }
@@ -29,7 +29,7 @@ public final class Op {
     return new Op(1, oldestMessage(range).number(3, limit));
   }
 
-  /** Reads the first keys of a range, in the order of the keys. */
+  /** Reads the first keys of a range, in key order. */
   public static Op inOrder(KeyRange range, int limit) {
     return new Op(1, range(range).number(3, limit));
   }
@@ -39,12 +39,12 @@ public final class Op {
     return new Op(1, range(range).number(3, limit).flag(7, true));
   }
 
-  /** Tells whether there is any key in a range. */
+  /** Reads at most one key of a range, without its value. */
   public static Op any(KeyRange range) {
     return new Op(1, range(range).number(3, 1).flag(8, true));
   }
 
-  /** Tells how many keys a range has. */
+  /** Counts the keys in a range. */
   public static Op count(KeyRange range) {
     return new Op(1, range(range).flag(9, true));
   }
@@ -69,7 +69,7 @@ public final class Op {
     return new Op(3, range(range));
   }
 
-  /** A step that is made only if a condition of its own holds as well. */
+  /** A nested transaction, which runs an operation only if the condition holds. */
   public static Op onlyIf(Compare condition, Op then) {
     return new Op(4, new ProtoWriter().message(1, condition.message()).message(2, then.message()));
   }

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one step of a transaction has found; nothing for steps that write.
+ * The result of one operation of a transaction; empty for writes.
  *
- * @param keys the keys, as many as the limit allows
- * @param count how many keys are in the range, without limit
+ * @param keys the keys that were read, up to the limit
+ * @param count the number of keys in the range, ignoring the limit
  */
 public record OpResult(List<KeyValue> keys, long count) {
 
@@ -17,22 +17,22 @@ public record OpResult(List<KeyValue> keys, long count) {
     return count <= keys.size();
   }
 
-  /** The one key that was asked for. */
+  /** The key of a single-key read, if it exists. */
   public Optional<KeyValue> key() {
     return keys.stream().findFirst();
   }
 
-  /** Whether the one key that was asked for is the one that was created at a revision. */
+  /** Whether the key of a single-key read exists with this create revision. */
   public boolean isCreatedAt(long revision) {
     return key().filter(stored -> stored.createRevision() == revision).isPresent();
   }
 
-  /** When the one key that was asked for was written last; 0 if it does not exist. */
+  /** The mod revision of the key of a single-key read; 0 if it does not exist. */
   public long modRevision() {
     return keys.isEmpty() ? 0 : keys.get(0).modRevision();
   }
 
-  /** The answer to one step: which kind of step it was stands around it. */
+  /** Parses a {@code ResponseOp}, in which field 1 is the response to a range read. */
   static OpResult parse(ProtoReader in) {
     OpResult found = new OpResult(List.of(), 0);
     while (in.next()) {

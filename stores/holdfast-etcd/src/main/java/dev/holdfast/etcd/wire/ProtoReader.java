@@ -3,14 +3,14 @@ package dev.holdfast.etcd.wire;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads one message in the encoding of protocol buffers, field by field; a field that nobody asks
- * for is skipped, so that servers may send more than we know. Not thread-safe.
+ * Decodes one protobuf message, field by field. Fields that the caller does not read are skipped,
+ * so newer servers may add fields. Not thread-safe.
  *
  * <pre>
- *   while (in.next()) {
- *     switch (in.field()) {
- *       case 1 -&gt; key = in.text();
- *       …
+ * while (in.next()) {
+ *   switch (in.field()) {
+ *     case 1 -&gt; key = in.text();
+ *     …
  * </pre>
  */
 final class ProtoReader {
@@ -37,7 +37,7 @@ final class ProtoReader {
     this.end = end;
   }
 
-  /** Goes on to the next field; false at the end. */
+  /** Advances to the next field; false at the end. */
   boolean next() {
     if (!consumed) {
       skip();

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Writes one message in the encoding of protocol buffers. Fields that have their default value are
- * left out, as the encoding has it. Not thread-safe.
+ * Encodes one protobuf message. Fields with their default value are omitted, as proto3 specifies.
+ * Not thread-safe.
  */
 final class ProtoWriter {
 
@@ -19,7 +19,7 @@ final class ProtoWriter {
     return value == 0 ? this : numberEvenIfZero(field, value);
   }
 
-  /** One of several alternatives: which one it is has to be told also when it is zero. */
+  /** For a member of a {@code oneof}, which must be present even if it is zero. */
   ProtoWriter numberEvenIfZero(int field, long value) {
     varint((long) field << 3 | VARINT);
     varint(value);
@@ -34,7 +34,7 @@ final class ProtoWriter {
     return value.isEmpty() ? this : bytes(field, value.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** A message inside of this one; written even when it is empty. */
+  /** Writes a nested message, even if it is empty. */
   ProtoWriter message(int field, ProtoWriter message) {
     return bytes(field, message.toBytes());
   }

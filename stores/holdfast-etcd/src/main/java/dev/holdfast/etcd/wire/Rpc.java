@@ -3,9 +3,9 @@ package dev.holdfast.etcd.wire;
 import java.util.function.Function;
 
 /**
- * One call, ready to be sent.
+ * An encoded gRPC request, and the parser for its response.
  *
- * @param <T> its answer
+ * @param <T> the response type
  */
 public final class Rpc<T> {
 
@@ -24,13 +24,13 @@ public final class Rpc<T> {
     return method;
   }
 
-  /** The request, encoded; not to be changed. */
+  /** The encoded request. Callers must not modify it. */
   public byte[] request() {
     return request;
   }
 
   /**
-   * Reads an answer.
+   * Parses a response.
    *
    * @throws IllegalStateException if it is malformed
    */

@@ -4,13 +4,13 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 
-/** The calls that we make. */
+/** Factories for the etcd calls that Holdfast uses. */
 public final class Rpcs {
 
-  /** The method that renews a lease: a stream, of which we use one message each way. */
+  /** The streaming method that renews a lease. Each call exchanges a single message. */
   public static final String KEEP_ALIVE = "etcdserverpb.Lease/LeaseKeepAlive";
 
-  /** The method of watches, a stream. */
+  /** The streaming method for watches. */
   public static final String WATCH = "etcdserverpb.Watch/Watch";
 
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -22,7 +22,7 @@ public final class Rpcs {
     return RANDOM.nextLong() >>> 1 | 1;
   }
 
-  /** A transaction: one branch or the other, as a whole. */
+  /** A transaction, which atomically runs one of its two branches. */
   public static Rpc<TxnResult> txn(List<Compare> conditions, List<Op> then, List<Op> otherwise) {
     ProtoWriter request = new ProtoWriter();
     conditions.forEach(condition -> request.message(1, condition.message()));
@@ -36,12 +36,12 @@ public final class Rpcs {
     return txn(List.of(condition), List.of(then), List.of());
   }
 
-  /** Reads several things at one moment, the newest that the cluster has agreed on. */
+  /** Runs operations atomically, with linearizable reads. */
   public static Rpc<TxnResult> read(Op... ops) {
     return read(List.of(ops));
   }
 
-  /** Reads several things at one moment, the newest that the cluster has agreed on. */
+  /** Runs operations atomically, with linearizable reads. */
   public static Rpc<TxnResult> read(List<Op> ops) {
     return txn(List.of(), ops, List.of());
   }
@@ -49,7 +49,7 @@ public final class Rpcs {
   /**
    * Grants a lease. Its TTL is rounded up to whole seconds.
    *
-   * @return the time to live in seconds that it has, at least the one asked for
+   * @return the granted TTL in seconds, which is at least the requested one
    */
   public static Rpc<Long> grant(long lease, Duration ttl) {
     long ttlSeconds = Math.max(1, ttl.plusNanos(999_999_999).toSeconds());
@@ -59,7 +59,7 @@ public final class Rpcs {
         in -> numberOf(in, 3));
   }
 
-  /** Ends a lease and deletes what hangs on it. */
+  /** Revokes a lease, which deletes the keys attached to it. */
   public static Rpc<Long> revoke(long lease) {
     return new Rpc<>(
         "etcdserverpb.Lease/LeaseRevoke", new ProtoWriter().number(1, lease), in -> lease);
@@ -68,16 +68,16 @@ public final class Rpcs {
   /**
    * Renews a lease once.
    *
-   * @return its time to live in seconds; 0 if it has ended
+   * @return its TTL in seconds; 0 if it has expired
    */
   public static Rpc<Long> keepAlive(long lease) {
     return new Rpc<>(KEEP_ALIVE, new ProtoWriter().number(1, lease), in -> numberOf(in, 3));
   }
 
   /**
-   * Tells how long a lease lasts.
+   * Queries the remaining time of a lease.
    *
-   * @return seconds; negative if it has ended
+   * @return seconds; negative if it has expired
    */
   public static Rpc<Long> timeToLive(long lease) {
     return new Rpc<>(
@@ -98,12 +98,12 @@ public final class Rpcs {
         in -> textOf(in, 2));
   }
 
-  /** Asks a member about itself. */
+  /** Queries a member's status. */
   public static Rpc<MemberStatus> status() {
     return new Rpc<>("etcdserverpb.Maintenance/Status", new ProtoWriter(), MemberStatus::parse);
   }
 
-  /** Asks a member about its cluster. */
+  /** Queries the cluster's membership. */
   public static Rpc<Membership> members() {
     return new Rpc<>("etcdserverpb.Cluster/MemberList", new ProtoWriter(), Membership::parse);
   }
@@ -128,7 +128,7 @@ public final class Rpcs {
     return text;
   }
 
-  /** The revision in the header of an answer. */
+  /** Parses the revision from a response header. */
   static long revision(ProtoReader header) {
     return numberOf(header, 3);
   }

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The answer to a transaction.
+ * The response to a transaction.
  *
- * @param succeeded whether its conditions held
- * @param revision the revision of the store at which it was carried out; that of its writes
- * @param results what the steps have found, in their order
+ * @param succeeded whether all its conditions held
+ * @param revision the store revision at which it ran, which is also that of its writes
+ * @param results the result of each operation, in order
  */
 public record TxnResult(boolean succeeded, long revision, List<OpResult> results) {
 

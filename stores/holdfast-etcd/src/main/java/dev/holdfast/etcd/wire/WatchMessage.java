@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the server says on a stream of watches.
+ * A server message on the watch stream.
  *
- * @param watchId which watch it is about; negative if none
- * @param revision the revision of the store
- * @param created whether the watch begins
- * @param canceled whether it has ended, and not by its own connection
- * @param reason why it was canceled or refused; may be empty
- * @param events what has changed
+ * @param watchId the watch that it belongs to; negative if none
+ * @param revision the store revision
+ * @param created whether this responds to the creation of the watch
+ * @param canceled whether the watch was canceled or refused; a disconnect is not reported this way
+ * @param reason the reason for that; may be empty
+ * @param events the changes
  */
 public record WatchMessage(
     long watchId,
@@ -24,8 +24,8 @@ public record WatchMessage(
   /**
    * A change of one key.
    *
-   * @param deleted whether it was deleted; otherwise it was written
-   * @param key the key; of a deleted one only its name and the revision of the deletion
+   * @param deleted true for a deletion, false for a write
+   * @param key the key; after a deletion, only its name and the revision of the deletion are set
    */
   public record Event(boolean deleted, KeyValue key) {
 
@@ -43,25 +43,25 @@ public record WatchMessage(
     }
   }
 
-  /** Asks to watch a range from now on, under a number that is chosen here. */
+  /** Encodes a request to watch a range from the current revision, under a client-chosen id. */
   public static byte[] create(long watchId, KeyRange range) {
     ProtoWriter create =
         new ProtoWriter().text(1, range.first()).text(2, range.end()).number(7, watchId);
     return new ProtoWriter().message(1, create).toBytes();
   }
 
-  /** Asks to end a watch. */
+  /** Encodes a request to cancel a watch. */
   public static byte[] cancel(long watchId) {
     return new ProtoWriter().message(2, new ProtoWriter().number(1, watchId)).toBytes();
   }
 
-  /** Asks for a sign of life. */
+  /** Encodes a progress request, which serves as a heartbeat. */
   public static byte[] progress() {
     return new ProtoWriter().message(3, new ProtoWriter()).toBytes();
   }
 
   /**
-   * Reads a message.
+   * Parses a message.
    *
    * @throws IllegalStateException if it is malformed
    */

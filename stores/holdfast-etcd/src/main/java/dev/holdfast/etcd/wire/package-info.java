@@ -1,4 +1,4 @@
-/** The messages of etcd's interface that we use, in their encoding on the wire. */
+/** The protobuf encoding of the part of etcd's gRPC API that Holdfast uses. */
 @NullMarked
 package dev.holdfast.etcd.wire;
 

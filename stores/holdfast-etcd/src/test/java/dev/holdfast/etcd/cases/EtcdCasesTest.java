@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Cases that other stores have tests of their own for, tried on etcd. */
+/** Known failure modes of lock libraries, tested on etcd. */
 @Tag("slow")
 class EtcdCasesTest {
 
@@ -85,7 +85,7 @@ class EtcdCasesTest {
     await().atMost(WAIT).until(() -> LiveThreads.named("holdfast-"), threadsBefore::containsAll);
   }
 
-  /** C011 and C018: to delete the entry is to give the lock to the next. */
+  /** Deleting the holder's entry passes the lock to the next request. */
   @Test
   void entryDeleted_nextRenewalReportsLoss_andSuccessorIsUnaffected() throws Exception {
     try (LockClient a = client();
@@ -148,7 +148,7 @@ class EtcdCasesTest {
     return leases;
   }
 
-  /** C042 and C043: interrupts at any moment, and many of them. */
+  /** Interrupts at random moments, sometimes repeatedly. */
   @Test
   void interruptedWhileQueueing_noEntryIsLeft() throws Exception {
     try (LockClient a = client();
@@ -174,13 +174,13 @@ class EtcdCasesTest {
       lock.lockInterruptibly();
       lock.unlock();
     } catch (InterruptedException e) {
-      // The other of the two ends.
+      // Either outcome is valid.
     }
   }
 
   @Test
   void handoffCost_isIndependentOfQueueLength() throws Exception {
-    // So long that hardly anybody asks again.
+    // The long TTL keeps polling negligible.
     try (LockClient a = LockClient.connect(server.uri() + "?ttl=5m");
         LockClient b = LockClient.connect(server.uri() + "?ttl=5m")) {
       long few = countHandoffRequests(10, a, b);

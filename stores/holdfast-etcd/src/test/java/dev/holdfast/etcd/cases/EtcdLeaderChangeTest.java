@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C017: an election gives a dead holder its whole TTL again, and no more than that. */
+/** An etcd leader election extends a dead holder's lease by one TTL, and no more. */
 @Tag("slow")
 class EtcdLeaderChangeTest {
 
@@ -30,12 +30,12 @@ class EtcdLeaderChangeTest {
               .findFirst()
               .orElseThrow();
       RawEtcd raw = follower.raw();
-      // A holder that has died: nobody renews its lease.
+      // Simulates a dead holder: its lease is never renewed.
       raw.call("lease/grant", "{\"ID\":\"4711\",\"TTL\":\"" + TTL.toSeconds() + "\"}");
       raw.put("hf/lock/k/dead", "v=1 units=all", 4711);
       String before = raw.leader();
       cluster.leader().kill();
-      // Until it notices, it names the one that was killed.
+      // The follower reports the old leader until it detects the failure.
       await()
           .atMost(LONG)
           .ignoreExceptions()

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Cases about a bad network or a server that is away, tried on etcd. */
+/** Network faults and server outages, tested on etcd. */
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class EtcdNetworkCasesTest {
@@ -72,7 +72,7 @@ class EtcdNetworkCasesTest {
       try (Lease leaseB = b.lock("k").acquire(WAIT)) {
         assertThat(leaseA.isHeld()).isFalse();
         network.restore();
-        // It works again, with another session.
+        // The client recovers with a new session.
         a.lock("other").acquire(WAIT).close();
         assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
         assertThat(leaseB.isHeld()).isTrue();

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Cases about processes that are killed, tried on etcd. */
+/** Killed client processes, tested on etcd. */
 @Tag("slow")
 class EtcdProcessCasesTest {
 
   private static final Duration WAIT = Duration.ofSeconds(60);
   private static final Duration TTL = Duration.ofSeconds(3);
 
-  /** etcd looks for ended leases twice a second; a busy machine adds the rest. */
+  /** etcd checks for expired leases twice a second; the rest is slack for a busy machine. */
   private static final Duration MAX = TTL.plusSeconds(4);
 
   private static EtcdServer server;
@@ -58,7 +58,7 @@ class EtcdProcessCasesTest {
     }
   }
 
-  /** All places of a client hang on one lease. */
+  /** All entries of a client are attached to one etcd lease. */
   @Test
   void killedClientWithManyWaiters_delaysOthersByOneTtl() throws Exception {
     Lease held = client.lock("q").acquire(WAIT);
@@ -70,7 +70,7 @@ class EtcdProcessCasesTest {
     }
   }
 
-  /** etcd keeps no time for a single key: who waits counts the bound once more, from its coming. */
+  /** etcd has no per-key expiry, so a waiter counts the lease time from its own arrival. */
   @Test
   void deadHolderWithLeaseTime_newWaiterWaitsAtMostThatTime() throws Exception {
     try (LineProcess holder = start("b", "bounded", Duration.ofMinutes(5))) {

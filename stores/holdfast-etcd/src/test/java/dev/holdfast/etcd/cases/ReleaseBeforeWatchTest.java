@@ -11,7 +11,7 @@ import dev.holdfast.testing.server.EtcdServer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** C066: a release while a waiter's watch is still on its way is not missed. */
+/** A waiter does not miss a release that happens while its watch request is in flight. */
 class ReleaseBeforeWatchTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);
@@ -31,7 +31,7 @@ class ReleaseBeforeWatchTest {
       b.lock("other").acquire(WAIT).close();
       network.delay(Direction.TO_SERVER, Duration.ofMillis(300));
       var waiting = b.lock("k").acquireAsync(WAIT).toCompletableFuture();
-      // Its entry is there; what it sends next, the watch, arrives 300 ms later.
+      // The waiter's entry exists; its next message, the watch request, arrives 300 ms later.
       await().until(() -> server.raw().keys("hf/lock/k/").size() == 2);
       try (var noPolling = time.pauseTimers()) {
         held.close();

@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C007: streams and members that end cost no lease, since renewals are single requests. */
+/** Leases survive disconnects and restarts, because renewals do not rely on a long-lived stream. */
 @Tag("slow")
 class RenewalAfterDisconnectTest {
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** C015: a waiter whose session has died hears of it at once, and queues anew. */
+/** A waiter whose session has expired is notified immediately, and queues again. */
 class WaiterSessionLossTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);

@@ -1,2 +1,2 @@
-/** Failures that users of other libraries have met on etcd. */
+/** Failures that users of other lock libraries have reported on etcd. */
 package dev.holdfast.etcd.cases;

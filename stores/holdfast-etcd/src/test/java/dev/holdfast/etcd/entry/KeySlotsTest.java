@@ -16,7 +16,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Keys are used again, so that the history of a lock that is taken often does not slow it down. */
+/** Keys are reused, so that the history of a frequently acquired lock does not slow it down. */
 class KeySlotsTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What arrives late has no effect. */
+/** The session epoch fences off delayed transactions. */
 class SessionEpochTest {
 
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "late");
@@ -74,7 +74,7 @@ class SessionEpochTest {
     return TestSession.await(session.entries().epoch().current(cluster.rpcClient().deadline()));
   }
 
-  /** The transaction of a request, as it may still be on its way. */
+  /** Builds a request's transaction, standing in for a copy that is still in flight. */
   private Rpc<TxnResult> delayedEnqueue(RequestId id, long epoch) {
     String key = session.entries().slots().assign(LOCK, id);
     return Rpcs.txn(
@@ -134,7 +134,7 @@ class SessionEpochTest {
         .isEqualTo(new Gone());
   }
 
-  /** The answer to a request may come before the watch tells of the session's end. */
+  /** The response to a request may arrive before the watch reports the session's expiry. */
   @Test
   void expiredSession_isDetectedBySingleAndBatchRequests() {
     EtcdSession single = sessionWithoutWatch();

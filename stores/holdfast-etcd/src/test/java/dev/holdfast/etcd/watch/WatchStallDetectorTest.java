@@ -30,13 +30,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A watch that tells nothing although the holder has gone is found out. */
+/** Detects a watch that delivers no event although the holder's key was deleted. */
 class WatchStallDetectorTest {
 
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "silent");
   private static final String KEY = new Keys("hf").request(LOCK, 0x4711, 0);
 
-  /** What the store has answered so far of what looks into it. */
+  /** The metric that counts completed transactions. */
   private static final String TRANSACTIONS =
       "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Txn\","
           + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
@@ -88,7 +88,7 @@ class WatchStallDetectorTest {
     raw.delete(KEY);
     timers.take().run();
     await().until(() -> reloads.get() == 1);
-    assertThat(timers).as("what looks again").hasSize(1);
+    assertThat(timers).as("the timer of the next check").hasSize(1);
   }
 
   @Test

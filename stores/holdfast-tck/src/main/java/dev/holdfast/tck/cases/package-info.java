@@ -1,7 +1,4 @@
-/**
- * Failures that users of lock libraries have met, each under its id as listed in {@code
- * verification/cases.md}: those that make sense on every store and need nothing but the API.
- */
+/** Regression tests for failures reported against other lock libraries. */
 @NullMarked
 package dev.holdfast.tck.cases;
 

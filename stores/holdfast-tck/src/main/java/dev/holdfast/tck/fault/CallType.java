@@ -1,6 +1,6 @@
 package dev.holdfast.tck.fault;
 
-/** What a client asks of a store. */
+/** The types of store calls, for injecting faults and counting. */
 public enum CallType {
   /** {@code LockStore.connect}. */
   CONNECT,

@@ -3,13 +3,12 @@ package dev.holdfast.tck.fault;
 import java.time.Duration;
 
 /**
- * What happens to one call or message on its way.
+ * The loss or delay that affects one store call.
  *
- * @param requestArrives whether it reaches the other side
- * @param responseArrives whether an answer finds its way back; meaningless if it does not arrive,
- *     and for messages
- * @param requestDelay how long the way there takes
- * @param responseDelay how long the way back takes
+ * @param requestArrives whether the request reaches the store
+ * @param responseArrives whether the response reaches the client; ignored if the request is lost
+ * @param requestDelay the latency of the request
+ * @param responseDelay the latency of the response
  */
 public record DeliveryFault(
     boolean requestArrives,
@@ -17,33 +16,33 @@ public record DeliveryFault(
     Duration requestDelay,
     Duration responseDelay) {
 
-  /** Nothing goes wrong and nothing takes time. */
+  /** No loss and no delay. */
   public static final DeliveryFault NONE =
       new DeliveryFault(true, true, Duration.ZERO, Duration.ZERO);
 
-  /** The call is lost. */
+  /** The request is lost. */
   public static final DeliveryFault REQUEST_LOST =
       new DeliveryFault(false, false, Duration.ZERO, Duration.ZERO);
 
-  /** The call is carried out, its answer is lost. */
+  /** The store executes the request, but the response is lost. */
   public static final DeliveryFault RESPONSE_LOST =
       new DeliveryFault(true, false, Duration.ZERO, Duration.ZERO);
 
   /**
-   * Nothing goes wrong but the way there takes long.
+   * Delays the request.
    *
-   * @param requestDelay how long
-   * @return the fate
+   * @param requestDelay the latency
+   * @return the fault
    */
   public static DeliveryFault delayRequest(Duration requestDelay) {
     return new DeliveryFault(true, true, requestDelay, Duration.ZERO);
   }
 
   /**
-   * Nothing goes wrong but the way back takes long.
+   * Delays the response.
    *
-   * @param responseDelay how long
-   * @return the fate
+   * @param responseDelay the latency
+   * @return the fault
    */
   public static DeliveryFault delayResponse(Duration responseDelay) {
     return new DeliveryFault(true, true, Duration.ZERO, responseDelay);

@@ -11,14 +11,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what goes wrong between clients and a store: what was ordered for the next calls of a
- * kind, otherwise by chance. Without orders and with all chances at zero nothing does. Thread-safe.
+ * Decides which faults occur between clients and a store. Faults scripted for the next calls of a
+ * type come first; other calls fail at random, with probabilities that are initially zero.
+ * Thread-safe.
  */
 public final class Faults {
 
   private final ReentrantLock mutex = new ReentrantLock();
 
-  // All guarded by the guard.
+  // Guarded by the mutex.
   private final Random random;
   private final Map<CallType, Queue<DeliveryFault>> scripted = new EnumMap<>(CallType.class);
   private final Map<CallType, Integer> counts = new EnumMap<>(CallType.class);
@@ -31,28 +32,28 @@ public final class Faults {
   private @Nullable Predicate<CallType> dropped;
 
   /**
-   * Makes a source of faults.
+   * Creates a fault source.
    *
-   * @param seed decides everything that is left to chance
+   * @param seed the seed for all random decisions
    */
   public Faults(long seed) {
     this.random = new Random(seed);
   }
 
   /**
-   * Makes a source of faults that come only when ordered.
+   * Creates a fault source for tests that script their faults.
    *
-   * @return a source without chances
+   * @return a source whose probabilities are all zero
    */
   public static Faults scriptedOnly() {
     return new Faults(0);
   }
 
   /**
-   * Lets single calls and answers get lost.
+   * Drops requests and responses at random.
    *
-   * @param call how likely a call is lost, from 0 to 1
-   * @param responseLoss how likely an answer is lost, from 0 to 1
+   * @param call the probability of losing a request, from 0 to 1
+   * @param responseLoss the probability of losing a response, from 0 to 1
    * @return this
    */
   public Faults loseCalls(double call, double responseLoss) {
@@ -65,10 +66,10 @@ public final class Faults {
   }
 
   /**
-   * Lets messages get lost or come twice.
+   * Drops or duplicates notifications at random.
    *
-   * @param lost how likely a message is lost, from 0 to 1
-   * @param duplicated how likely it comes twice, from 0 to 1
+   * @param lost the probability of losing one, from 0 to 1
+   * @param duplicated the probability of delivering one twice, from 0 to 1
    * @return this
    */
   public Faults loseOrDuplicateMessages(double lost, double duplicated) {
@@ -81,9 +82,9 @@ public final class Faults {
   }
 
   /**
-   * Lets everything take time.
+   * Adds random latency to all traffic.
    *
-   * @param max the longest way in one direction
+   * @param max the maximum one-way latency
    * @return this
    */
   public Faults delay(Duration max) {
@@ -92,10 +93,9 @@ public final class Faults {
   }
 
   /**
-   * Lets calls that were on their way when the connection broke arrive all the same, before the
-   * next connection is there.
+   * Lets calls that were in flight at a disconnect still reach the store, before the reconnect.
    *
-   * @param probability how likely, from 0 to 1
+   * @param probability the probability for each call, from 0 to 1
    * @return this
    */
   public Faults arriveLate(double probability) {
@@ -104,25 +104,25 @@ public final class Faults {
   }
 
   /**
-   * Swallows all calls of some kinds until {@link #clear}.
+   * Drops all calls of some types until {@link #clear}.
    *
-   * @param filter the kinds
+   * @param filter selects the types
    */
   public void dropCalls(Predicate<CallType> filter) {
     withMutex(() -> dropped = filter);
   }
 
   /**
-   * Orders the fate of the next call of a kind; orders queue up.
+   * Scripts the fault for the next call of a type. Repeated invocations apply to successive calls.
    *
-   * @param call the kind
-   * @param fault its fate
+   * @param call the call type
+   * @param fault the fault
    */
   public void injectNext(CallType call, DeliveryFault fault) {
     withMutex(() -> scripted.computeIfAbsent(call, kind -> new ArrayDeque<>()).add(fault));
   }
 
-  /** Ends all faults: no chances, no orders. */
+  /** Removes all scripted and random faults. */
   public void clear() {
     withMutex(
         () -> {
@@ -140,8 +140,8 @@ public final class Faults {
   /**
    * Counts calls.
    *
-   * @param call the kind
-   * @return how many were made so far, lost ones included
+   * @param call the call type
+   * @return the number sent so far, including lost ones
    */
   public int count(CallType call) {
     mutex.lock();
@@ -152,7 +152,7 @@ public final class Faults {
     }
   }
 
-  /** Decides about a call. */
+  /** Counts a call and chooses its fault. */
   DeliveryFault forCall(CallType call) {
     mutex.lock();
     try {
@@ -171,7 +171,7 @@ public final class Faults {
     }
   }
 
-  /** Decides how often and how late a message arrives. */
+  /** Chooses how often and how late a notification is delivered. */
   MessageDelivery forMessage() {
     mutex.lock();
     try {
@@ -182,7 +182,7 @@ public final class Faults {
     }
   }
 
-  /** Decides whether a call that a broken connection left behind arrives. */
+  /** Chooses whether a call that was in flight at a disconnect reaches the store. */
   boolean arrivesLate() {
     mutex.lock();
     try {
@@ -192,7 +192,7 @@ public final class Faults {
     }
   }
 
-  /** Decides something else by chance. */
+  /** Returns true with the given probability. */
   boolean happens(double probability) {
     mutex.lock();
     try {
@@ -202,7 +202,6 @@ public final class Faults {
     }
   }
 
-  /** What becomes of a message. */
   record MessageDelivery(int copies, Duration delay) {}
 
   private boolean draw(double probability) {

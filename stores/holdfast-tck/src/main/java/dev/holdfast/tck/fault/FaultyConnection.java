@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's way to its store: one {@link SimulatedSocket} after the other, the calls over them,
- * and the sessions that are attached to the present one. Thread-safe.
+ * A client's simulated connection to its store. It replaces its {@link SimulatedSocket} after each
+ * disconnect, and reattaches the sessions. Thread-safe.
  */
 final class FaultyConnection {
 
@@ -27,15 +27,15 @@ final class FaultyConnection {
   private final String address;
   private final ReentrantLock mutex = new ReentrantLock();
 
-  // Guarded by the guard.
+  // Guarded by the mutex.
   private final List<FaultySession> sessions = new ArrayList<>();
   private SimulatedSocket socket;
   private boolean closed;
 
   /**
-   * A connection that is up.
+   * Creates a connection in the connected state.
    *
-   * @param address of the store, for messages
+   * @param address the store's address, for error messages
    */
   FaultyConnection(Faults faults, StoreContext context, String address) {
     this.faults = faults;
@@ -45,7 +45,7 @@ final class FaultyConnection {
     socket.connect();
   }
 
-  /** The wire in use; for messages, which come over whichever there is. */
+  /** Returns the current socket, over which notifications are delivered. */
   SimulatedSocket socket() {
     mutex.lock();
     try {
@@ -55,7 +55,7 @@ final class FaultyConnection {
     }
   }
 
-  /** Whether no call waits for its answer. */
+  /** Whether no call is in flight. */
   boolean isIdle() {
     mutex.lock();
     try {
@@ -64,8 +64,6 @@ final class FaultyConnection {
       mutex.unlock();
     }
   }
-
-  // ---- sessions ----------------------------------------------------------------------------
 
   StoreSession register(FaultySession session, StoreSession opened) {
     mutex.lock();
@@ -95,8 +93,6 @@ final class FaultyConnection {
       mutex.unlock();
     }
   }
-
-  // ---- breaks ------------------------------------------------------------------------------
 
   void disconnect() {
     mutex.lock();
@@ -145,7 +141,7 @@ final class FaultyConnection {
     context.scheduler().schedule(this::reconnect, RECONNECT_DELAY.toNanos());
   }
 
-  /** Replaces a wire over which a renewal had no answer, unless that was done already. */
+  /** Reconnects after a renewal timed out, unless the socket has already been replaced. */
   private void replace(SimulatedSocket unresponsive) {
     mutex.lock();
     try {
@@ -171,8 +167,6 @@ final class FaultyConnection {
     aborted.forEach(
         response -> response.completeExceptionally(unavailable("", "the store was closed")));
   }
-
-  // ---- calls -------------------------------------------------------------------------------
 
   <T> CompletableFuture<T> call(
       CallType type, String lockName, Duration timeout, Supplier<CompletionStage<T>> send) {
@@ -212,7 +206,7 @@ final class FaultyConnection {
 
   private void onTimeout(
       CallType type, String lockName, SimulatedSocket current, CompletableFuture<?> response) {
-    if (response.completeExceptionally(unavailable(lockName, "no answer in time"))
+    if (response.completeExceptionally(unavailable(lockName, "no response in time"))
         && type == CallType.RENEW) {
       replace(current);
     }
@@ -246,7 +240,7 @@ final class FaultyConnection {
             });
   }
 
-  /** What a broken wire left behind may arrive until a newer one is there. */
+  /** A call sent over a broken socket may still arrive until the next socket is connected. */
   private boolean deliversAfterBreak() {
     mutex.lock();
     try {
@@ -268,6 +262,6 @@ final class FaultyConnection {
 
   StoreUnavailableException unavailable(String lockName, String reason) {
     return new StoreUnavailableException(
-        "The store " + address + " is out of reach: " + reason, lockName, address, null);
+        "The store " + address + " is unreachable: " + reason, lockName, address, null);
   }
 }

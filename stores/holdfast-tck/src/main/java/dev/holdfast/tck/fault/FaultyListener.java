@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What the store behind a {@link FaultySession} calls: each message takes its chances on the way to
- * the listener.
+ * The listener that a {@link FaultySession} registers with the real store. It forwards events over
+ * the simulated connection, where they may be delayed, duplicated or lost.
  */
 final class FaultyListener implements SessionListener {
 
@@ -99,7 +99,7 @@ final class FaultyListener implements SessionListener {
 
   @Override
   public void onGone() {
-    // Lost with a broken connection like any message; the next attach finds out again.
+    // If a disconnect drops this event, the next attach detects the end again.
     SimulatedSocket socket = store.connection().socket();
     if (socket.state() == SimulatedSocket.State.UP) {
       socket.sendToClient(session::end, Duration.ZERO);

@@ -7,12 +7,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * An address for {@link dev.holdfast.LockClient#connect} that leads to a store through a {@link
+ * An address for {@link dev.holdfast.LockClient#connect} that reaches a store through a {@link
  * FaultyStore}. Thread-safe.
  */
 public final class FaultyNetwork implements AutoCloseable {
 
-  /** The scheme of such addresses. */
+  /** The URI scheme of these addresses. */
   static final String SCHEME = "faulty";
 
   private static final Map<String, FaultyNetwork> NETWORKS = new ConcurrentHashMap<>();
@@ -29,11 +29,11 @@ public final class FaultyNetwork implements AutoCloseable {
   }
 
   /**
-   * Makes an address.
+   * Creates a network to a store.
    *
-   * @param storeUri the store's own address
-   * @param faults what goes wrong
-   * @return the network, to be closed
+   * @param storeUri the store's real address
+   * @param faults the faults to inject
+   * @return the network, which the caller must close
    */
   public static FaultyNetwork to(String storeUri, Faults faults) {
     FaultyNetwork network = new FaultyNetwork(storeUri, faults);
@@ -42,16 +42,16 @@ public final class FaultyNetwork implements AutoCloseable {
   }
 
   /**
-   * The address.
+   * Returns the address for clients.
    *
-   * @return for clients to connect to
+   * @return the URI
    */
   public String uri() {
     return SCHEME + "://" + id;
   }
 
   /**
-   * What goes wrong.
+   * Returns the fault configuration.
    *
    * @return the faults
    */
@@ -60,14 +60,14 @@ public final class FaultyNetwork implements AutoCloseable {
   }
 
   /**
-   * The connection of the client that connected last.
+   * Returns the store of the client that connected last.
    *
-   * @return its store
-   * @throws IllegalStateException if nobody has connected
+   * @return the store
+   * @throws IllegalStateException if no client has connected
    */
   public FaultyStore store() {
     if (stores.isEmpty()) {
-      throw new IllegalStateException("Nobody has connected to " + uri());
+      throw new IllegalStateException("No client has connected to " + uri());
     }
     return stores.get(stores.size() - 1);
   }

@@ -40,30 +40,31 @@ final class FaultySession implements StoreSession {
   private final SessionListener listener;
   private final ReentrantLock mutex = new ReentrantLock();
 
-  /** What the store may still know of this session. Guarded by the guard. */
+  /** Requests that the store may still have. Guarded by the mutex. */
   private final Map<RequestId, ResourceId> sent = new LinkedHashMap<>();
 
-  /** What the store has lost and the client has not been told of. Guarded by the guard. */
+  /** Requests that the store has lost, not yet reported to the client. Guarded by the mutex. */
   private final Set<RequestId> lostUnreported = new HashSet<>();
 
-  /** The requests about which a call is on its way. Guarded by the guard. */
+  /** Requests with a call in flight. Guarded by the mutex. */
   private final Set<RequestId> inFlight = new HashSet<>();
 
   /**
-   * What the store has lost and was not asked for again: a grant of it that is still on its way was
-   * lost with it.
+   * Requests that the store has lost and that were not resent. Their in-flight grants are dropped.
    */
   private final Set<RequestId> discarded = ConcurrentHashMap.newKeySet();
 
-  /** How much of the data the next connection finds lost; negative if the process is the same. */
+  /**
+   * The fraction of data that the next attach finds lost; negative if the server did not restart.
+   */
   private volatile double lostFraction = -1;
 
-  /** Set once, before anyone sees the session. */
+  /** Set once, before the session is published. */
   private volatile @Nullable StoreSession delegate;
 
   private volatile boolean attached;
 
-  /** Closed, or its end was told: the listener hears nothing more. */
+  /** Set when the session is closed or its end is reported. The listener gets no further events. */
   private volatile boolean ended;
 
   FaultySession(FaultyStore store, SessionListener listener) {
@@ -168,7 +169,7 @@ final class FaultySession implements StoreSession {
       discarded.remove(request.id());
     }
     if (!inFlight.add(request.id())) {
-      store.recordViolation("A call about " + request.id() + " is on its way already");
+      store.recordViolation("A call about " + request.id() + " is already in flight");
     }
   }
 
@@ -247,13 +248,13 @@ final class FaultySession implements StoreSession {
     return answer;
   }
 
-  /** A call about a request, of which the caller may have one on its way only. */
+  /** Sends a call for a request. The SPI allows only one in flight for each request. */
   private <T> CompletableFuture<T> callForRequest(
       RequestId id, CallType type, String lockName, Supplier<CompletionStage<T>> send) {
     withMutex(
         () -> {
           if (!inFlight.add(id)) {
-            store.recordViolation(type + " sent while another call about " + id + " is on its way");
+            store.recordViolation(type + " sent while another call about " + id + " is in flight");
           }
         });
     return call(type, lockName, store.commandTimeout(), send)
@@ -276,12 +277,12 @@ final class FaultySession implements StoreSession {
     return store.call(type, lockName, timeout, send);
   }
 
-  /** Whether a grant of the request that is still on its way was lost by the store. */
+  /** Whether the store has lost the request, so that an in-flight grant is void. */
   boolean wasDiscarded(RequestId id) {
     return discarded.contains(id);
   }
 
-  /** Called inside the store's guard. */
+  /** Called with the connection's mutex held. */
   void detach(SimulatedSocket next) {
     if (attached) {
       attached = false;
@@ -289,12 +290,12 @@ final class FaultySession implements StoreSession {
     }
   }
 
-  /** Called inside the store's guard. */
+  /** Called with the connection's mutex held. */
   void scheduleDataLoss(double fraction) {
     lostFraction = fraction;
   }
 
-  /** Verifies the session over a new connection. Called inside the store's guard. */
+  /** Verifies the session over a new socket. Called with the connection's mutex held. */
   void attach(SimulatedSocket socket) {
     socket.sendToClient(() -> verify(socket), Duration.ZERO);
   }
@@ -324,7 +325,7 @@ final class FaultySession implements StoreSession {
     return missing;
   }
 
-  /** Frees in the store what it has lost, and what the client does not know. */
+  /** Releases the requests that count as lost, and those that the client does not know. */
   private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> known) {
     if (!processChanged) {
       return CompletableFuture.completedFuture(null);
@@ -376,7 +377,7 @@ final class FaultySession implements StoreSession {
     }
   }
 
-  /** The store has ended it. */
+  /** Reports that the store has ended the session. */
   void end() {
     if (!ended) {
       ended = true;
@@ -385,7 +386,6 @@ final class FaultySession implements StoreSession {
     }
   }
 
-  /** Tells the listener, unless it hears nothing more. */
   void notifyUnlessEnded(Runnable event) {
     if (!ended) {
       event.run();
@@ -401,7 +401,7 @@ final class FaultySession implements StoreSession {
     }
   }
 
-  /** What the store behind is told to call: each message takes its chances on the way. */
+  /** Returns the listener to register with the real store. */
   SessionListener storeListener() {
     return new FaultyListener(store, listener, this);
   }

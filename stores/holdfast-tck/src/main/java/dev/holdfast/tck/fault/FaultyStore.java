@@ -22,13 +22,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 
 /**
- * A store behind a connection that loses, delays and breaks, within what the SPI lets a store do:
- * calls stay in order while a connection lasts, what an old connection left behind has no effect
- * once a new one is attached, and every stage completes. Thread-safe.
+ * Decorates a store with message loss, delays and disconnects, within the rules of the SPI: calls
+ * stay in order on one connection, calls from an old connection have no effect once a new one is
+ * attached, and every stage completes. Thread-safe.
  */
 public final class FaultyStore implements LockStore {
 
-  /** When a call that is lost is given up, if not earlier: tests wait for it. */
+  /** The maximum timeout of a lost call. It is short because tests wait for it. */
   static final Duration LOST_CALL_TIMEOUT = Duration.ofMillis(500);
 
   private final LockStore delegate;
@@ -40,11 +40,11 @@ public final class FaultyStore implements LockStore {
   volatile boolean lacksMinimumHolds;
 
   /**
-   * Puts a bad network in front of a store.
+   * Wraps a store.
    *
    * @param delegate the store
-   * @param faults what goes wrong
-   * @param context the context that the store was made with
+   * @param faults the faults to inject
+   * @param context the context that the store was created with
    */
   public FaultyStore(LockStore delegate, Faults faults, StoreContext context) {
     this.delegate = delegate;
@@ -171,18 +171,18 @@ public final class FaultyStore implements LockStore {
   }
 
   /**
-   * The sessions that are open now.
+   * Returns the open sessions.
    *
-   * @return in the order in which they were opened
+   * @return the sessions in the order in which they were opened
    */
   public List<StoreSession> sessions() {
     return connection.sessions();
   }
 
   /**
-   * What the caller did that the SPI forbids.
+   * Returns the caller's violations of the SPI contract.
    *
-   * @return one text for each time
+   * @return a description of each
    */
   public List<String> violations() {
     return List.copyOf(violations);
@@ -193,40 +193,39 @@ public final class FaultyStore implements LockStore {
   }
 
   /**
-   * Whether the client has the answers to all of its calls. What the store shows may be ahead of
-   * them.
+   * Checks whether the client has a response to every call. The store's state may be ahead of the
+   * responses.
    *
-   * @return false while one is on its way
+   * @return false while a call is in flight
    */
   public boolean isIdle() {
     return connection.isIdle();
   }
 
-  /** Breaks the connection. It stays broken until {@link #reconnect}. */
+  /** Breaks the connection until {@link #reconnect}. */
   public void disconnect() {
     connection.disconnect();
   }
 
-  /** Connects again to the same store process, and verifies the sessions. */
+  /** Reconnects to the same server process, and verifies the sessions. */
   public void reconnect() {
     connection.reconnect();
   }
 
   /**
-   * Breaks the connection for a while.
+   * Breaks the connection temporarily.
    *
-   * @param duration how long
+   * @param duration the time until the reconnect
    */
   public void disconnect(Duration duration) {
     connection.disconnect(duration);
   }
 
   /**
-   * Breaks the connection and connects to a store process that has lost a part of what this client
-   * holds and waits for: it is freed in the store, and the sessions hear of it when they have said
-   * what they know.
+   * Simulates a reconnect to a server that has lost some of this client's requests. They are
+   * released in the real store, and reported as missing when the sessions attach.
    *
-   * @param fraction how likely each request is lost, from 0 to 1
+   * @param fraction the probability that each request is lost, from 0 to 1
    */
   public void loseData(double fraction) {
     connection.loseData(fraction);

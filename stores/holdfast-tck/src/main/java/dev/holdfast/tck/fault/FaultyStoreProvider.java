@@ -7,7 +7,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.tck.Stores;
 import java.util.Set;
 
-/** Makes the stores behind {@link FaultyNetwork} addresses. */
+/** Creates the stores for {@link FaultyNetwork} addresses. */
 public final class FaultyStoreProvider implements LockStoreProvider {
 
   /** Called by {@link java.util.ServiceLoader}. */

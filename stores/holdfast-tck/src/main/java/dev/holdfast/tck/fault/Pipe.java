@@ -8,8 +8,8 @@ import java.util.Queue;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * One direction of a connection: whatever is put in comes out later, in the same order.
- * Thread-safe; what comes out runs on the scheduler's thread.
+ * One direction of a connection: a FIFO queue with latency. Thread-safe; messages run on the
+ * scheduler's thread.
  */
 final class Pipe {
 
@@ -17,7 +17,7 @@ final class Pipe {
   private final Scheduler scheduler;
   private final ReentrantLock mutex = new ReentrantLock();
 
-  // Guarded by the guard.
+  // Guarded by the mutex.
   private final Queue<Runnable> messages = new ArrayDeque<>();
   private long lastArrivalNanos;
   private boolean used;
@@ -33,7 +33,7 @@ final class Pipe {
       long now = time.nanos();
       long wait = Math.max(0, delay.toNanos());
       if (used) {
-        // Nothing overtakes what was sent before.
+        // A message must not overtake an earlier one.
         wait = Math.max(wait, lastArrivalNanos - now);
       }
       used = true;
@@ -45,7 +45,10 @@ final class Pipe {
     }
   }
 
-  /** Every task delivers the oldest letter, so tasks of one moment may run in any order. */
+  /**
+   * Always delivers the oldest message, so tasks that are due at the same time may run in any
+   * order.
+   */
   private void deliverOne() {
     Runnable message;
     mutex.lock();

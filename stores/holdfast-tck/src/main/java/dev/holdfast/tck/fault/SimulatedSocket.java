@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One connection. A new one is made, not yet up, at the moment the one before breaks, so that news
- * of the break and of what follows stay in order.
+ * One simulated transport connection. Its successor is created, still down, when it breaks, so that
+ * the disconnect event and later events stay in order.
  *
  * <pre>
- *   DOWN ── up() ──&gt; UP ── cut() ──&gt; BROKEN
+ *  DOWN ── connect() ──&gt; UP ── disconnect() ──&gt; BROKEN
  * </pre>
  *
- * <p>What changes its state or its calls is called inside the store's guard; the state may be read,
- * and letters sent, by anyone.
+ * <p>Changes to the state and to the calls in flight require the {@link FaultyConnection}'s mutex.
+ * Any thread may read the state and send.
  */
 final class SimulatedSocket {
 
@@ -26,10 +26,9 @@ final class SimulatedSocket {
     BROKEN
   }
 
-  /** Calls on their way to the store. */
   private final Pipe toStore;
 
-  /** Answers and messages on their way to the client. */
+  /** Carries responses and notifications. */
   private final Pipe toClient;
 
   private final Map<Long, CompletableFuture<?>> inFlight = new LinkedHashMap<>();
@@ -51,7 +50,7 @@ final class SimulatedSocket {
     }
   }
 
-  /** Breaks the connection. Returns the calls that will get no answer over it. */
+  /** Breaks the socket, and returns the calls that were in flight. */
   List<CompletableFuture<?>> disconnect() {
     state = State.BROKEN;
     List<CompletableFuture<?>> aborted = List.copyOf(inFlight.values());
@@ -59,14 +58,14 @@ final class SimulatedSocket {
     return aborted;
   }
 
-  /** Notes a call. Returns the ticket to be given back when it is answered. */
+  /** Registers a call in flight, and returns the id for {@link #removeCall}. */
   long addCall(CompletableFuture<?> response) {
     lastCallId++;
     inFlight.put(lastCallId, response);
     return lastCallId;
   }
 
-  /** Whether no call waits for its answer. */
+  /** Whether no call is in flight. */
   boolean isIdle() {
     return inFlight.isEmpty();
   }
@@ -75,12 +74,12 @@ final class SimulatedSocket {
     inFlight.remove(callId);
   }
 
-  /** Sends a call; it decides itself what to do when the connection has broken meanwhile. */
+  /** Sends a call. It runs even if the socket breaks first, and must check the state itself. */
   void sendToStore(Runnable call, Duration delay) {
     toStore.send(call, delay);
   }
 
-  /** Brings something to the client, unless the connection breaks before it arrives. */
+  /** Sends an event to the client. It is dropped if the socket breaks before it arrives. */
   void sendToClient(Runnable event, Duration delay) {
     toClient.send(
         () -> {
@@ -91,7 +90,7 @@ final class SimulatedSocket {
         delay);
   }
 
-  /** Tells the client something about the connection itself, which no break can stop. */
+  /** Sends an event about the connection itself, which is delivered even if the socket breaks. */
   void notifyClient(Runnable event) {
     toClient.send(event, Duration.ZERO);
   }

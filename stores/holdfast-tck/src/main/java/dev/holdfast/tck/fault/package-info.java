@@ -1,7 +1,4 @@
-/**
- * A store with a bad network in front of it: any store, faults drawn from a seed or named one by
- * one.
- */
+/** Injects network faults in front of any store, either scripted or drawn from a seed. */
 @NullMarked
 package dev.holdfast.tck.fault;
 

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Awaiting a latch, and giving up. */
+/** Awaiting a latch, with timeouts, interrupts and cancellation. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class AwaitContract {

@@ -16,7 +16,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What is refused at the door, and what is allowed though it looks odd. */
+/** Argument validation and edge values for latches. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class LatchArgumentsContract {

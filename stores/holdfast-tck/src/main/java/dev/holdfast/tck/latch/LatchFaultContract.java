@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Lost calls, answers, messages, connections and sessions. */
+/** Latches under lost requests, responses, notifications, connections and sessions. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class LatchFaultContract {
@@ -30,7 +30,7 @@ final class LatchFaultContract {
   private final ContractFixture fixture;
   private final FaultyNetwork network;
 
-  /** Behind the bad network. */
+  /** Connected through the faulty network. */
   private final DistributedCountDownLatch latch;
 
   private final DistributedCountDownLatch other;
@@ -46,7 +46,7 @@ final class LatchFaultContract {
     return future.get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** What a command asks after it has looked comes to this fate. */
+  /** A latch command first reads the state. This injects a fault into the call after that. */
   private void injectAfterInitialRead(DeliveryFault fault) {
     network.faults().injectNext(CallType.LATCH, DeliveryFault.NONE);
     network.faults().injectNext(CallType.LATCH, fault);
@@ -87,13 +87,13 @@ final class LatchFaultContract {
     injectAfterInitialRead(DeliveryFault.delayRequest(late));
     long startNanos = System.nanoTime();
     CompletableFuture<Void> counting = fixture.track(delayed.countDownAsync());
-    Waits.await("the look").until(() -> network.faults().count(CallType.LATCH) >= 2);
+    Waits.await("the initial read").until(() -> network.faults().count(CallType.LATCH) >= 2);
     other.countDown();
     assertThat(other.trySetCount(2)).isTrue();
     boolean inTime = System.nanoTime() - startNanos < late.toNanos();
     get(counting);
     inTime &= System.nanoTime() - startNanos < late.toNanos() * 2;
-    // If the machine stood still, it may have arrived in the round before, or was sent again.
+    // If the machine stalled, the call may have arrived in the previous round or been retried.
     if (inTime) {
       assertThat(other.getCount()).isEqualTo(1);
     }
@@ -128,7 +128,7 @@ final class LatchFaultContract {
     other.trySetCount(1);
     CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
-    Waits.await("the answer, which names the round").until(network.store()::isIdle);
+    Waits.await("the response, which names the round").until(network.store()::isIdle);
     network.store().disconnect();
     other.countDown();
     assertThat(other.trySetCount(1)).isTrue();

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A latch that was deleted, or has vanished from the store. */
+/** A latch that was deleted, or whose record the store lost. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class LatchLossContract {
@@ -29,7 +29,7 @@ final class LatchLossContract {
 
   LatchLossContract(ContractFixture fixture) {
     this.fixture = fixture;
-    // Whoever awaits it looks by itself after a third of the TTL.
+    // Waiters poll every third of the TTL.
     this.latch =
         fixture
             .client(options -> options.sessionTtl(ContractFixture.SHORT_TTL))
@@ -50,7 +50,7 @@ final class LatchLossContract {
     other.trySetCount(2);
     CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG));
     CompletableFuture<Void> async = fixture.track(third.awaitAsync());
-    // Each by a client of its own: the store tells a client once, however many await there.
+    // Separate clients, because the store registers one waiter for each client.
     fixture.awaitLatchWaiters(2);
     assertThat(other.delete()).isTrue();
     assertLost(blocked);

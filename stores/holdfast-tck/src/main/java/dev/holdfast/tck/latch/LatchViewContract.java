@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What operators see of a latch. */
+/** How latches appear in {@code list} and {@code inspect}. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.LATCHES, Capability.UNITS})
 final class LatchViewContract {

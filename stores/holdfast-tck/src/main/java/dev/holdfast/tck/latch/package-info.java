@@ -1,4 +1,4 @@
-/** What users see of count-down latches. */
+/** Contract tests for count-down latches, through the public API. */
 @NullMarked
 package dev.holdfast.tck.latch;
 

@@ -17,7 +17,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What is refused at the door, and what saturates. */
+/** Argument validation, and saturation of huge durations. */
 @ExtendWith(ContractExtension.class)
 final class ArgumentsContract {
 

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The orderly end of a client. */
+/** Closing a client. */
 @ExtendWith(ContractExtension.class)
 final class CloseContract {
 
@@ -127,7 +127,7 @@ final class CloseContract {
                     }
                   }));
     }
-    Waits.await("the threads to be at it").until(lock::isLocked);
+    Waits.await("a thread to hold the lock").until(lock::isLocked);
     client.close();
     for (CompletableFuture<Boolean> loop : loops) {
       assertThatThrownBy(() -> loop.get(5, TimeUnit.SECONDS))

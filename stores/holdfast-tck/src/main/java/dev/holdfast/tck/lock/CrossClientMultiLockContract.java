@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Locks of several clients and stores taken together. */
+/** Multi-locks whose members belong to different clients and stores. */
 @ExtendWith(ContractExtension.class)
 final class CrossClientMultiLockContract {
 
@@ -110,7 +110,7 @@ final class CrossClientMultiLockContract {
     }
   }
 
-  /** Takes one of the two alone, so that they are busy at different times. */
+  /** Locks a single member, so that the two are busy at different times. */
   private void lockOneMember(boolean useFirst) {
     DistributedLock lock = useFirst ? first : second;
     lock.lock();

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** One leader at a time, who knows of its end. */
+/** Leader election: at most one candidate leads, and it is notified when its term is lost. */
 @ExtendWith(ContractExtension.class)
 final class ElectionContract {
 

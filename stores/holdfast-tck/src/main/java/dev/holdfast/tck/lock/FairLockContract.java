@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A lock that is asked for in strict order: the same lock, with a place in the queue for each. */
+/** A fair lock is the same lock as the plain one, but each waiter has its own queue entry. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.QUEUE)
 final class FairLockContract {
@@ -33,7 +33,7 @@ final class FairLockContract {
   private final DistributedLock fair;
   private final DistributedLock other;
 
-  /** Who was served, in order. */
+  /** Labels of the waiters, in the order in which they acquired. */
   private final List<String> served = Collections.synchronizedList(new ArrayList<>());
 
   FairLockContract(ContractFixture fixture) {
@@ -103,7 +103,7 @@ final class FairLockContract {
       CompletableFuture<Lease> cancelled = fixture.track(fair.acquireAsync(LONG));
       fixture.awaitQueue(3);
       last = enqueue(fixture.thread(), other, "last");
-      // After them, since nobody knows how long the others take to line up.
+      // Started last, because it could time out before the others are queued.
       CompletableFuture<Boolean> late = timedOut.submit(() -> fair.tryLock(Duration.ofMillis(300)));
 
       interrupted.interrupt();

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Who comes next. */
+/** The order in which waiters acquire, and freedom from starvation. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.QUEUE)
 final class FairnessContract {
@@ -114,7 +114,7 @@ final class FairnessContract {
     assertNotStarved(3, busy, busy.fair(), 10);
   }
 
-  /** While threads lock and unlock without a pause, somebody else gets its turn every time. */
+  /** Asserts that a contender acquires repeatedly while other threads lock and unlock in a loop. */
   private void assertNotStarved(
       int threads, DistributedLock busy, DistributedLock contender, int rounds) throws Exception {
     AtomicBoolean stop = new AtomicBoolean();

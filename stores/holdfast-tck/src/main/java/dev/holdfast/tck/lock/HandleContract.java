@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Leases as handles: from any thread, closed once, asked for without blocking. */
+/** Lease handles: asynchronous acquisition, and an idempotent close from any thread. */
 @ExtendWith(ContractExtension.class)
 final class HandleContract {
 
@@ -159,7 +159,7 @@ final class HandleContract {
 
     CompletableFuture<Lease> later =
         fixture.track(fixture.thread().call(() -> lock.acquireAsync(LONG)));
-    assertThat(later).as("asked by a thread that owns nothing").isNotDone();
+    assertThat(later).as("requested by a thread that owns nothing").isNotDone();
     lock.unlock();
     later.get(5, TimeUnit.SECONDS).close();
   }
@@ -174,10 +174,10 @@ final class HandleContract {
                 lock.run(
                     LONG,
                     lease -> {
-                      throw new IOException("of the body");
+                      throw new IOException("from the action");
                     }))
         .isInstanceOf(IOException.class)
-        .hasMessage("of the body");
+        .hasMessage("from the action");
     assertThat(other.<Integer, RuntimeException>call(LONG, lease -> 42)).isEqualTo(42);
   }
 

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What an interrupt does before a call, during a wait, and to a release. */
+/** Interrupts before a call, during a wait, and during a release. */
 @ExtendWith(ContractExtension.class)
 final class InterruptContract {
 

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Leases that the session keeps, and leases with a bound of their own. */
+/** Leases that are renewed with the session, and leases with a fixed lease time. */
 @ExtendWith(ContractExtension.class)
 final class LeaseTimeContract {
 
@@ -64,7 +64,7 @@ final class LeaseTimeContract {
     assertThat(lock.tryLock(LONG, SHORT)).isTrue();
     assertThat(lock.remaining()).isLessThanOrEqualTo(SHORT);
     assertThat(other.tryLock(LONG)).isTrue();
-    // Given back by its own client up to one percent early.
+    // The holder's client releases it up to one percent early.
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(MOST_OF_SHORT);
     assertThat(lock.isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(lock::unlock)
@@ -81,7 +81,7 @@ final class LeaseTimeContract {
     AtomicInteger notifications = new AtomicInteger();
     Lease lease = lock.leaseTime(SHORT).acquire(LONG);
     lease.onLost(notifications::incrementAndGet);
-    await("the end").until(() -> notifications.get() == 1);
+    await("the loss notification").until(() -> notifications.get() == 1);
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     assertThatThrownBy(lease::close)

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Lists of what is held or waited for, and looks at what has a name. */
+/** Listing and inspecting the locks that have holders or waiters. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
 final class ListContract {
@@ -115,7 +115,7 @@ final class ListContract {
   @Test
   @Tag("slow")
   void manyNames_areListedOnceEach_andTheStreamCanBeLimited() throws Exception {
-    // So many at once may hold up the renewals of a busy machine for a while.
+    // So many requests can delay renewals on a busy machine.
     LockClient holder = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
     List<CompletableFuture<Lease>> leases = new ArrayList<>();
     List<String> expected = new ArrayList<>();

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What happens when a session ends without its client's will. */
+/** Lease loss through session expiry, disconnects and data loss. */
 @ExtendWith(ContractExtension.class)
 final class LossContract {
 
@@ -88,7 +88,7 @@ final class LossContract {
     CompletableFuture<Boolean> acquired = waiter.start(lock::lock);
     fixture.awaitQueue(1);
     fixture.endSessions(network);
-    await("a fresh place in the queue")
+    await("a new queue entry")
         .until(() -> network.store().sessions().size() == 1 && fixture.queueSize() == 1);
     other.unlock();
     assertThat(acquired.get(10, TimeUnit.SECONDS)).isTrue();
@@ -119,7 +119,7 @@ final class LossContract {
     network.store().disconnect();
     assertThat(other.tryLock(LONG)).isTrue();
     assertThat(lease.isHeld()).isFalse();
-    await("the loss to be told").until(() -> notifications.get() == 1);
+    await("the loss notification").until(() -> notifications.get() == 1);
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     network.store().reconnect();
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Several locks of one client as one lease. */
+/** A multi-lock acquired as one lease handle. */
 @ExtendWith(ContractExtension.class)
 final class MultiHandleContract {
 

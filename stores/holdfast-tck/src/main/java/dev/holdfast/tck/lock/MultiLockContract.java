@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Several locks of one client, owned by a thread all or not at all. */
+/** A multi-lock owned by a thread, which holds either all members or none. */
 @ExtendWith(ContractExtension.class)
 final class MultiLockContract {
 
@@ -59,7 +59,7 @@ final class MultiLockContract {
 
   private void assertFree(String... suffixes) throws Exception {
     for (String suffix : suffixes) {
-      // What is given back in the background needs a moment.
+      // Waits, because the release may run in the background.
       assertThat(member(other, suffix).tryLock(LONG)).as(suffix).isTrue();
       member(other, suffix).unlock();
     }
@@ -203,7 +203,7 @@ final class MultiLockContract {
     member(other, "b").unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertFree("a", "b", "c");
-    // Given back by their own client up to one percent early.
+    // The holder's client releases them up to one percent early.
     assertThat(Duration.ofNanos(System.nanoTime() - releasedNanos))
         .isGreaterThan(leaseTime.minusMillis(50));
     assertThatThrownBy(() -> waiter.run(abc::unlock)).isInstanceOf(LockLostException.class);

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** One holder at a time, through the methods of {@link java.util.concurrent.locks.Lock}. */
+/** Mutual exclusion through the methods of {@link java.util.concurrent.locks.Lock}. */
 @ExtendWith(ContractExtension.class)
 final class MutexContract {
 
@@ -29,7 +29,7 @@ final class MutexContract {
     this.fixture = fixture;
   }
 
-  /** Loses an update when two are inside at once. */
+  /** Loses an update if two threads increment concurrently. */
   private static final class Counter {
     private int value;
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Which names a lock may have: nearly all, and no two different ones share a lock. */
+/** Nearly any name is valid, and different names never share a lock. */
 @ExtendWith(ContractExtension.class)
 final class NamesContract {
 
@@ -77,7 +77,7 @@ final class NamesContract {
   @Test
   @Tag("any-name")
   void shortestAndLongestNames_work() {
-    // Bare on purpose: what other tests prefix must not be needed.
+    // The short name has no prefix, to show that none is required.
     String longest = "n".repeat(NAME_BYTES_MAX - prefix.length()) + prefix;
     for (String name : List.of("\u0001", longest)) {
       DistributedLock lock = client.lock(name);

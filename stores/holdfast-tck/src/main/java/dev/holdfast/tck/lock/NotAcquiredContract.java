@@ -20,7 +20,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** By the time a caller gets "not acquired", the store has released what the attempt took. */
+/** By the time a caller gets "not acquired", the store has released all that the attempt held. */
 @ExtendWith(ContractExtension.class)
 final class NotAcquiredContract {
 

@@ -13,7 +13,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A lock that is owned by the thread: reentry, counting, and who may unlock. */
+/** Thread ownership: reentry, hold counts, and which thread may unlock. */
 @ExtendWith(ContractExtension.class)
 final class OwnershipContract {
 

@@ -7,7 +7,7 @@ import dev.holdfast.tck.fixture.Waits;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Writes down what an observation tells. */
+/** Records the events of a leader observation. */
 final class RecordingLeaderListener implements LeaderListener {
 
   private final List<String> seen = new CopyOnWriteArrayList<>();

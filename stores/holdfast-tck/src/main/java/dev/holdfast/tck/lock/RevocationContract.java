@@ -26,14 +26,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** An operator takes a lease away. */
+/** Revocation of a lease by an operator. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
 final class RevocationContract {
 
   private static final Duration LONG = Duration.ofSeconds(10);
 
-  /** A lease is handed on inside of a client for a third of it, if nobody else is known to wait. */
+  /** Without known remote waiters, a client hands off locally for a third of the TTL. */
   private static final Duration LONG_TTL = Duration.ofMinutes(1);
 
   private final ContractFixture fixture;
@@ -190,7 +190,7 @@ final class RevocationContract {
     assertThat(revoke(token, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
     assertThat(lock.tryLock()).isTrue();
     network.store().reconnect();
-    await("the holder to be told").until(() -> !lease.isHeld());
+    await("the holder to be notified").until(() -> !lease.isHeld());
     assertThat(lease.lossReason()).contains(LossReason.REVOKED_BY_FORCE);
     assertThat(lock.isHeldByCurrentThread()).isTrue();
     lock.unlock();
@@ -211,7 +211,7 @@ final class RevocationContract {
     assertThat(lease.lossReason()).contains(LossReason.REVOKED);
     assertThat(operator.lock(fixture.name()).tryLock()).isFalse();
     assertThat(revoke(token, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
-    await("the holder to be told")
+    await("the holder to be notified")
         .until(() -> lease.lossReason().equals(Optional.of(LossReason.REVOKED_BY_FORCE)));
     callbackDone.complete(null);
   }
@@ -225,7 +225,7 @@ final class RevocationContract {
     first.close();
     Lease second = waiting.get(10, TimeUnit.SECONDS);
     assertThat(revoke(first.fencingToken(), RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
-    await("the holder to be told").until(() -> !second.isHeld());
+    await("the holder to be notified").until(() -> !second.isHeld());
     assertThat(second.lossReason()).contains(LossReason.REVOKED_BY_FORCE);
   }
 }

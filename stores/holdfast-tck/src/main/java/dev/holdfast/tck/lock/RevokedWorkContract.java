@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A lease that was taken away passes on when its holder has ended the work under it. */
+/** A revoked lease is released only when its holder's loss callbacks have finished. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
 final class RevokedWorkContract {
@@ -45,7 +45,7 @@ final class RevokedWorkContract {
     callbackMayFinish.countDown();
   }
 
-  /** A lease whose holder has work to end when it is lost. */
+  /** Acquires a lease whose loss callback blocks until the test unblocks it. */
   private Lease acquire(Duration ttl) throws InterruptedException {
     return acquire(fixture.client(options -> options.sessionTtl(ttl)));
   }
@@ -64,7 +64,7 @@ final class RevokedWorkContract {
     try {
       callbackMayFinish.await();
     } catch (InterruptedException e) {
-      throw new AssertionError("Nobody interrupts a callback", e);
+      throw new AssertionError("A callback must not be interrupted", e);
     }
   }
 
@@ -86,7 +86,7 @@ final class RevokedWorkContract {
         fixture.track(fixture.client().lock(fixture.name()).acquireAsync(LONG));
     fixture.awaitQueue(1);
     revokeAndAwaitCallback(lease);
-    // To be told again is no reason to hurry.
+    // Repeating the revocation does not speed up the release.
     assertThat(revoke(lease, Duration.ofMillis(50))).isEqualTo(RevokeOutcome.PENDING);
     assertThat(waiting).isNotDone();
     callbackMayFinish.countDown();

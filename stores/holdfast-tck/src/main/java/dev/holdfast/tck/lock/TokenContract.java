@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Fencing tokens rise over the successive leases of a name, whoever gets them and how. */
+/** Fencing tokens increase over the successive leases of a name, however they are acquired. */
 @ExtendWith(ContractExtension.class)
 final class TokenContract {
 

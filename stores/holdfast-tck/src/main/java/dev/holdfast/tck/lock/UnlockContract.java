@@ -22,13 +22,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** How a release can end, each told apart by type. */
+/** The possible outcomes of a release, and the exceptions that distinguish them. */
 @ExtendWith(ContractExtension.class)
 final class UnlockContract {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  /** Of a lease. Who asks for it may wait, since it can be over before the answer comes. */
+  /**
+   * A lease time. Acquiring with it needs a wait, since it can expire before the response arrives.
+   */
   private static final Duration SHORT = Duration.ofMillis(200);
 
   private final ContractFixture fixture;

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What can be seen of a lock that somebody else has. */
+/** The state of a lock as other clients see it. */
 @ExtendWith(ContractExtension.class)
 final class ViewContract {
 

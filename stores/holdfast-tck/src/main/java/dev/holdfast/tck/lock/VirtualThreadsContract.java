@@ -31,7 +31,7 @@ final class VirtualThreadsContract {
     this.fixture = fixture;
   }
 
-  /** By reflection, since the library is built for older JVMs. */
+  /** Uses reflection, because the library is compiled for Java 17. */
   private static ThreadFactory virtualThreads() throws ReflectiveOperationException {
     Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
     return (ThreadFactory)

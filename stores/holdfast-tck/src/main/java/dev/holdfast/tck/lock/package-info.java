@@ -1,4 +1,4 @@
-/** The contract between the library and its users, through a client of the store. */
+/** Contract tests for locks, multi-locks and elections, through the public API. */
 @NullMarked
 package dev.holdfast.tck.lock;
 

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What {@link ReadWriteLock} and {@link Lock} promise of both locks, used by these types alone: by
- * code that does not know that the lock is shared with other processes.
+ * Both locks obey the contracts of {@link ReadWriteLock} and {@link Lock}, as used by code that
+ * does not know that they are distributed.
  */
-// What a failed test still holds is given back when its client is closed.
+// Closing the client releases whatever a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
@@ -41,7 +41,7 @@ final class JdkReadWriteContract {
     this.both = List.of(lock.readLock(), lock.writeLock());
   }
 
-  /** Somebody else writes, so that nobody gets in. */
+  /** Acquires the write lock in another client, which blocks both modes. */
   private Lease acquireRemoteWriter() throws InterruptedException {
     return fixture.client().readWriteLock(fixture.name()).writeLock().acquire(LONG);
   }

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Readers together, a writer alone; as threads and as handles. */
+/** Shared readers and exclusive writers, owned by threads and by handles. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteContract {
@@ -178,7 +178,7 @@ final class ReadWriteContract {
 
   @Test
   void closedClient_releasesItsReadLocks() throws Exception {
-    // Nobody waits for its TTL.
+    // The TTL is longer than the test waits, so expiry cannot free the lock.
     LockClient third = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
     fixture.thread().run(third.readWriteLock(fixture.name()).readLock()::lock);
     Lease handle = third.readWriteLock(fixture.name()).readLock().acquireAsync(LONG).get();
@@ -186,6 +186,6 @@ final class ReadWriteContract {
     fixture.awaitQueue(1);
     third.close();
     writing.get(10, TimeUnit.SECONDS).close();
-    await("the handle to be over").until(() -> !handle.isHeld());
+    await("the handle to be released").until(() -> !handle.isHeld());
   }
 }

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The leases of readers and writers: each its own, with tokens that rise where they exclude. */
+/** Readers and writers have independent leases, and tokens increase between conflicting ones. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteLeaseContract {

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Who comes next among readers and writers. */
+/** The order in which readers and writers acquire, and freedom from starvation. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteOrderContract {
@@ -76,7 +76,7 @@ final class ReadWriteOrderContract {
     }
   }
 
-  /** While threads lock and unlock without a pause, somebody else gets its turn every time. */
+  /** Asserts that a contender acquires repeatedly while other threads lock and unlock in a loop. */
   private void assertNotStarved(DistributedLock busy, DistributedLock contender) throws Exception {
     AtomicBoolean stop = new AtomicBoolean();
     List<CompletableFuture<Boolean>> loops = new ArrayList<>();

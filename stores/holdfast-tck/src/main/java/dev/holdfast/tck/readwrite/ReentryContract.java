@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a thread may do that owns one of the two locks: reentry, downgrade, and no upgrade. */
+/** A thread that owns the read or write lock can reenter and downgrade, but not upgrade. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReentryContract {
@@ -48,7 +48,7 @@ final class ReentryContract {
     assertThat(writing.isHeldByCurrentThread()).isEqualTo(write > 0);
   }
 
-  /** What another client finds: whether it could read, and whether it could write. */
+  /** Asserts which of the two locks another client can acquire. */
   private void assertOtherClient(boolean mayRead, boolean mayWrite) {
     assertThat(other.readLock().tryLock()).isEqualTo(mayRead);
     if (mayRead) {

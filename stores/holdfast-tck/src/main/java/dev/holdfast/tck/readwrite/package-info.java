@@ -1,4 +1,4 @@
-/** The contract of read-write locks, as their users see it. */
+/** Contract tests for read-write locks, through the public API. */
 @NullMarked
 package dev.holdfast.tck.readwrite;
 

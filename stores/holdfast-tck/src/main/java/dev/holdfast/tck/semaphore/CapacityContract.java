@@ -22,7 +22,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** How many permits there are: set, changed, forgotten, and what that means for who waits. */
+/** Setting, changing and deleting a semaphore's capacity, and the effect on waiters. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class CapacityContract {
@@ -173,7 +173,8 @@ final class CapacityContract {
         .pollInterval(Duration.ofMillis(40))
         .until(
             () -> {
-              // Each change at most once, however long a busy machine takes for it.
+              // At most one disconnect for each change, so that a busy machine still makes
+              // progress.
               if (applied.get() >= nextDisconnect.get()) {
                 nextDisconnect.set(applied.get() + 1);
                 network.store().disconnect(Duration.ofMillis(5));

@@ -24,7 +24,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Permits are acquired, waited for, and seen. */
+/** Acquiring, awaiting and inspecting permits. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class PermitsAcquireContract {
@@ -202,14 +202,14 @@ final class PermitsAcquireContract {
 
   @Test
   void closedClient_releasesItsPermits() throws Exception {
-    // Nobody waits for its TTL.
+    // The TTL is longer than the test waits, so expiry cannot free the permits.
     LockClient third = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
     Permits closedPermits = third.semaphore(fixture.name()).acquire(3);
     CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(2, LONG));
     awaitQueue(1);
     third.close();
     waiting.get(10, TimeUnit.SECONDS).close();
-    await("theirs to be over").until(() -> !closedPermits.isHeld());
+    await("the permits to be released").until(() -> !closedPermits.isHeld());
   }
 
   @Test

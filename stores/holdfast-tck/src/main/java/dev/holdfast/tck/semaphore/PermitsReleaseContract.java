@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Permits are given back: once, in parts, by any thread, or because their holder is gone. */
+/** Releasing permits: once, in parts, from any thread, or through expiry. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class PermitsReleaseContract {
@@ -107,7 +107,7 @@ final class PermitsReleaseContract {
     try (Permits next = other.acquire(4, LONG)) {
       assertThat(bounded.isHeld()).isFalse();
       assertThat(next.isHeld()).isTrue();
-      await("the loss to be told").until(() -> notifications.get() == 1);
+      await("the loss notification").until(() -> notifications.get() == 1);
       assertThat(bounded.lossReason()).contains(LossReason.EXPIRED);
       assertThatThrownBy(bounded::close)
           .isInstanceOfSatisfying(
@@ -141,7 +141,7 @@ final class PermitsReleaseContract {
     lost.onLost(notifications::incrementAndGet);
     fixture.endSessions(network);
     try (Permits all = other.acquire(4, LONG)) {
-      await("the loss to be told").until(() -> notifications.get() == 1);
+      await("the loss notification").until(() -> notifications.get() == 1);
       assertThat(lost.isHeld()).isFalse();
       assertThatThrownBy(lost::release).isInstanceOf(LockLostException.class);
       assertThatThrownBy(lost::release).isInstanceOf(NotHeldException.class);

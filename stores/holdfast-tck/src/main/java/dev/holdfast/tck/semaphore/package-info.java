@@ -1,4 +1,4 @@
-/** The contract of semaphores, as their users see it. */
+/** Contract tests for semaphores, through the public API. */
 @NullMarked
 package dev.holdfast.tck.semaphore;
 

@@ -15,7 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Looking at a resource from outside. */
+/** Inspecting a resource from another session. */
 @ExtendWith(ContractExtension.class)
 final class InspectContract {
 

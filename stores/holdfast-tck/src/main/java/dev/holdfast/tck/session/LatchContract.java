@@ -25,7 +25,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Latches as a store keeps them: rounds, count-downs, and who is told. */
+/** Latches in the store: rounds, count-downs and notifications. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class LatchContract {

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * Random requests about a latch, one after the other, to the store and to the model of what a store
- * does: both give the same answers and the same messages, but for the numbers of rounds.
+ * Sends the same random latch requests, sequentially, to the store and to the reference model. Both
+ * must produce the same answers and notifications, apart from their round numbers.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.LATCHES, Capability.END_SESSION})
@@ -39,12 +39,12 @@ final class LatchModelContract {
   private final ReferenceModel model;
   private final List<TestSession> sessions = new ArrayList<>();
 
-  /** The ids that each visitor has used. */
+  /** The request ids that each session has used. */
   private final List<List<RequestId>> ids = new ArrayList<>();
 
   private final List<String> history = new ArrayList<>();
 
-  /** The model's rounds, and how the store numbers them; no round is 0 in both. */
+  /** Maps the model's round numbers to the store's. In both, 0 means no round. */
   private final Map<Long, Long> rounds = new HashMap<>(Map.of(0L, 0L));
 
   private final List<Long> startedRounds = new ArrayList<>(List.of(0L));
@@ -99,7 +99,7 @@ final class LatchModelContract {
     List<RequestId> used = ids.get(index);
     boolean reuseId = !used.isEmpty() && random.nextInt(3) == 0;
     RequestId id = reuseId ? used.get(random.nextInt(used.size())) : newId(index);
-    // Mostly the last round, at times an earlier one.
+    // Usually the last round, sometimes an earlier one.
     int roundsBack = random.nextInt(4) == 0 ? random.nextInt(startedRounds.size()) : 0;
     long round = startedRounds.get(startedRounds.size() - 1 - roundsBack);
     int kind = random.nextInt(100);
@@ -121,7 +121,7 @@ final class LatchModelContract {
     }
   }
 
-  /** Returns the state in the model's numbers; none if the session is gone. */
+  /** Returns the model's state, or {@code NONE} if the session is gone. */
   private LatchState sendAndCompare(int index, LatchRequest request) {
     LatchAnswer expected = model.latch(sessionId(index), request);
     LatchAnswer actual =
@@ -152,7 +152,6 @@ final class LatchModelContract {
     return toStoreRound(startedRounds.get(startedRounds.size() - 1));
   }
 
-  /** The store's number of a round of the model. */
   private long toStoreRound(long round) {
     return Objects.requireNonNull(rounds.get(round), "round");
   }
@@ -184,7 +183,7 @@ final class LatchModelContract {
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  /** A session is ended by force, and somebody else comes. */
+  /** Ends a session in the store and opens a new one. */
   private void replaceSession(int index) {
     history.add("end " + sessionId(index));
     model.end(sessionId(index));
@@ -196,7 +195,7 @@ final class LatchModelContract {
     for (int index = 0; index < sessions.size(); index++) {
       List<String> expected = model.latchEnds(sessionId(index));
       TestSession session = sessions.get(index);
-      await("the messages of the ends")
+      await("the latch notifications")
           .untilAsserted(
               () ->
                   assertThat(session.log().latchEnds())

@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * Random commands, one after the other, to the store and to the model of what a store does: both
- * give the same answers and the same messages. The repetition is the seed.
+ * Sends the same seeded random commands, sequentially, to the store and to the reference model.
+ * Both must produce the same answers and notifications.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.QUEUE, Capability.HANDOFF_MESSAGE, Capability.END_SESSION})
@@ -47,7 +47,7 @@ final class ModelContract {
   @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
   void semaphore_matchesTheModel(int seed) {
-    // Up to five of about four permits, now and then all that is free.
+    // Up to five permits of about four; zero requests all that are available.
     new ModelRun(fixture, fixture.semaphore(), true, random -> random.nextInt(6))
         .run(new Random(seed), COMMANDS);
   }

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.ToIntFunction;
 
-/** One run of random commands to a store and to the model. */
+/** One sequence of random commands, compared between a store and the reference model. */
 final class ModelRun {
 
   private static final int SESSIONS = 4;
@@ -49,8 +49,8 @@ final class ModelRun {
   /**
    * Prepares a run.
    *
-   * @param shared whether requests may ask for less than all units
-   * @param units how many units the next request asks for
+   * @param shared whether requests may be for fewer than all units
+   * @param units chooses the number of units for the next request
    */
   ModelRun(
       ContractFixture fixture, ResourceId resource, boolean shared, ToIntFunction<Random> units) {
@@ -75,7 +75,7 @@ final class ModelRun {
     for (int index = 0; index < sessions.size(); index++) {
       for (Request request : requests.get(index)) {
         release(index, request.id());
-        // Told before the next release: a store need not tell a grant that was given back already.
+        // Compare after each release: a store need not notify a grant that is already released.
         compareMessagesAndView();
       }
     }
@@ -139,10 +139,10 @@ final class ModelRun {
   private void sendRequest(int index, Request request) {
     RequestAnswer expected = model.request(sessionId(index), request);
     RequestAnswer actual = TestSession.await(sessions.get(index).storeSession().request(request));
-    history.add("ask " + request.id() + " for " + request.units() + " -> " + actual);
+    history.add("request " + request.id() + " for " + request.units() + " -> " + actual);
     assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
     if (expected instanceof Granted expectedValue && actual instanceof Granted actualValue) {
-      // A store that does not know says that others wait.
+      // A store that does not know must report that others wait.
       assertThat(actualValue.grant().othersWait() || !expectedValue.grant().othersWait())
           .as(this::formatHistory)
           .isTrue();
@@ -153,7 +153,7 @@ final class ModelRun {
     }
   }
 
-  /** A grant has a sequence of its own, higher than those of all earlier commands. */
+  /** Each grant has a unique sequence, higher than those of all earlier commands. */
   private void checkSequence(RequestId id, long sequence) {
     RequestId before = sequences.putIfAbsent(sequence, id);
     if (before == null) {
@@ -173,7 +173,7 @@ final class ModelRun {
         && !fixture.store().capabilities().contains(Capability.EXACT_RELEASE)) {
       return;
     }
-    // Among several holders a store may count one that has died unnoticed.
+    // With shared holders, a store may still count one whose session has ended.
     assertThat(actual.heldByOther()).as(this::formatHistory).isIn(expected.heldByOther(), shared);
   }
 
@@ -185,7 +185,7 @@ final class ModelRun {
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  /** Whoever asked for a part may be left with less of it. */
+  /** Only shared resources can shrink. */
   private void shrinkOrSettle(int index, Request request, int remainingUnits) {
     if (remainingUnits == 0 || !shared) {
       settle(index, request.id());
@@ -231,14 +231,14 @@ final class ModelRun {
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  /** Its session is ended by force, and somebody else comes. */
+  /** Ends a session in the store and opens a new one. */
   private void replaceSession(int index) {
     history.add("end " + sessionId(index));
     model.end(sessionId(index));
     fixture.store().endSession(sessionId(index));
     openSession();
     if (fixture.store().capabilities().contains(Capability.SERVES_AT_END)) {
-      // The model serves only when it is called: any release does.
+      // The model grants only during a call, and any release triggers that.
       model.release(sessionId(sessions.size() - 1), new RequestId("nobody"));
     }
   }

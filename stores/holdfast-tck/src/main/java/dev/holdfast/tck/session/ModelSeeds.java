@@ -8,8 +8,9 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
- * The seeds of the model comparisons: 16, or a suite's configuration parameter {@code
- * tck.modelSeeds}. {@code -Dseeds} scales their number like the simulations' 300.
+ * Provides the seeds for the model comparisons. There are 16, unless the suite's configuration
+ * parameter {@code tck.modelSeeds} sets another number. {@code -Dseeds=N} scales that by N / 300,
+ * as it does for the simulations.
  */
 final class ModelSeeds implements ArgumentsProvider {
 

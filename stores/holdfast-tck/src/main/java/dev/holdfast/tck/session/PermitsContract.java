@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** How many permits a semaphore has: setting, changing, forgetting. */
+/** Setting, changing and deleting a semaphore's capacity in the store. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class PermitsContract {
 
-  /** More than a store need refuse in one step. */
+  /** More waiters than a store has to refuse in one batch. */
   private static final int MANY = 1_300;
 
   private final ContractFixture fixture;

@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Waiting in the store, and how a release serves those who wait. */
+/** Queueing in the store, and handoff to waiters on release. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class QueueContract {
@@ -103,7 +103,7 @@ final class QueueContract {
     crashing.request().assertGranted();
     TestRequest waiter = fixture.session().request();
     crashing.crash();
-    await("the dead holder's end").until(() -> waiter.resend() instanceof Granted);
+    await("the dead holder's session to expire").until(() -> waiter.resend() instanceof Granted);
   }
 
   @Test

@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a store should do, command by command, in a moment that does not pass. */
+/** The expected behaviour of a store: the in-memory model with a stopped clock. */
 final class ReferenceModel implements SessionNotifier {
 
   private static final Moment NOW = new Moment(0, 1_700_000_000_000L);
@@ -50,7 +50,7 @@ final class ReferenceModel implements SessionNotifier {
 
   @Override
   public void othersWait(String session, RequestId id) {
-    // How often a store repeats this is its own affair.
+    // Not compared: a store may repeat this notification any number of times.
   }
 
   @Override
@@ -63,22 +63,22 @@ final class ReferenceModel implements SessionNotifier {
     latchEnds(session).add(id + " " + end);
   }
 
-  /** The ends of rounds that a session was told of, in order. */
+  /** The latch notifications sent to a session, in order. */
   List<String> latchEnds(String session) {
     return latchEnds.computeIfAbsent(session, id -> new ArrayList<>());
   }
 
   @Override
   public void revoked(String session, Revocation revocation) {
-    // How often a store repeats this is its own affair, too.
+    // Not compared: a store may repeat this notification any number of times.
   }
 
-  /** The requests whose grant a session was told of, in order. */
+  /** The request ids in the grant notifications sent to a session, in order. */
   List<String> grants(String session) {
     return grants.computeIfAbsent(session, id -> new ArrayList<>());
   }
 
-  /** The requests of which a session was told that they wait in vain. */
+  /** The request ids in the refusal notifications sent to a session. */
   List<String> refusals(String session) {
     return refusals.computeIfAbsent(session, id -> new ArrayList<>());
   }

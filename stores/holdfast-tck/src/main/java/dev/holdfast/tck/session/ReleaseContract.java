@@ -13,7 +13,7 @@ import dev.holdfast.tck.fixture.TestSession;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Taking a request back, whether it holds or waits. */
+/** Releasing a granted request, and cancelling a queued one. */
 @ExtendWith(ContractExtension.class)
 final class ReleaseContract {
 

@@ -15,7 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Asking for a resource, once and again. */
+/** Requesting a resource, and resending a request. */
 @ExtendWith(ContractExtension.class)
 final class RequestContract {
 
@@ -30,7 +30,7 @@ final class RequestContract {
     TestRequest request = fixture.session().request();
     Grant grant = request.assertGranted();
     assertThat(grant.sequence()).isPositive().isLessThan(1L << 53);
-    // Who does not know says that somebody waits.
+    // A store that does not track waiters must report that others wait.
     assertThat(grant.othersWait())
         .isNotEqualTo(fixture.store().capabilities().contains(Capability.PLACES));
   }

@@ -19,7 +19,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Taking a lease away from its holder: told until acknowledged, and never passed on before. */
+/** A revocation is redelivered until it is acknowledged, and does not itself release the lock. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
 final class RevokeContract {
@@ -31,7 +31,7 @@ final class RevokeContract {
   }
 
   private static void awaitRevocations(TestSession session, int times) {
-    await("a revocation told " + times + " times")
+    await("a revocation delivered " + times + " times")
         .until(() -> session.log().revocations().size() >= times);
   }
 
@@ -82,7 +82,7 @@ final class RevokeContract {
     holder.acknowledge();
     holder.acknowledge();
     assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
-    // Whatever the renewal brought came before its answer, and so before the answer to this.
+    // A renewal's notifications precede its response, so all have arrived after this one.
     assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
     assertThat(holderSession.log().revocations()).hasSize(3);
     assertThat(holderSession.inspect().holders()).hasSize(1);
@@ -117,7 +117,7 @@ final class RevokeContract {
     holder.acknowledge();
     int before = holderSession.log().revocations().size();
     holderSession.renew();
-    await("the one that is left")
+    await("the unacknowledged revocation")
         .until(() -> holderSession.log().revocations().size() == before + 1);
     assertThat(holderSession.log().revocations().get(before).id()).isEqualTo(second.id());
   }

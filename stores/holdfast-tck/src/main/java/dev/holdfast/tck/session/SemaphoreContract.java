@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Requests for permits of a semaphore that has four. */
+/** Requests for permits, on a semaphore with a capacity of four. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class SemaphoreContract {

@@ -12,7 +12,7 @@ import dev.holdfast.tck.fixture.TestSession;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The numbers of which fencing tokens are made. */
+/** The sequence numbers of grants, from which fencing tokens are derived. */
 @ExtendWith(ContractExtension.class)
 final class SequenceContract {
 

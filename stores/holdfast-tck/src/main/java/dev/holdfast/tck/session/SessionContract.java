@@ -18,7 +18,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A session from its opening to its end. */
+/** The life cycle of a session. */
 @ExtendWith(ContractExtension.class)
 final class SessionContract {
 
@@ -83,7 +83,7 @@ final class SessionContract {
     assertThat(session.request().answer()).isEqualTo(new Gone());
     assertThat(request.settle(Duration.ofSeconds(1))).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
-    await("the listener to hear").until(() -> session.log().count(Event.Gone.class) == 1);
+    await("the listener to be notified").until(() -> session.log().count(Event.Gone.class) == 1);
     assertThat(session.log().events()).endsWith(new Event.Gone());
   }
 

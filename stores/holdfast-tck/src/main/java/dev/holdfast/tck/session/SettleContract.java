@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Leases with a lease time, as the store counts it. */
+/** Lease times in the store. {@code settle} starts the lease time of a grant from the queue. */
 @ExtendWith(ContractExtension.class)
 final class SettleContract {
 
@@ -51,7 +51,7 @@ final class SettleContract {
     TestSession session = fixture.session();
     TestRequest bounded = session.requestWithLeaseTime(LONG);
     Duration before = remaining(session);
-    // More than what several servers may differ by.
+    // A margin above the difference between several servers.
     Duration later = before.minusMillis(50);
     await("time to pass").untilAsserted(() -> assertThat(remaining(session)).isLessThan(later));
     bounded.assertGrantedOnResend();

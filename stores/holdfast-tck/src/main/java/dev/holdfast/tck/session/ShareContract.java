@@ -23,7 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Readers and writers of one lock: requests for one unit, and for all. */
+/** Readers and writers of one lock. A reader requests one unit, and a writer all of them. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class ShareContract {

@@ -19,7 +19,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Keeping fewer units: a writer that becomes a reader, permits returned in part. */
+/** Shrinking a grant: downgrading a writer to a reader, and releasing some of its permits. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class ShrinkContract {

@@ -21,7 +21,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Asking for several locks in one step. */
+/** Requesting several locks in one call, with {@code requestTogether}. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.TOGETHER)
 final class TogetherContract {
@@ -39,7 +39,7 @@ final class TogetherContract {
     this.other = fixture.session();
   }
 
-  /** Requests for locks of one shard: that of the visitors' sessions. */
+  /** Creates requests for three locks in the session's shard. */
   private List<Request> requests(TestSession sender, Optional<Duration> leaseTime) {
     List<Request> requests = new ArrayList<>();
     int shard = sender.store().shardOf(sender.resource());

@@ -1,4 +1,4 @@
-/** The contract between engine and store: what sessions, requests and grants do. */
+/** Contract tests for the SPI: sessions, requests and grants, without the engine. */
 @NullMarked
 package dev.holdfast.tck.session;
 

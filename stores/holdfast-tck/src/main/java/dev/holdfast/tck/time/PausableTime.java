@@ -18,13 +18,13 @@ public final class PausableTime implements TimeSource, Scheduler, AutoCloseable 
   // Held by the pausing thread, or by the timer thread while it runs a task.
   private final ReentrantLock gate = new ReentrantLock();
 
-  /** Creates it with its timers running. */
+  /** Creates an instance with its timers running. */
   public PausableTime() {}
 
   /**
    * Defers all timers.
    *
-   * @return resumes them when the same thread closes it
+   * @return a handle that resumes them; the same thread must close it
    */
   public AutoCloseable pauseTimers() {
     gate.lock();

@@ -5,7 +5,7 @@ import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 
 /**
- * The clocks and the timer of one machine, which run a little faster or slower than the others'.
+ * The clocks and timer of one simulated machine, which drift against the reference time.
  * Thread-safe.
  */
 public final class SkewedTime implements TimeSource, Scheduler {
@@ -15,11 +15,11 @@ public final class SkewedTime implements TimeSource, Scheduler {
   private final long wallOffsetMillis;
 
   /**
-   * Makes a machine's time.
+   * Creates a machine's time.
    *
    * @param reference the true time
-   * @param perMille by how many thousandths its clocks are faster; negative if slower
-   * @param wallOffset by how much its wall clock is ahead
+   * @param perMille the drift in parts per thousand; negative for a slow clock
+   * @param wallOffset how far the wall clock is ahead
    */
   public SkewedTime(VirtualTime reference, int perMille, Duration wallOffset) {
     this.reference = reference;
@@ -29,7 +29,7 @@ public final class SkewedTime implements TimeSource, Scheduler {
 
   @Override
   public long nanos() {
-    // Relative to the beginning, where all machines agree: the true clock itself may wrap around.
+    // Drift is computed from the elapsed time, because the reference clock may wrap around.
     return reference.nanos() + reference.elapsedNanos() / 1_000 * perMille;
   }
 
@@ -40,8 +40,7 @@ public final class SkewedTime implements TimeSource, Scheduler {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    // Never early by its own clock, or a task that looks whether it is time would go round and
-    // round.
+    // Never early by this machine's clock, or a task that rechecks its deadline would loop.
     long trueNanos = delayNanos <= 0 ? 0 : (delayNanos / (1_000 + perMille) + 1) * 1_000 + 1_000;
     return reference.schedule(task, trueNanos);
   }

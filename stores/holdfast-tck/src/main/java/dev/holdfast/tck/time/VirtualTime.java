@@ -15,14 +15,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated world's clocks, timer and executor: time stands still until a test moves it, and
- * everything due then runs on the test's thread, one task after the other.
+ * Simulated clocks, timer and executor. Time advances only when a test advances it, and due tasks
+ * then run sequentially on the test's thread.
  *
- * <p>Tasks that are due at the same moment run in the order in which they were scheduled, or with a
- * seed in an order drawn from it, the same for the same seed. The monotonic clock begins shortly
- * before it wraps around, so that comparisons which forget this fail.
+ * <p>Tasks that are due at the same instant run in FIFO order or, with a seed, in a reproducible
+ * random order. The monotonic clock starts shortly before it wraps around, to expose comparisons
+ * that ignore overflow.
  *
- * <p>Reading the clocks and scheduling is thread-safe; moving time is for one thread.
+ * <p>Reading the clocks and scheduling are thread-safe. Only one thread may advance time.
  */
 public final class VirtualTime implements TimeSource, Scheduler, Executor {
 
@@ -35,7 +35,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   private final ReentrantLock mutex = new ReentrantLock();
   private final LongSupplier ranks;
 
-  // Guarded by the guard.
+  // Guarded by the mutex.
   private final PriorityQueue<Task> tasks =
       new PriorityQueue<>(
           (one, other) ->
@@ -45,15 +45,15 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
 
   private final List<Throwable> failures = new ArrayList<>();
 
-  /** Nanoseconds since the beginning. Written by the thread that moves time. */
+  /** Written only by the thread that advances time. */
   private volatile long elapsedNanos;
 
   private final AtomicLong wallStepMillis = new AtomicLong();
 
-  /** How many tasks have run without time passing. For the thread that moves time. */
+  /** Detects livelocks. Confined to the thread that advances time. */
   private int tasksAtThisInstant;
 
-  /** Makes a world in which tasks of one moment run in the order in which they were scheduled. */
+  /** Creates a clock that runs simultaneous tasks in FIFO order. */
   public VirtualTime() {
     this.ranks =
         new LongSupplier() {
@@ -67,9 +67,9 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   }
 
   /**
-   * Makes a world in which tasks of one moment run in a random order.
+   * Creates a clock that runs simultaneous tasks in random order.
    *
-   * @param seed decides the order
+   * @param seed determines the order
    */
   public VirtualTime(long seed) {
     Random random = new Random(seed);
@@ -87,7 +87,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   }
 
   /**
-   * The time that has passed since the beginning.
+   * Returns the time since creation.
    *
    * @return nanoseconds
    */
@@ -96,9 +96,9 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   }
 
   /**
-   * Steps the wall clock, as an administrator does, or a suspended machine that wakes up.
+   * Steps the wall clock, as an administrator or a resume from suspend does.
    *
-   * @param step forward, or backward if negative
+   * @param step the offset; negative to step backward
    */
   public void stepWallClock(Duration step) {
     wallStepMillis.addAndGet(step.toMillis());
@@ -131,9 +131,9 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   }
 
   /**
-   * How many tasks have not run.
+   * Counts the scheduled tasks that have not run.
    *
-   * @return the number, those of later moments included
+   * @return the count, including tasks that are not yet due
    */
   public int pending() {
     mutex.lock();
@@ -144,15 +144,15 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
     }
   }
 
-  /** Runs what is due now, and what becomes due by that, without time passing. */
+  /** Runs the due tasks, and any that they make due, without advancing time. */
   public void runDueTasks() {
     advance(Duration.ZERO);
   }
 
   /**
-   * Lets time pass and runs what becomes due, each task at its moment.
+   * Advances time, and runs each task when it is due.
    *
-   * @param duration how long
+   * @param duration how far to advance
    */
   public void advance(Duration duration) {
     long end = elapsedNanos + duration.toNanos();
@@ -165,11 +165,11 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   }
 
   /**
-   * Lets time pass until something is so.
+   * Advances time until a condition holds.
    *
-   * @param condition looked at after every task
-   * @param limit how long at most
-   * @return whether it came about
+   * @param condition checked after every task
+   * @param limit how far to advance at most
+   * @return whether the condition holds
    */
   public boolean runUntil(BooleanSupplier condition, Duration limit) {
     long end = elapsedNanos + limit.toNanos();
@@ -184,7 +184,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
     return true;
   }
 
-  /** Runs the next task if it is due by then. */
+  /** Runs the next task if it is due by the given time. */
   private boolean runNext(long endNanos) {
     Task task = next(endNanos);
     if (task == null) {
@@ -193,7 +193,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
     moveTo(task.dueNanos);
     tasksAtThisInstant++;
     if (tasksAtThisInstant > MAX_TASKS_PER_INSTANT) {
-      throw new AssertionError("Tasks go on and on without time passing");
+      throw new AssertionError("Livelock: tasks keep running without time passing");
     }
     try {
       task.work.run();

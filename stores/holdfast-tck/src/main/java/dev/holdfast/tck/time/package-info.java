@@ -1,4 +1,4 @@
-/** A clock and a timer that move only when a test says so. */
+/** Clocks and timers that tests control. */
 @NullMarked
 package dev.holdfast.tck.time;
 

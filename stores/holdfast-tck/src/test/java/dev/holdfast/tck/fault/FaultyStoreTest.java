@@ -216,7 +216,7 @@ class FaultyStoreTest {
     assertThat(history(11)).isEqualTo(history(11)).isNotEqualTo(history(12));
   }
 
-  /** A hundred calls under chance; every one is answered. */
+  /** Records 100 calls under random faults, and asserts that each completes. */
   private static List<String> history(long seed) {
     VirtualTime time = new VirtualTime(seed);
     Faults faults = new Faults(seed).loseCalls(0.1, 0.1).delay(Duration.ofMillis(50));

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What the engine sends under load, counted in virtual time. */
+/** Counts the calls that the engine sends under load, in virtual time. */
 class FlowControlTest {
 
   private static final Duration LONG = Duration.ofHours(1);
@@ -222,7 +222,7 @@ class FlowControlTest {
         .hasSizeGreaterThan(100);
     assertThat(calls)
         .allMatch(it -> failure(it) == null || failure(it) instanceof ClientOverloadedException);
-    assertThat(faults.count(CallType.RELEASE)).as("calls sent in vain").isZero();
+    assertThat(faults.count(CallType.RELEASE)).as("wasted calls").isZero();
   }
 
   @Test

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
-/** The store grants at once, but its answer takes longer than the lease lasts. */
+/** The store grants immediately, but its response takes longer than the lease time. */
 class LateGrantTest {
 
   private static final Duration LEASE_TIME = Duration.ofSeconds(1);
@@ -41,7 +41,6 @@ class LateGrantTest {
           .connect();
   private final DistributedLock lock = client.lock("k").leaseTime(LEASE_TIME);
 
-  /** What is asked for. */
   enum Primitive {
     LOCK,
     FAIR,
@@ -104,7 +103,7 @@ class LateGrantTest {
     assertNotAcquired(acquire(primitive, Duration.ZERO));
   }
 
-  /** Several locks that are waited for are bounded when all are held, and so never late. */
+  /** A waiting multi-lock starts its lease time once all members are held, so it is never late. */
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "MULTI_LOCK")
   void waitThatTimesOutMeanwhile_isNotAcquired(Primitive primitive) {

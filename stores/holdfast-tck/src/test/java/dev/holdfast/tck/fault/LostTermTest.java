@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A leader that is cut off is told of its loss before the store lets anybody else lead. */
+/** A partitioned leader is notified of its loss before the store elects another. */
 class LostTermTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Callers without a limit hear after 30 seconds that the store gives no sign of life, also when
- * their session would live much longer.
+ * Unbounded waits fail after the store has been unresponsive for 30 seconds, even if the session
+ * TTL is much longer.
  */
 class SilentStoreTest {
 

@@ -24,7 +24,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a caller is told while the store has not confirmed a release or a session. */
+/** The results that callers get while the store has not confirmed a release or a session. */
 class UnconfirmedTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);
@@ -135,7 +135,7 @@ class UnconfirmedTest {
     CompletableFuture<Lease> acquired = client.lock("k").acquireAsync();
     assertThat(time.runUntil(acquired::isDone, LONG)).isTrue();
     Lease lease = acquired.join();
-    // Each answer is in time, but the last call also waits for those before it.
+    // Each response arrives within its timeout, but the last call also waits for the earlier ones.
     DeliveryFault slow =
         DeliveryFault.delayResponse(network.store().commandTimeout().minusMillis(1));
     List<FutureTask<Boolean>> calls = new ArrayList<>();

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A thread is warned of its own handle only when it has waited for that in vain, or for ever. */
+/**
+ * A thread that waits for a handle it acquired itself is warned only if the wait times out or is
+ * unbounded.
+ */
 class OwnHandleWarningTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Leases that give themselves back at a time that their holder has set. */
+/** {@link Lease#closeAfter} releases a lease automatically after a delay. */
 class CloseAfterTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The engine under a virtual clock, once for each of many seeds. {@code -Dseed=7} replays one and
- * tells what happens; {@code -Dseeds=100000} runs more. A separate thread has a short stack, which
- * makes the many exceptions cheaper.
+ * Simulates the engine in virtual time, for many seeds. {@code -Dseed=7} replays one with a trace;
+ * {@code -Dseeds=100000} runs more. The tests use a separate thread, whose short stack makes the
+ * many exceptions cheaper.
  */
 class EngineSimulationTest {
 
@@ -29,7 +29,7 @@ class EngineSimulationTest {
   private final Logger logger = Logger.getLogger("dev.holdfast");
   private final List<LogRecord> errors = Collections.synchronizedList(new ArrayList<>());
 
-  /** The engine logs each lost session, which are many here; only its errors are of interest. */
+  /** The engine logs each of the many lost sessions. Only errors matter here. */
   private final Handler onlyErrors =
       new Handler() {
         @Override
@@ -75,7 +75,7 @@ class EngineSimulationTest {
     Simulation simulation = new Simulation(1, true, false);
     ((EntryServer) simulation.store()).misordered = true;
     try {
-      assertThatThrownBy(simulation::run).hasMessageContaining("says that it is held");
+      assertThatThrownBy(simulation::run).hasMessageContaining("reports that it is held");
     } finally {
       simulation.close();
     }
@@ -104,7 +104,7 @@ class EngineSimulationTest {
       assertThat(errors).isEmpty();
       return simulation.checker().validLeases();
     } catch (RuntimeException | AssertionError failure) {
-      throw new AssertionError("Seed " + seed + ", replay by -Dseed=" + seed, failure);
+      throw new AssertionError("Seed " + seed + ", replay with -Dseed=" + seed, failure);
     } finally {
       simulation.close();
     }

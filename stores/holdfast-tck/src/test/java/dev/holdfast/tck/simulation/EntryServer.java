@@ -43,7 +43,7 @@ final class EntryServer implements SimulatedStore {
    */
   final boolean transactional;
 
-  /** A planted fault: an enqueue reads the queue newest first. */
+  /** An injected bug: an enqueue reads the queue newest first. */
   boolean misordered;
 
   private final String name;
@@ -52,7 +52,7 @@ final class EntryServer implements SimulatedStore {
   private final Map<ResourceId, PermitsText> permits = new HashMap<>();
   private final Map<ResourceId, Long> writtenAt = new HashMap<>();
   private final Map<String, Long> partitionedUntilNanos = new HashMap<>();
-  // The oracle inspects after every event.
+  // Cached, because the invariant checker inspects after every event.
   private final Map<ResourceId, LockView> views = new HashMap<>();
   private long revision = 1;
   private long maxDelayNanos;

@@ -99,7 +99,7 @@ public final class EntryServerProvider implements LockStoreProvider {
 
     @Override
     public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-      throw new UnsupportedOperationException("No player lists locks");
+      throw new UnsupportedOperationException("The simulation does not list locks");
     }
 
     @Override

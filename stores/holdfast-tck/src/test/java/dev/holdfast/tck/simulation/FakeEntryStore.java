@@ -24,7 +24,7 @@ final class FakeEntryStore implements EntryStore {
   private final EntryServer server;
   private final String client;
   private final long session;
-  // Clients close on threads of their own.
+  // Thread-safe, because clients are closed on separate threads.
   private final List<Watch> watches = new CopyOnWriteArrayList<>();
 
   FakeEntryStore(EntryServer server, String client) {

@@ -63,7 +63,7 @@ final class FakeOrderedSession extends OrderedSession {
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<SessionListener.Known> held) {
-    // Ahead of the timeout at which FaultyStore would break its own connection.
+    // Shorter than the timeout at which FaultyStore would drop its own connection.
     long deadline = server.time.nanos() + ttl.toNanos() / 7;
     revocations().redeliver();
     var checked =

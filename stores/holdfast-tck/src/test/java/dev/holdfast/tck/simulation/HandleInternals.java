@@ -6,8 +6,8 @@ import java.lang.reflect.Field;
 import java.util.List;
 
 /**
- * The engine's lease inside of a handle: tests on one thread give it back without waiting, since
- * the handle's own methods would block the only thread that lets time pass.
+ * Extracts the engine's lease from a handle, so that single-threaded tests can release it
+ * asynchronously. The handle's own methods would block the thread that advances time.
  */
 final class HandleInternals {
 
@@ -17,8 +17,8 @@ final class HandleInternals {
     return (EngineLease) field(handle, "lease");
   }
 
-  /** The handles of several leases that were taken together. */
-  @SuppressWarnings("unchecked") // That is what the field has.
+  /** Returns the handles inside a multi-lock's lease. */
+  @SuppressWarnings("unchecked") // The field has this type.
   static List<? extends Lease> memberHandles(Lease multiLease) {
     return (List<? extends Lease>) field(multiLease, "leases");
   }
@@ -29,7 +29,7 @@ final class HandleInternals {
       field.setAccessible(true);
       return field.get(handle);
     } catch (ReflectiveOperationException changed) {
-      throw new LinkageError("The handle of a lease looks different now", changed);
+      throw new LinkageError("The lease handle's fields have changed", changed);
     }
   }
 }

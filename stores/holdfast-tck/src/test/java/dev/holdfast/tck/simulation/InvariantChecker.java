@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Judges a simulated world after every single event: while a lease says that it is held, the store
- * says so too, nobody says it whom it excludes, and its token is higher than that of every such
- * lease before it; and never more permits are held than a semaphore can have.
+ * Checks a simulation's invariants after every event. While a lease reports that it is held, the
+ * store agrees, no conflicting lease is valid, and its token exceeds those of all earlier
+ * conflicting leases. Held permits never exceed the semaphore's maximum capacity.
  */
 final class InvariantChecker {
 
@@ -28,7 +28,7 @@ final class InvariantChecker {
   private final Map<ResourceId, Long> highest = new HashMap<>();
   private final Map<ResourceId, Long> highestExclusive = new HashMap<>();
 
-  /** When by force the store took what it had granted with these sequences. */
+  /** When each grant was removed by an injected fault, by sequence. */
   private final Map<Long, Long> forcedLossNanos = new HashMap<>();
 
   private final Set<Long> delivered = new HashSet<>();
@@ -49,12 +49,12 @@ final class InvariantChecker {
     leases.remove(lease);
   }
 
-  /** How many leases were seen valid in all. */
+  /** The number of leases that were ever seen valid. */
   int validLeases() {
     return validLeases;
   }
 
-  /** A player's session was ended, or its store lost data: nothing is promised for what it has. */
+  /** Exempts a client's leases from the checks, because its session was ended or data was lost. */
   void recordForcedLoss(SimulatedClient client) {
     for (ResourceId resource : store.resources()) {
       LockView view = store.inspect(resource);
@@ -91,17 +91,16 @@ final class InvariantChecker {
 
   private void checkExclusion(ResourceId resource, List<TrackedLease> holders) {
     if (holders.size() > 1 && holders.stream().anyMatch(TrackedLease::exclusive)) {
-      throw new AssertionError("One holds it alone beside another: " + holders);
+      throw new AssertionError("An exclusive holder overlaps another: " + holders);
     }
     long units = holders.stream().mapToLong(TrackedLease::units).sum();
     if (resource.kind() == ResourceKind.SEMAPHORE && units > Simulation.PERMITS_MAX) {
-      throw new AssertionError("More permits are held than there can be: " + holders);
+      throw new AssertionError("Held permits exceed the capacity: " + holders);
     }
   }
 
   /**
-   * A grant whose message was lost is found by asking again: within a third of the time to live,
-   * and a little for the ways.
+   * Polling must find a grant whose notification was lost, within a third of the TTL plus latency.
    */
   void checkGrantsDelivered() {
     for (ResourceId resource : store.resources()) {
@@ -112,7 +111,8 @@ final class InvariantChecker {
         }
         long since = undeliveredSinceNanos.computeIfAbsent(sequence, s -> time.elapsedNanos());
         if (time.elapsedNanos() - since > MAX_UNDELIVERED_NANOS) {
-          throw new AssertionError("Granted in the store, and its client has not heard: " + holder);
+          throw new AssertionError(
+              "Granted in the store, but not delivered to its client: " + holder);
         }
       }
     }
@@ -136,17 +136,16 @@ final class InvariantChecker {
     }
   }
 
-  /** By force it may be taken unnoticed, but not for longer than a session can last unconfirmed. */
+  /** A forced loss may go unnoticed, but only as long as a session can stay unconfirmed. */
   private void checkForcedLoss(TrackedLease lease, long sinceNanos) {
     if (sinceNanos > SimulatedClient.TTL.toNanos() && !isHeldInStore(lease)) {
-      throw new AssertionError("Taken by force long ago, but it says that it is held: " + lease);
+      throw new AssertionError("Removed over a TTL ago, but it reports that it is held: " + lease);
     }
   }
 
   private void checkHeldInStore(TrackedLease lease) {
     if (!isHeldInStore(lease)) {
-      throw new AssertionError(
-          "The store has given it away, but it says that it is held: " + lease);
+      throw new AssertionError("Not held in the store, but it reports that it is held: " + lease);
     }
   }
 

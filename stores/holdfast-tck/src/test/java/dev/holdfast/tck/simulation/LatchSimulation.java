@@ -23,13 +23,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some clients that begin one round of a latch after the other, count it down exactly, and await
- * it, over bad networks; all decided by a seed and all on one thread in virtual time. Faults first,
- * then peace.
+ * A seeded, single-threaded simulation in virtual time. Clients start successive rounds of a latch,
+ * count each down exactly, and await it over faulty networks. A fault phase is followed by a
+ * recovery phase.
  *
- * <p>Judged is that nobody gets through before all count-downs of the round were begun, which a
- * count-down that counts twice, or in the next round, would bring about; and that in peace all get
- * through, which one that was dropped would prevent.
+ * <p>No await may return before all count-downs of its round have started, which detects a
+ * count-down that is applied twice or in the next round. All awaits must return during recovery,
+ * which detects a dropped count-down.
  */
 final class LatchSimulation {
 
@@ -38,7 +38,7 @@ final class LatchSimulation {
   private static final Duration FAULT_PHASE = Duration.ofSeconds(60);
   private static final Duration RECOVERY_PHASE = Duration.ofSeconds(60);
 
-  /** A round as it was begun, which need not have been confirmed to whoever begins it. */
+  /** A round that a client has started. The store may not have confirmed it yet. */
   private static final class Round {
     private final int number;
     private final int count;
@@ -73,7 +73,7 @@ final class LatchSimulation {
           new SkewedTime(time, randomInt(9) - 4, Duration.ofMinutes(randomInt(7) - 3));
       clients.add(new SimulatedLatchClient(network, clock, time, i));
     }
-    // Once all are connected, which is tried only once.
+    // Connect before enabling faults, because connecting is not retried.
     time.runDueTasks();
     clients.forEach(client -> configureFaults(client.network().faults()));
   }
@@ -87,7 +87,7 @@ final class LatchSimulation {
     }
   }
 
-  /** Plays to the end; returns how many rounds have ended. */
+  /** Runs the simulation, and returns the number of rounds that ended. */
   int run() {
     startRound(1);
     for (Duration at = Duration.ZERO;
@@ -141,7 +141,7 @@ final class LatchSimulation {
     track(client.countDown(), "count-down in round " + round.number);
   }
 
-  /** Whoever has begun a round awaits it, and sees to it that the next one is begun. */
+  /** The client that started a round awaits it, and then schedules the next one. */
   private void awaitThenStartNextRound(SimulatedLatchClient setter, Round round) {
     track(
         setter
@@ -199,10 +199,10 @@ final class LatchSimulation {
   }
 
   private void checkRoundComplete(Round round) {
-    trace(() -> "through, round " + round.number);
+    trace(() -> "opened, round " + round.number);
     if (round.countDownsStarted < round.count) {
       throw new AssertionError(
-          "Through after "
+          "Opened after "
               + round.countDownsStarted
               + " of "
               + round.count
@@ -225,7 +225,7 @@ final class LatchSimulation {
       trace(() -> client + " loses its session");
       client.network().store().sessions().forEach(session -> space.endSession(session.id()));
     } else {
-      trace(() -> client + " finds another store process");
+      trace(() -> client + " reconnects to a restarted store");
       client.network().store().loseData(1);
     }
   }
@@ -237,7 +237,7 @@ final class LatchSimulation {
     assertThat(space.resources()).as("open in the store").isEmpty();
     List<Thread> closing = clients.stream().map(each -> new Thread(each.client()::close)).toList();
     closing.forEach(Thread::start);
-    // Closing blocks, so it has threads of its own. Nothing takes time any more.
+    // Closing blocks, so it runs on separate threads. It needs no virtual time to pass.
     while (closing.stream().anyMatch(Thread::isAlive)) {
       time.runDueTasks();
       LockSupport.parkNanos(100_000);
@@ -289,7 +289,7 @@ final class LatchSimulation {
     return random.nextInt(bound);
   }
 
-  /** A time up to a bound, short ones more likely. */
+  /** Returns a random duration up to a bound, biased towards short ones. */
   private Duration randomDuration(Duration bound) {
     double fraction = random.nextDouble();
     return Duration.ofNanos((long) (bound.toNanos() * fraction * fraction));

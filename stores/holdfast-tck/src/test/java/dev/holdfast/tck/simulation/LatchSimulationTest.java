@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Latches under a virtual clock, once for each of many seeds. {@code -Dseed=7} replays one and
- * tells what happens; {@code -Dseeds=100000} runs more. A separate thread has a short stack, which
- * makes the many exceptions cheaper.
+ * Simulates latches in virtual time, for many seeds. {@code -Dseed=7} replays one with a trace;
+ * {@code -Dseeds=100000} runs more. The test uses a separate thread, whose short stack makes the
+ * many exceptions cheaper.
  */
 class LatchSimulationTest {
 
@@ -21,7 +21,7 @@ class LatchSimulationTest {
 
   private final Logger logger = Logger.getLogger("dev.holdfast");
 
-  /** Each lost session is logged, which are many here. */
+  /** The engine would log each of the many lost sessions. */
   @BeforeEach
   void silenceLog() {
     logger.setLevel(Level.SEVERE);

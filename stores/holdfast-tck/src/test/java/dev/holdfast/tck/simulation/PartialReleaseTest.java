@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A part of what is held is given back while the network fails. */
+/** Releasing some of the held permits during network faults. */
 class PartialReleaseTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** One client of a simulated world: its network, its machine's clocks, what it does at random. */
+/** One client of a {@link Simulation}, with its own network and clocks, that acts at random. */
 final class SimulatedClient {
 
   static final Duration TTL = Duration.ofSeconds(3);
@@ -41,7 +41,7 @@ final class SimulatedClient {
     useDeterministicRequestIds(client, name);
   }
 
-  /** Request ids are random, and so is what is sorted by them: not in a world that is replayed. */
+  /** Request ids are random and affect ordering, so a replay needs a fixed prefix. */
   static void useDeterministicRequestIds(LockClient client, String name) {
     try {
       Field ids = client.getClass().getDeclaredField("requestIds");
@@ -50,11 +50,13 @@ final class SimulatedClient {
       prefix.setAccessible(true);
       prefix.set(ids.get(client), name + ".");
     } catch (ReflectiveOperationException changed) {
-      throw new LinkageError("Request ids are made differently now", changed);
+      throw new LinkageError("The request id fields have changed", changed);
     }
   }
 
-  /** Asks for something, keeps it for a while and gives it back; or changes its mind before. */
+  /**
+   * Acquires a lock or permits, holds them for a while and releases them. It may cancel the wait.
+   */
   void acquireRandomly() {
     if (simulation.hasSharedResources() && simulation.withProbability(0.4)) {
       acquirePermits();
@@ -83,7 +85,7 @@ final class SimulatedClient {
         simulation.withProbability(0.2)
             ? Duration.ZERO
             : simulation.randomDuration(Duration.ofSeconds(8));
-    simulation.trace(() -> this + " asks, wait " + wait);
+    simulation.trace(() -> this + " requests a lock, wait " + wait);
     CompletableFuture<Lease> pending = lock.acquireAsync(wait);
     String label = description;
     simulation.track(pending, label + ", wait " + wait);
@@ -115,7 +117,7 @@ final class SimulatedClient {
         simulation.withProbability(0.2)
             ? Duration.ZERO
             : simulation.randomDuration(Duration.ofSeconds(8));
-    simulation.trace(() -> this + " asks for " + permits + " permits, wait " + wait);
+    simulation.trace(() -> this + " requests " + permits + " permits, wait " + wait);
     CompletableFuture<Permits> pending = semaphore.acquireAsync(permits, wait);
     String label = permits + " permits";
     simulation.track(pending, label + ", wait " + wait);
@@ -147,13 +149,13 @@ final class SimulatedClient {
     }
   }
 
-  /** As an operator does: the one lease, or whatever its holder has by now. */
+  /** Revokes like an operator: either this lease, or its holder's current one. */
   private void revoke(TrackedLease held) {
     long token = held.token();
     OptionalLong lease =
         simulation.withProbability(0.5) ? OptionalLong.of(token) : OptionalLong.empty();
     simulation.trace(
-        () -> this + " takes away " + (lease.isPresent() ? "" : "what is now of ") + held);
+        () -> this + " revokes " + (lease.isPresent() ? "" : "the current lease under ") + held);
     simulation.track(
         network
             .store()
@@ -165,13 +167,13 @@ final class SimulatedClient {
 
   private void releaseOne(TrackedLease held) {
     if (held.units() > 1) {
-      simulation.trace(() -> "gives one back of " + held);
+      simulation.trace(() -> "releases one unit of " + held);
       simulation.track(held.releaseOne(), "partial release of " + held);
     }
   }
 
   private void release(TrackedLease held) {
-    simulation.trace(() -> "gives back " + held);
+    simulation.trace(() -> "releases " + held);
     simulation.track(
         held.release()
             .thenAccept(
@@ -182,7 +184,6 @@ final class SimulatedClient {
         "release of " + held);
   }
 
-  /** Something goes wrong. */
   void injectFault() {
     int kind = simulation.randomInt(10);
     if (kind < 5) {
@@ -203,7 +204,7 @@ final class SimulatedClient {
       }
     } else if (kind < 9 && simulation.store() instanceof SimulatedStore.Memory) {
       double fraction = simulation.randomInt(3) / 2.0;
-      simulation.trace(() -> this + " finds another store process, lost " + fraction);
+      simulation.trace(() -> this + " reconnects to a restarted store, lost " + fraction);
       if (fraction > 0) {
         simulation.checker().recordForcedLoss(this);
       }

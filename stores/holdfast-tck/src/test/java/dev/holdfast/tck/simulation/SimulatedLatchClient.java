@@ -37,14 +37,14 @@ final class SimulatedLatchClient {
     this.latches = latches(client);
   }
 
-  /** What blocks in the API would block the only thread of the simulation. */
+  /** Bypasses the API, whose blocking methods would block the simulation's only thread. */
   private static LatchRegistry latches(LockClient client) {
     try {
       Field field = client.getClass().getDeclaredField("latches");
       field.setAccessible(true);
       return (LatchRegistry) field.get(client);
     } catch (ReflectiveOperationException changed) {
-      throw new LinkageError("The client keeps its latches elsewhere now", changed);
+      throw new LinkageError("The client's latches field has changed", changed);
     }
   }
 

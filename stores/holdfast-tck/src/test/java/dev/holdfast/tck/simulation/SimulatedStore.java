@@ -5,7 +5,7 @@ import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.ResourceId;
 import java.util.List;
 
-/** The store of a simulated world, as the oracle sees it. */
+/** The store of a simulation, as the invariant checker sees it. */
 interface SimulatedStore {
   String uri();
 

@@ -27,8 +27,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some clients, some locks, bad networks and clocks that run apart, all decided by a seed and all
- * on one thread in virtual time. Faults first, then peace: everything must come to its end in it.
+ * A seeded, single-threaded simulation of clients, locks, faulty networks and drifting clocks in
+ * virtual time. A fault phase is followed by a recovery phase, in which every operation must
+ * complete.
  */
 final class Simulation {
 
@@ -49,13 +50,13 @@ final class Simulation {
   private final int lockCount;
   private final boolean verbose;
 
-  /** Nothing goes wrong but that messages get lost: then waits have close bounds. */
+  /** Whether only notifications are lost or duplicated, so that waits have tight bounds. */
   private final boolean notificationFaultsOnly;
 
-  /** There are readers and a semaphore beside those who want a lock alone. */
+  /** Whether clients also use read locks and a semaphore. */
   private final boolean sharedResources;
 
-  /** Changes the permits of the semaphore, past all faults; null if there is none. */
+  /** Changes the semaphore's permits over a fault-free connection; null without a semaphore. */
   private final @Nullable VirtualSession operator;
 
   private int permits = 2;
@@ -117,7 +118,7 @@ final class Simulation {
     }
   }
 
-  /** One permit more or less, within bounds. */
+  /** Adds or removes one permit, within bounds. */
   private void changePermits() {
     int change = withProbability(0.5) ? 1 : -1;
     if (permits + change >= 1 && permits + change <= PERMITS_MAX) {
@@ -199,7 +200,7 @@ final class Simulation {
     List<Thread> closing =
         clients.stream().map(simulated -> new Thread(simulated.client()::close)).toList();
     closing.forEach(Thread::start);
-    // Closing blocks, so it has threads of its own. Nothing takes time any more.
+    // Closing blocks, so it runs on separate threads. It needs no virtual time to pass.
     while (closing.stream().anyMatch(Thread::isAlive)) {
       time.runDueTasks();
       LockSupport.parkNanos(100_000);
@@ -218,7 +219,7 @@ final class Simulation {
     store.close();
   }
 
-  /** Remembers a future that must be done at the end. */
+  /** Registers a future that must be complete at the end. */
   void track(CompletableFuture<?> future, String action) {
     futures.put(future, action);
   }
@@ -241,13 +242,13 @@ final class Simulation {
     return random.nextInt(bound);
   }
 
-  /** A time up to a bound, short ones more likely. */
+  /** Returns a random duration up to a bound, biased towards short ones. */
   Duration randomDuration(Duration bound) {
     double fraction = random.nextDouble();
     return Duration.ofNanos((long) (bound.toNanos() * fraction * fraction));
   }
 
-  /** Whether every grant is heard of by the application as soon as by its client. */
+  /** If true, each grant must reach the application as soon as it reaches the client. */
   boolean hasNotificationFaultsOnly() {
     return notificationFaultsOnly;
   }

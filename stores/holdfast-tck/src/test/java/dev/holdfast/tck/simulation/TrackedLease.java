@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** A lease or permits that a player got, and what the oracle knows of them. */
+/** A lease or permits that a simulated client acquired, as tracked by the invariant checker. */
 final class TrackedLease {
 
   final SimulatedClient client;
@@ -31,7 +31,7 @@ final class TrackedLease {
     this.description = description;
   }
 
-  /** A lease, or each of several that were taken together. */
+  /** Tracks a lease, or each member of a multi-lock's lease. */
   static List<TrackedLease> of(SimulatedClient client, Lease lease, String description) {
     List<? extends Lease> parts =
         lease.members().size() == 1 ? List.of(lease) : HandleInternals.memberHandles(lease);
@@ -56,7 +56,7 @@ final class TrackedLease {
     return lease.units();
   }
 
-  /** Whether nobody may hold the same beside it. */
+  /** Whether the lease excludes all other holders. */
   boolean exclusive() {
     return lease.exclusive();
   }
@@ -69,14 +69,12 @@ final class TrackedLease {
     return Token.sequence(token());
   }
 
-  /**
-   * Gives it back without waiting: {@code close()} would block the only thread of the simulation.
-   */
+  /** Releases asynchronously, because {@code close()} would block the simulation's only thread. */
   CompletableFuture<ReleaseOutcome> release() {
     return lease.queue().release(lease);
   }
 
-  /** Gives one unit back without waiting. */
+  /** Releases one unit asynchronously. */
   CompletableFuture<ReleaseOutcome> releaseOne() {
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease, 1);
     if (release == null) {

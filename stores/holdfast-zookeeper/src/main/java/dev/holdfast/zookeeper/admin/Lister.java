@@ -46,7 +46,7 @@ public final class Lister {
     this.pageEndNanos = calls.context().time().nanos() + calls.options().timeout().toNanos() / 4;
   }
 
-  /** Reads it. */
+  /** Reads the page. */
   public CompletableFuture<ListPage> page() {
     return walk(List.of())
         .thenCompose(
@@ -127,7 +127,7 @@ public final class Lister {
         .findFirst();
   }
 
-  /** The leading slash is optional, so the name takes the form that the pattern asks for. */
+  /** The leading slash is optional, so the name takes the form that the pattern matches. */
   private Optional<ResourceId> curatorLock(List<String> segments, List<String> children) {
     String name = String.join("/", segments);
     return paths.curator()

@@ -36,7 +36,7 @@ public final class Revoker {
     this.deadlineNanos = calls.deadline();
   }
 
-  /** Executes it. */
+  /** Executes the revocation. */
   public CompletableFuture<RevokeAnswer> run() {
     return new QueueReader(calls, revocation.resource(), deadlineNanos)
         .readAll()

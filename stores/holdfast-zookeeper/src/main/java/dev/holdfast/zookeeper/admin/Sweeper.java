@@ -20,9 +20,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
 /**
- * Deletes what ZooKeeper cannot expire and nobody requests again: minimum holds of closed clients,
- * and ended latches. Visits one bucket per minute, on the timer, while the client has a session. A
- * failure waits for the next pass.
+ * Deletes nodes that ZooKeeper cannot expire and that no later request cleans up: minimum holds of
+ * closed clients, and ended latches. Visits one bucket per minute, on the timer, while the client
+ * has a session. A failure waits for the next pass.
  */
 public final class Sweeper {
   private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -89,7 +89,7 @@ public final class Sweeper {
                     round.isPresent() ? round.get().deleteIfExpired(calls) : completedFuture(null));
   }
 
-  /** Stops. */
+  /** Stops sweeping. */
   public void close() {
     closed = true;
     timer.cancel();

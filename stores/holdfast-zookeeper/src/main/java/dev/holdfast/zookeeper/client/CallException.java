@@ -19,12 +19,12 @@ public final class CallException extends RuntimeException {
     this.detail = detail;
   }
 
-  /** A failure that a retry cannot cure. */
+  /** A failure that a retry cannot fix. */
   public static CallException refused(String reason) {
     return new CallException(null, reason);
   }
 
-  /** Whether the server or the client has rejected a request for good. */
+  /** Whether the server or the client has rejected a request permanently. */
   public static boolean isRefusal(Throwable failure) {
     return Futures.cause(failure) instanceof CallException call
         && (call.code == null || call.code == Code.NOAUTH);

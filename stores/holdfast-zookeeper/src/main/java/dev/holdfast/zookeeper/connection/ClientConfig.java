@@ -33,7 +33,7 @@ final class ClientConfig extends ZKClientConfig {
     setProperty(ENABLE_CLIENT_SASL_KEY, Boolean.toString(options.sasl().isPresent()));
     if (options.sasl().isPresent()) {
       setProperty(LOGIN_CONTEXT_NAME_KEY, options.sasl().get());
-      // The client's default would reject a section that asks for DIGEST-MD5.
+      // The client's default would reject a section that uses DIGEST-MD5.
       setProperty(FIPS_MODE, "false");
       SASL_PROPERTIES.forEach(key -> setProperty(key, System.getProperty(key, getProperty(key))));
     }

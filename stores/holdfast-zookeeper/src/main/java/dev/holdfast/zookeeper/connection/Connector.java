@@ -76,7 +76,7 @@ public final class Connector {
   /**
    * Opens and authenticates a new session and checks the chroot, within the connect timeout.
    *
-   * @param stateWatcher gets the session's state changes once it is open
+   * @param stateWatcher receives the session's state changes once it is open
    * @return fails with a {@link HoldfastException}
    */
   public CompletableFuture<Handle> open(Duration ttl, Watcher stateWatcher) {

@@ -102,7 +102,7 @@ public final class Handle {
     }
   }
 
-  /** Completes when the session is usable; {@code stateWatcher} gets the events after that. */
+  /** Completes when the session is usable; {@code stateWatcher} receives the events after that. */
   CompletableFuture<Handle> establish(Watcher stateWatcher) {
     return connected
         .thenCompose(done -> checkAccess())

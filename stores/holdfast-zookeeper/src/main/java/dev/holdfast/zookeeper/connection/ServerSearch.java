@@ -92,7 +92,7 @@ final class ServerSearch {
   private void finished(@Nullable HoldfastException error) {
     HoldfastException result;
     synchronized (this) {
-      // A rejected certificate says more than a server that is down.
+      // A rejected certificate is a more useful error than a server that is down.
       if (error != null && !(failure instanceof StoreRefusedException)) {
         failure = error;
       }
@@ -103,7 +103,7 @@ final class ServerSearch {
     }
   }
 
-  /** The best explanation when the time is up. */
+  /** The most specific error to report on timeout. */
   synchronized HoldfastException timedOut(Duration limit) {
     if (!found.isDone() && noQuorum) {
       return errors.unavailable(

@@ -170,7 +170,10 @@ final class ZooKeeperDoctor {
     }
   }
 
-  /** Ensembles have no ID, so this writes at one server and looks for the node at all. */
+  /**
+   * Ensembles have no ID, so this creates a node through one server and checks that every server
+   * has it.
+   */
   private boolean shareData() throws KeeperException, InterruptedException {
     String marker = "/holdfast-doctor-" + UUID.randomUUID();
     Handle first = healthy.get(0);

@@ -13,7 +13,7 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.jspecify.annotations.Nullable;
 
-/** Translates the client's failures into exceptions that say what to do. Immutable. */
+/** Translates the client's failures into exceptions with actionable messages. Immutable. */
 public final class ZooKeeperErrors {
 
   private final ZooKeeperOptions options;
@@ -110,7 +110,7 @@ public final class ZooKeeperErrors {
         lockName);
   }
 
-  /** A failure that a retry will not cure. */
+  /** A failure that a retry cannot fix. */
   public StoreRefusedException refused(String reason, String lockName) {
     return refused(reason, lockName, null);
   }

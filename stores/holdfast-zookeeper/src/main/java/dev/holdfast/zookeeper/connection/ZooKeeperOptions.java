@@ -139,7 +139,7 @@ public final class ZooKeeperOptions {
     return String.join(",", endpoints.stream().map(Endpoint::toString).toList());
   }
 
-  /** What messages call the store. */
+  /** The name of the store in error messages. */
   public String description() {
     return "ZooKeeper at " + hosts();
   }

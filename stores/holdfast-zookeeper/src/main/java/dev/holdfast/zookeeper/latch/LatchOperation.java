@@ -36,7 +36,7 @@ public final class LatchOperation {
     this.deadlineNanos = calls.deadline();
   }
 
-  /** Executes it. */
+  /** Executes the request. */
   public CompletableFuture<LatchAnswer> run() {
     return calls
         .synced(deadlineNanos, () -> LatchRound.read(calls, request.latch(), deadlineNanos))
@@ -125,7 +125,10 @@ public final class LatchOperation {
         .thenCompose(result -> result.ok() ? cleanUp(round, LatchState.NONE) : run());
   }
 
-  /** A long cleanup continues in the background. What it misses goes with the next round. */
+  /**
+   * A long cleanup continues in the background. Nodes that it misses are deleted after the next
+   * round.
+   */
   private CompletableFuture<LatchAnswer> cleanUp(LatchRound round, LatchState state) {
     long waitNanos = (deadlineNanos - calls.context().time().nanos()) / 2;
     return Futures.within(

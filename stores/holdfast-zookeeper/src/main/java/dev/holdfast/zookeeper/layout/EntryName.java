@@ -6,14 +6,14 @@ import dev.holdfast.store.codec.KeyValueText;
 import java.util.Optional;
 
 /**
- * The name of a queue node, {@code v1~SESSION~UNITS~REQUEST~lock-COUNTER}, which lets one listing
- * decide who holds. Any other name that ends in the word {@code lock-COUNTER}, such as Curator's or
- * a later version's, is an exclusive request.
+ * The name of a queue node, {@code v1~SESSION~UNITS~REQUEST~lock-COUNTER}, so that one listing
+ * determines the holders. Any other name that ends in the word {@code lock-COUNTER}, such as
+ * Curator's or a later version's, is an exclusive request.
  *
  * @param name the whole name
  * @param id the request
  * @param session the owner; 0 for a minimum hold or an unknown format
- * @param units the units requested; the node's data may say fewer
+ * @param units the units requested; the node's data may specify fewer
  * @param counter the suffix that ZooKeeper appended
  */
 public record EntryName(String name, RequestId id, long session, int units, int counter) {
@@ -49,7 +49,7 @@ public record EntryName(String name, RequestId id, long session, int units, int 
         entryPath, entryPath.lastIndexOf(MARK) + MARK.length(), entryPath.length(), 10);
   }
 
-  /** Parses a child's name; empty if it is no queue node. */
+  /** Parses a child's name; empty if it is not a queue node. */
   public static Optional<EntryName> parse(String name) {
     int mark = name.lastIndexOf(MARK);
     int digits = mark + MARK.length();

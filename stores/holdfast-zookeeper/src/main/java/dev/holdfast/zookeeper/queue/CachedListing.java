@@ -23,12 +23,12 @@ import java.util.function.Predicate;
 /**
  * The listing of a long queue, kept up to date by probing a few nodes instead of listing it again.
  *
- * <p>New entries join at the tail, so those that were listed and are not known to be deleted
- * include all that are ahead of a listed waiter. A waiter that holds among them holds in the queue,
- * with two exceptions that each probe rules out: a deleted holder has left a minimum hold, or the
- * permits have changed.
+ * <p>New entries join at the tail, so the listed entries that are not known to be deleted include
+ * every entry ahead of a listed waiter. A waiter that is a holder among them is also a holder in
+ * the real queue, with two exceptions that each probe rules out: a deleted holder has left a
+ * minimum hold, or the permits have changed.
  *
- * <p>Confined to the serial of {@link QueueWatches}.
+ * <p>Confined to the serial executor of {@link QueueWatches}.
  */
 final class CachedListing {
   private static final int PROBE_DEPTH_MIN = 1;
@@ -86,7 +86,7 @@ final class CachedListing {
         : Optional.of(new CachedListing(listing));
   }
 
-  /** Whether probes can find out when a waiter holds, at less cost than a listing. */
+  /** Whether probes can detect a waiter's grant, at less cost than a listing. */
   boolean covers(QueueEntry waiter) {
     return probeDepth <= PROBE_DEPTH_MAX && indexes.containsKey(waiter.key());
   }
@@ -160,7 +160,8 @@ final class CachedListing {
   }
 
   /**
-   * The head of the queue. That of a lock includes a waiter, whose blocker may be anywhere.
+   * The head of the queue. For a lock it extends to one of the session's waiters, whose blocker may
+   * be anywhere.
    *
    * @param known nodes that were read before the last probe
    */

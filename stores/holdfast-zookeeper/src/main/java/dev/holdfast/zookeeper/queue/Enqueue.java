@@ -137,7 +137,7 @@ final class Enqueue {
             });
   }
 
-  /** A plain create costs the server less, and suffices while nobody else uses the lock. */
+  /** A plain create costs the server less, and suffices while no other client uses the lock. */
   private CompletableFuture<Position> createAfter(OnlyChild last) {
     return calls
         .append(prefix, data, deadlineNanos)

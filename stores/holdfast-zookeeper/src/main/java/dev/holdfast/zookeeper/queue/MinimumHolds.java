@@ -111,13 +111,13 @@ public final class MinimumHolds {
         .thenApply(WriteResult::ok);
   }
 
-  /** When a hold ends on the leader's clock; never, if the data does not say. */
+  /** When a hold ends on the leader's clock; never, if the data has no end time. */
   public static long end(EntryText text) {
     return text.minimum().map(EntryText.Minimum::endsMillis).orElse(Long.MAX_VALUE);
   }
 
   /**
-   * Schedules the deletion of a released request's twin, in case nobody requests the lock again.
+   * Schedules the deletion of a released request's twin, in case the lock is never requested again.
    */
   public void released(ResourceId resource, RequestId id) {
     Long end = ends.remove(id);

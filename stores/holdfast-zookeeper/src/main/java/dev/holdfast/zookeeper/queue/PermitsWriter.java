@@ -43,7 +43,7 @@ public final class PermitsWriter {
     this.deadlineNanos = calls.deadline();
   }
 
-  /** Applies it. */
+  /** Applies the change. */
   public CompletableFuture<PermitsAnswer> run() {
     return calls.synced(deadlineNanos, () -> attempt(0));
   }
@@ -106,7 +106,7 @@ public final class PermitsWriter {
                 : attempt(conflicts + 1));
   }
 
-  /** Fails if anybody has arrived, or if a waiter may have been promoted. */
+  /** The transaction fails if a request has arrived, or if a waiter may have been promoted. */
   private List<Op> withQueue(PermitsUpdate update, Node parent, int version, List<String> markers) {
     QueueSnapshot queue = update.queue();
     List<Op> ops = new ArrayList<>();

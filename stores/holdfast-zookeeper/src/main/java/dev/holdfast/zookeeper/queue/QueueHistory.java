@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a session last saw of each queue, from which it picks the cheapest way to enqueue.
+ * A session's last observation of each queue, from which it picks the cheapest way to enqueue.
  * Thread-safe; a missing or outdated record costs at most one more round trip.
  */
 final class QueueHistory {

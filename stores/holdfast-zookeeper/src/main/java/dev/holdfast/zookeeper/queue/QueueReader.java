@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one queue, loading as few nodes as the question needs, and deletes expired minimum holds on
- * the way.
+ * Reads one queue, loading as few nodes as the caller needs, and deletes the expired minimum holds
+ * that it finds.
  */
 public final class QueueReader {
   private static final int LOOKAHEAD = 8;
@@ -82,7 +82,7 @@ public final class QueueReader {
                 loadAll(listing)
                     .thenCompose(
                         queue -> {
-                          // A busy lock is not free just because all who were listed have left.
+                          // A busy lock is not free just because the listed nodes are gone.
                           boolean outdated =
                               queue.holders().isEmpty()
                                   && queue.waiters().isEmpty()

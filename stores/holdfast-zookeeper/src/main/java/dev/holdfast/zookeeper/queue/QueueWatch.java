@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * oldest waiter needs watches. When one fires, a short queue is listed again, and a long one is
  * probed: see {@link CachedListing}.
  *
- * <p>Confined to the serial of {@link QueueWatches}, and discarded with the last waiter.
+ * <p>Confined to the serial executor of {@link QueueWatches}, and discarded with the last waiter.
  */
 final class QueueWatch {
   private static final int SHORT_QUEUE_MAX = 32;
@@ -89,7 +89,7 @@ final class QueueWatch {
     return isLong;
   }
 
-  /** Adds a waiter, or takes note of its poll. */
+  /** Adds a waiter, or records its poll. */
   void add(QueueEntry waiter, QueueSnapshot seen) {
     QueueEntry before = waiters.put(waiter.id(), waiter);
     if (before != null) {

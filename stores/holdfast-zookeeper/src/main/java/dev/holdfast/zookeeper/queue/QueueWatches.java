@@ -17,8 +17,8 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 /**
  * The queue watches of one session.
  *
- * <p>Any thread may call. State changes only in tasks of the serial. One watcher object serves all
- * nodes, so that abandoned waits do not accumulate in the client.
+ * <p>Any thread may call. State changes only in tasks of the serial executor. One watcher object
+ * serves all nodes, so that abandoned waits do not accumulate in the client.
  */
 final class QueueWatches implements Watcher {
   private final Calls calls;

@@ -122,7 +122,7 @@ public final class ZooKeeperEntries implements EntryStore {
                                 deleted ? Outcome.RELEASED : Outcome.NOT_HOLDING, held)));
   }
 
-  /** Deletes the node of a request that failed for good; false if it has none. */
+  /** Deletes the node of a request that failed permanently; false if it has none. */
   public CompletableFuture<Boolean> discard(RequestId id) {
     long deadlineNanos = deadline();
     return findOwn(id, deadlineNanos)

@@ -16,9 +16,9 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.EventType;
 
 /**
- * Watches the two nodes through which other clients reach a session: revocations and new waiters. A
- * read that fails is repeated with the next renewal. Any thread may call; the serial guards the
- * fields.
+ * Watches the two nodes through which other clients notify a session of revocations and new
+ * waiters. A read that fails is retried with the next renewal. Any thread may call; the serial
+ * executor guards the fields.
  */
 final class Inbox implements Watcher {
   private final Calls calls;

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
  * its clients' activity only when the leader pings it, every half tick. A session timeout is at
  * least two ticks. A renewal is a sync and then a write, on the FIFO channel that also carries the
  * pings: the sync returns after the follower has responded to all earlier pings, and the write
- * commits after the leader has those responses. A renewal therefore vouches for requests that were
- * answered a quarter of the timeout before it began. A reconnect restarts the timeout at the leader
- * directly.
+ * commits after the leader has those responses. A renewal therefore proves that the leader knows of
+ * all requests that completed a quarter of the timeout before it began. A reconnect restarts the
+ * timeout at the leader directly.
  *
  * <p>Called on the event thread and the timer; the monitor guards all state.
  */

@@ -168,7 +168,7 @@ public final class Sessions {
     }
   }
 
-  /** One that is still connecting is left to the connector. */
+  /** A spare session that is still connecting is closed by the connector instead. */
   private synchronized CompletableFuture<Void> closeSpare() {
     CompletableFuture<Calls> closing = spare;
     spare = null;

@@ -55,7 +55,7 @@ public final class ZooKeeperSession extends OrderedSession {
   private final MinimumHolds holds;
   private final LatchWaiters latches;
   private final Duration ttl;
-  // Set when the locks may pass on at once, without waiting for the timeout.
+  // Set when the locks may be released immediately, without waiting for the timeout.
   private volatile boolean closing;
   // Written by the client's event thread.
   private volatile OptionalLong disconnectedNanos = OptionalLong.empty();
@@ -103,7 +103,7 @@ public final class ZooKeeperSession extends OrderedSession {
     events().onDetached();
   }
 
-  /** A call rides out a short reconnect, so it is held back only after a command timeout. */
+  /** A call survives a short reconnect, so calls are held back only after a command timeout. */
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     OptionalLong since = disconnectedNanos;
@@ -118,7 +118,7 @@ public final class ZooKeeperSession extends OrderedSession {
 
   private void reconnected() {
     disconnectedNanos = OptionalLong.empty();
-    // Each server negotiates the timeout anew, and the lease clock relies on the first value.
+    // Each server renegotiates the timeout, and the lease clock relies on the first value.
     if (calls.handle().zk().getSessionTimeout() < ttl.toMillis()) {
       expire();
       return;

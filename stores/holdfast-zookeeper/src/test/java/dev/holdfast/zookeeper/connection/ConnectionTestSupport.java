@@ -14,14 +14,14 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 
-/** Shortcuts for the tests of this package. */
+/** Helpers for the connection tests. */
 final class ConnectionTestSupport {
 
   static final Duration WAIT = Duration.ofSeconds(60);
 
   private ConnectionTestSupport() {}
 
-  /** With time limits for a loaded machine. */
+  /** Returns a builder whose timeouts suit a loaded machine. */
   static LockClientBuilder withLongTimeouts(String uri) {
     return LockClient.builder(
             uri + (uri.contains("?") ? "&" : "?") + "connectTimeout=30s&timeout=10s")
