@@ -4,7 +4,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads what the system can pass on as an exit code: 0 to 255. */
+/** Parses an exit code, which the operating system limits to 0 to 255. */
 final class ExitCodeConverter implements ITypeConverter<Integer> {
 
   private static final Pattern FORM = Pattern.compile("[0-9]{1,3}");

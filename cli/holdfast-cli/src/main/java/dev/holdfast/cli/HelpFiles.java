@@ -25,7 +25,7 @@ public final class HelpFiles {
 
   private HelpFiles() {}
 
-  /** Takes the {@code share} folder of an installation, and the version. */
+  /** The arguments are the {@code share} folder of an installation and the version. */
   public static void main(String[] arguments) throws IOException {
     Path share = Path.of(arguments[0]);
     CommandLine line = Holdfast.allCommands(RunArguments.split(List.of()), Map.of());

@@ -15,7 +15,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The command {@code holdfast}. */
+/** The entry point of the {@code holdfast} command. */
 @Command(
     name = "holdfast",
     mixinStandardHelpOptions = true,
@@ -26,14 +26,14 @@ public final class Holdfast implements Runnable {
 
   static final String RUN = "run";
 
-  /** What Java gives for bytes that it could not read. */
+  /** The character that Java substitutes for bytes that it cannot decode. */
   private static final char REPLACEMENT = '\uFFFD';
 
   @Spec
   @SuppressWarnings("NullAway.Init") // Set by picocli.
   private CommandSpec spec;
 
-  /** The program. The command is started by this thread, the main one, which lives to the end. */
+  /** Runs the CLI. The child command is started by the main thread, which lives until exit. */
   public static void main(String[] arguments) {
     NetworkProperties.apply(System.getenv(), System.getProperties());
     System.exit(execute(List.of(arguments), System.getenv()));
@@ -43,7 +43,7 @@ public final class Holdfast implements Runnable {
     boolean run = !arguments.isEmpty() && arguments.get(0).equals(RUN);
     RunArguments runArguments =
         RunArguments.split(run ? arguments.subList(1, arguments.size()) : List.of());
-    // To look at all commands takes time, which whoever runs a command should not have to pay.
+    // Building all subcommands by reflection is slow, so "run" builds only its own.
     CommandLine line =
         configured(
             run
@@ -92,7 +92,9 @@ public final class Holdfast implements Runnable {
     }
   }
 
-  /** The parser would pass over a first word that it does not know, and take the next one. */
+  /**
+   * Otherwise picocli would skip an unknown first argument and treat the next as the subcommand.
+   */
   private static void rejectUnknownSubcommand(CommandLine line, List<String> arguments) {
     if (!arguments.isEmpty()
         && !arguments.get(0).startsWith("-")
@@ -101,7 +103,7 @@ public final class Holdfast implements Runnable {
     }
   }
 
-  /** Without a sub-command. */
+  /** Called when no subcommand is given. */
   @Override
   public void run() {
     throw new ParameterException(
@@ -124,7 +126,7 @@ public final class Holdfast implements Runnable {
     return ExitCode.INTERNAL.code();
   }
 
-  /** Reads the version that the build wrote down. */
+  /** Reads the version from a resource that the build generates. */
   static final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() throws IOException {

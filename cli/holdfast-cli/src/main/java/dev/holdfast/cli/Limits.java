@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /**
- * What the library allows, so that the command refuses everything else in the words of its own
- * command line, before it starts a server or connects.
+ * Mirrors the library's argument limits, so that the CLI can reject a value by its option name
+ * before it starts a server or connects.
  */
 final class Limits {
 

@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The start script hides {@code JAVA_TOOL_OPTIONS} and its like from our JVM. This applies those of
- * their system properties that are needed to find the store and to trust it. They are not passed on
- * the command line, where a key store's password would be visible.
+ * The start script hides {@code JAVA_TOOL_OPTIONS} and similar variables from our JVM. This class
+ * applies those of their system properties that configure networking and TLS. They are not passed
+ * on the command line, where a key store's password would be visible.
  */
 final class NetworkProperties {
 

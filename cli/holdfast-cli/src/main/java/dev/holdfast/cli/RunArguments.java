@@ -13,13 +13,12 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Splits the words of {@code run} at the first {@code --}: what stands before is ours, what stands
- * behind is the command's and is never looked at, so that no option of it can be taken for one of
- * ours.
+ * The arguments of {@code run}, split at the first {@code --}. Those after it belong to the child
+ * command and are never parsed, so its options cannot be mistaken for ours.
  *
- * @param options the words before, {@code run} itself left out
- * @param command the words behind; empty if there is no {@code --}
- * @param hasSeparator whether there is one
+ * @param options the arguments before the separator, without {@code run} itself
+ * @param command the arguments after it; empty if there is no separator
+ * @param hasSeparator whether {@code --} is present
  */
 record RunArguments(List<String> options, List<String> command, boolean hasSeparator) {
 
@@ -27,7 +26,7 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
   private static final Pattern OPTION = Pattern.compile("--[^=]+|-[A-Za-z]");
   private static final Pattern NEEDS_NO_QUOTES = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
 
-  /** How {@code flock} takes a shell command. */
+  /** The options with which {@code flock} accepts a shell command. */
   private static final Set<String> SHELL_OPTIONS = Set.of("-c", "--command");
 
   static RunArguments split(List<String> args) {
@@ -39,9 +38,9 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
   }
 
   /**
-   * Refuses words without {@code --}, unless they ask for help.
+   * Requires {@code --} and a command, unless the arguments request help or the version.
    *
-   * @throws ParameterException if it is missing; the message shows the corrected line
+   * @throws ParameterException if either is missing; the message suggests a corrected command line
    */
   void requireSeparator(CommandLine run) {
     List<String> beforeCommand = options.subList(0, startOfCommand(run.getCommandSpec()));
@@ -69,7 +68,7 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
     }
   }
 
-  /** The line with the {@code --} where it was most likely meant: after the second plain word. */
+  /** The command line with {@code --} inserted before the second positional argument. */
   private String suggestedLine(CommandSpec spec) {
     int start = startOfCommand(spec);
     StringBuilder line = new StringBuilder("holdfast run");
@@ -93,7 +92,7 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
     return line.toString();
   }
 
-  /** Behind the options and NAME. */
+  /** The index of the first argument after the options and NAME. */
   private int startOfCommand(CommandSpec spec) {
     int end = 0;
     while (end < options.size()
@@ -104,7 +103,7 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
     return end;
   }
 
-  /** How many of the first words are neither options nor their values. */
+  /** Counts the arguments before {@code end} that are neither options nor option values. */
   private int countPositionals(CommandSpec spec, int end) {
     int count = 0;
     for (int i = 0; i < end; i++) {
@@ -112,7 +111,7 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
       if (arg.length() > 1 && arg.startsWith("-")) {
         OptionSpec option = spec.optionsMap().get(arg);
         if (option != null && option.arity().min() > 0) {
-          i++; // Its value.
+          i++; // Skip the option's value.
         }
       } else {
         count++;

@@ -230,7 +230,7 @@ final class RunCommand implements Callable<Integer> {
         !noPdeathsig);
   }
 
-  /** The library checks these too, but after it has connected. */
+  /** The library checks these too, but only after connecting. */
   private void checkLimits() {
     check(
         Limits.allowsName(name),
@@ -250,7 +250,7 @@ final class RunCommand implements Callable<Integer> {
             + (note == null ? 0 : note.length()));
   }
 
-  /** The value of an option as it was written. */
+  /** The value of an option as the user typed it. */
   private String originalValue(String option) {
     @Nullable OptionSpec matched = spec.commandLine().getParseResult().matchedOption(option);
     return matched == null ? "" : String.join(" ", matched.originalStringValues());

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of the commands that look at a store. */
+/** The options shared by {@code ls}, {@code show}, {@code release} and {@code doctor}. */
 final class StoreOptions {
 
   @Option(

@@ -15,13 +15,16 @@ import picocli.CommandLine.OverwrittenOptionException;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Says what is wrong with a command line, and what to write instead, in words of ours. */
+/** Rewrites picocli's parse errors as messages that name the mistake and suggest a correction. */
 final class UsageMessages {
 
-  /** What picocli puts before the text of a converter. */
+  /** The prefix that picocli adds to a converter's message. */
   private static final Pattern CONVERTER_PREFIX = Pattern.compile("^Invalid value for [^:]*: ");
 
-  /** An error whose author has redacted each argument, which keeps the text between them intact. */
+  /**
+   * An error whose arguments are already redacted. Redacting the whole message again could remove
+   * the text between them.
+   */
   static final class Redacted extends ParameterException {
     private static final long serialVersionUID = 1;
 

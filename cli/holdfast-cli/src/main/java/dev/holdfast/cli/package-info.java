@@ -1,4 +1,4 @@
-/** The command {@code holdfast}: one class for each sub-command. */
+/** The {@code holdfast} command line, with one class per subcommand. */
 @NullMarked
 package dev.holdfast.cli;
 

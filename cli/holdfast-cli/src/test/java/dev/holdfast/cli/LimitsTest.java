@@ -9,7 +9,7 @@ import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** What the command allows is what the library allows. */
+/** The CLI's argument limits match the library's. */
 class LimitsTest {
 
   private static final Duration MILLI = Duration.ofMillis(1);

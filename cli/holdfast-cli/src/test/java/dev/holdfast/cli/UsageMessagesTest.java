@@ -55,7 +55,7 @@ class UsageMessagesTest {
     assertThat(messageOfRun(line)).isEqualTo(message);
   }
 
-  /** A line that is too long is broken at a place of its own, and its rest looks like another. */
+  /** picocli wraps a line that is too long, and the remainder would look like a separate line. */
   @Test
   void help_fitsTheTerminalWithoutWrapping() {
     RunArguments args = new RunArguments(List.of(), List.of(), true);
@@ -78,7 +78,7 @@ class UsageMessagesTest {
           .containsAll(
               Stream.of(usage.description()).map(line -> line.formatted().strip()).toList())
           .containsAll(Stream.of(usage.footer()).map(line -> line.formatted().strip()).toList());
-      // The list of all commands shows it alone.
+      // The list of subcommands shows only the first line.
       assertThat(Stream.of(usage.description()).filter(line -> !line.isEmpty()).findFirst())
           .hasValueSatisfying(first -> assertThat(first).endsWith("."));
     }

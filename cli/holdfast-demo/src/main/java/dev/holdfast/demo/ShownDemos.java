@@ -28,7 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs the demos that are asked for, one after the other. */
+/** Runs the requested demos in sequence. */
 public final class ShownDemos implements Demos {
 
   private static final int SIGINT = 2;
@@ -36,7 +36,7 @@ public final class ShownDemos implements Demos {
   private final PrintStream out;
   private final PrintStream err;
 
-  /** For the command: tells on the standard streams. */
+  /** Called by the service loader. Prints to the standard streams. */
   public ShownDemos() {
     this(System.out, System.err);
   }
@@ -50,7 +50,7 @@ public final class ShownDemos implements Demos {
   public int run(DemoRequest request) throws InterruptedException {
     List<Demo> demos = demos(request.name());
     checkStore(request, demos);
-    // What the library has to warn of here is what the demo is about, and tells itself.
+    // The demos provoke the library's warnings on purpose, and report those events themselves.
     NoticeLoggerFinder.sendTo(
         new TextNotices(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8),
@@ -82,7 +82,9 @@ public final class ShownDemos implements Demos {
     return code.code();
   }
 
-  /** After a Ctrl-C all processes are killed at once: then nothing that fails is worth a word. */
+  /**
+   * After Ctrl-C all child processes are killed at once, so the resulting errors are not reported.
+   */
   private static boolean isShuttingDown() {
     try {
       Runtime.getRuntime().removeShutdownHook(new Thread());
@@ -132,7 +134,7 @@ public final class ShownDemos implements Demos {
               request.store().filter(any -> demo.acceptsExternalStore()), request.guarded(), out);
       out.println();
       result.lines().forEach(out::println);
-      // Not before there is a picture: a demo that is broken off leaves nothing.
+      // Created only now, so that an aborted demo leaves no empty folder.
       if (folder.isEmpty()) {
         folder = Optional.of(Files.createTempDirectory("holdfast-pictures-"));
       }
@@ -163,7 +165,7 @@ public final class ShownDemos implements Demos {
     RedisAddress address = RedisAddress.parse(store.get());
     try (PlainRedis redis = PlainRedis.connect(address)) {
       redis.command("PING");
-      // The library refuses servers that are too old, say, which the naive half does not notice.
+      // Holdfast has further requirements, such as a minimum server version.
       LockClient.connect(store.get()).close();
       return Optional.empty();
     } catch (IOException e) {
@@ -177,8 +179,7 @@ public final class ShownDemos implements Demos {
     }
     try {
       Path folder = Files.createDirectories(requested.get());
-      // Only a file that is there shows that one can be written: not all of that is a matter of
-      // rights.
+      // Permissions alone do not prove that the folder is writable, so create a file.
       Files.delete(Files.createTempFile(folder, "holdfast-", ".svg"));
       return Optional.of(folder);
     } catch (IOException e) {

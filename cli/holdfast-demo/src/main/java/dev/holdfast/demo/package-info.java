@@ -1,4 +1,4 @@
-/** The demos of the command. */
+/** The implementation of {@code holdfast demo}. */
 @NullMarked
 package dev.holdfast.demo;
 

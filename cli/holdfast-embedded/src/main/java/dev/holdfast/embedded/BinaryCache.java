@@ -17,12 +17,11 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * The folder of unpacked executables.
+ * The cache folder of unpacked executables.
  *
- * <p>A file appears under its final name only when it is complete, flushed to the disk, compared
- * with its digest and has run once. Two processes that unpack at the same moment each write a file
- * of their own and rename it; the later rename replaces a file by an equal one, and a server that
- * was started from the first keeps running.
+ * <p>A file gets its final name only after it is complete, flushed to disk, verified against its
+ * digest and run once. Processes that unpack concurrently each write and rename their own file. The
+ * later rename replaces the file with an identical one, which does not affect a running server.
  */
 final class BinaryCache {
 

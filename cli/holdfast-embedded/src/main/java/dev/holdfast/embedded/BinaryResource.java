@@ -4,24 +4,26 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One redis-server executable among the class-path resources, for one platform.
+ * The class-path resource with the redis-server executable for one platform.
  *
- * <p>The digests are written down here instead of being computed from the resource: a start that
- * finds the file in the cache then reads nothing, and a jar that was tampered with is refused.
+ * <p>The digests are constants instead of being computed from the resource, so a cache hit reads
+ * nothing and a modified jar is rejected.
  *
- * @param os operating system, as {@link #osOf} names it
- * @param arch processor, as {@link #archOf} names it
- * @param version version in the name of the resource
- * @param sha256 digest of the executable, lower-case hexadecimal
+ * @param os the operating system, as returned by {@link #osOf}
+ * @param arch the architecture, as returned by {@link #archOf}
+ * @param version the version in the resource's name
+ * @param sha256 the executable's digest, in lower-case hexadecimal
  */
 record BinaryResource(String os, String arch, String version, String sha256) {
 
-  /** What to do where there is no executable, or none that runs. */
+  /** Advice for error messages when there is no usable executable. */
   static final String EXTERNAL_REDIS_HINT =
       "Start a Redis 6.2 or newer yourself and pass its address with --url redis://HOST:PORT"
           + " (or in HOLDFAST_URL).";
 
-  /** The jar has a Windows executable too, of Redis 5, which is too old for us. */
+  /**
+   * The jar also has a Windows executable, but that is Redis 5, which Holdfast does not support.
+   */
   static final List<BinaryResource> ALL =
       List.of(
           new BinaryResource(
@@ -65,12 +67,12 @@ record BinaryResource(String os, String arch, String version, String sha256) {
                     null));
   }
 
-  /** Where the executable lies on the class path. */
+  /** The executable's path on the class path. */
   String path() {
     return "/redis-server-%s-%s-%s".formatted(version, os, arch);
   }
 
-  /** Name of the cache folder of this very executable. */
+  /** The name of its cache folder, which is unique to this version and digest. */
   String folder() {
     return "redis-%s-%s".formatted(version, sha256.substring(0, 12));
   }

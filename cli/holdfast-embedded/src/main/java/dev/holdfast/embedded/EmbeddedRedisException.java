@@ -3,16 +3,16 @@ package dev.holdfast.embedded;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The embedded Redis can't be had here. The message is written for the person at the keyboard: it
- * says what is missing and what to do instead.
+ * The embedded Redis is unavailable on this machine. The message is meant for end users, and gives
+ * the cause and a workaround.
  */
 public final class EmbeddedRedisException extends RuntimeException {
 
   /**
    * Creates the exception.
    *
-   * @param message what happened and what to do; not null
-   * @param cause what led to it, or null
+   * @param message the problem and a workaround; not null
+   * @param cause the underlying failure, or null
    */
   public EmbeddedRedisException(String message, @Nullable Throwable cause) {
     super(message, cause);

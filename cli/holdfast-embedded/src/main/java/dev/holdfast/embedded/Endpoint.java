@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the server listens and the password that keeps other users of the machine out.
+ * The server's port, and the password that keeps other users of the machine out.
  *
- * <p>Its {@code toString} leaves the password out.
+ * <p>{@code toString} omits the password.
  */
 record Endpoint(int port, String password) {
 
@@ -19,7 +19,10 @@ record Endpoint(int port, String password) {
 
   private static final int PASSWORD_BYTES = 24;
 
-  /** A port that is free now. Another process may take it before the server does. */
+  /**
+   * Chooses a free port and a random password. Another process may bind the port before the server
+   * does.
+   */
   static Endpoint allocate() throws IOException {
     byte[] secret = new byte[PASSWORD_BYTES];
     new SecureRandom().nextBytes(secret);
@@ -43,7 +46,10 @@ record Endpoint(int port, String password) {
     return "redis://" + HOST + ":" + port;
   }
 
-  /** Patient: who can't reach a server of the same machine at once is on a busy machine. */
+  /**
+   * The timeout is long, because a slow connection to a local server means only that the machine is
+   * busy.
+   */
   String uriWithPassword() {
     return "redis://:" + password + "@" + HOST + ":" + port + "?connectTimeout=30s";
   }

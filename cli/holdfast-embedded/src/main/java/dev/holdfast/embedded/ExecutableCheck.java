@@ -8,13 +8,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a freshly unpacked executable once, so that a machine on which it can't run (another C
- * library, no OpenSSL 3, a file system mounted without execution) is told from one on which a
- * server failed for another reason.
+ * Runs a newly unpacked executable once, to distinguish an incompatible machine (another C library,
+ * no OpenSSL 3, a noexec mount) from other startup failures.
  */
 final class ExecutableCheck {
 
-  /** Linux' error 26, of an executable that somebody has open for writing, as each JDK says it. */
+  /** ETXTBSY (the executable is open for writing), in the message format of each JDK. */
   private static final Pattern TEXT_FILE_BUSY = Pattern.compile("error(=|: )26\\b");
 
   private static final int BUSY_ATTEMPTS = 40;
@@ -43,9 +42,8 @@ final class ExecutableCheck {
   }
 
   /**
-   * A child that another thread of this JVM started while the file was being written has inherited
-   * the open file for the moment between its fork and its exec, and the system refuses to execute a
-   * file that is open for writing. That passes by itself.
+   * Retries on ETXTBSY. If another thread of this JVM starts a process while the file is being
+   * written, that child holds the file open between its fork and its exec.
    */
   private static Process start(Path executable) throws IOException, InterruptedException {
     for (int attempt = 1; ; attempt++) {

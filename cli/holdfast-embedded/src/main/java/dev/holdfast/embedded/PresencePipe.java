@@ -16,10 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A user's end of the pipe by which a supervisor knows that somebody is there.
+ * The write end of the named pipe by which the supervisor detects that the server still has users.
  *
- * <p>Opening it succeeds exactly when a supervisor reads the other end, so it also proves that one
- * lives, which a process id in a file could not.
+ * <p>Opening it succeeds only while a supervisor has the read end open. It therefore also proves
+ * that the supervisor is alive, which a pid file could not.
  */
 final class PresencePipe implements AutoCloseable {
 
@@ -30,9 +30,9 @@ final class PresencePipe implements AutoCloseable {
   }
 
   /**
-   * Opens the pipe; empty if there is none or nobody reads it. The system blocks such an open until
-   * a reader comes, and nothing but a reader ends that, so a thread of its own does it. If a reader
-   * comes after we have given up, the thread closes what it got.
+   * Opens the pipe; empty if it does not exist or has no reader. The open call blocks
+   * uninterruptibly until there is a reader, so it runs on a separate thread. If it succeeds after
+   * the timeout, that thread closes the channel.
    */
   static Optional<PresencePipe> open(Path pipe, Duration timeout)
       throws IOException, InterruptedException {
@@ -69,7 +69,7 @@ final class PresencePipe implements AutoCloseable {
     }
   }
 
-  /** Asks the supervisor to start the server again. */
+  /** Requests that the supervisor restart the server. */
   void requestRestart() throws IOException {
     ByteBuffer request = ByteBuffer.wrap("restart\n".getBytes(StandardCharsets.US_ASCII));
     while (request.hasRemaining()) {

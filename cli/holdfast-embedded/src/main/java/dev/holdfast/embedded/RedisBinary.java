@@ -6,26 +6,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the redis-server executable that ships with this module, for the platform at hand.
+ * Locates the bundled redis-server executable for the current platform.
  *
- * <p>It is a class-path resource. The first call of a user unpacks it into a cache folder of that
- * user, {@code $XDG_CACHE_HOME/holdfast} or {@code ~/.cache/holdfast}; later calls, of other
- * processes too, only look whether it is there. The name of the folder has the version and digest,
- * so that a newer version of the library never runs an older server.
+ * <p>The first call unpacks it from the class path into the user's cache folder, {@code
+ * $XDG_CACHE_HOME/holdfast} or {@code ~/.cache/holdfast}. Later calls, also from other processes,
+ * only check that it exists. The subfolder's name contains the version and digest, so that a newer
+ * library never runs an older server.
  *
- * <p>Safe for use by many threads and processes at once.
+ * <p>Safe for concurrent use by threads and processes.
  */
 public final class RedisBinary {
 
   private RedisBinary() {}
 
   /**
-   * Gives the path of a redis-server that runs on this machine, unpacking it if need be. Blocks for
-   * some tens of milliseconds then, and otherwise only for a look at the file system.
+   * Returns the path of a redis-server that runs on this machine. Blocks for some tens of
+   * milliseconds if it has to be unpacked, and otherwise only for a file check.
    *
-   * @return the absolute path of an executable file; it stays where it is
+   * @return the absolute path of an executable file, which is never moved or deleted
    * @throws EmbeddedRedisException if there is no executable for this platform, if it does not run
-   *     here (a system library is missing), or if the cache folder can't be written
+   *     (a system library is missing), or if the cache folder is not writable
    */
   public static Path locate() {
     return locate(resource(), cacheFolder(System.getenv(), System.getProperty("user.home", "")));
@@ -36,7 +36,8 @@ public final class RedisBinary {
     try {
       return locate();
     } catch (EmbeddedRedisException noCache) {
-      StateFolder.prepare(stateFolder); // An executable found there will be run.
+      StateFolder.prepare(
+          stateFolder); // Must be private, because an executable found there will be run.
       return locate(resource(), stateFolder.toAbsolutePath());
     }
   }
@@ -58,7 +59,7 @@ public final class RedisBinary {
     }
   }
 
-  /** The rule of the XDG base directories: a relative path counts as not set. */
+  /** As the XDG Base Directory Specification requires, a relative path is ignored. */
   static Path cacheFolder(Map<String, String> environment, String home) {
     @Nullable String xdg = environment.get("XDG_CACHE_HOME");
     if (xdg != null && Path.of(xdg).isAbsolute()) {

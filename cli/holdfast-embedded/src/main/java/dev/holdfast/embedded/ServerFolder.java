@@ -16,23 +16,22 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The folder of one server, which lives as long as the server is used:
+ * The working folder of one server, which exists while the server is in use:
  *
  * <pre>
- *   redis.conf, endpoint        how to start and how to reach the server
- *   supervise.sh                what runs beside it
+ *   redis.conf, endpoint        the server's configuration, and its port and password
+ *   supervise.sh                the supervisor script
  *   presence                    the pipe that every user holds open
- *   users/                      one file for each user; not there any more: the server is ending
+ *   users/                      one file per user; removed when the server is shutting down
  *   retain/                     files named by the epoch second until which the data is needed
- *   appendonly.aof, redis.log   what the server writes
+ *   appendonly.aof, redis.log   the server's data and log
  * </pre>
  *
- * Files are written by whoever has the {@link StartLock}; {@code supervise.sh} makes and removes
- * {@code presence}, {@code users} and in the end the whole folder.
+ * <p>Files are written by the holder of the {@link StartLock}. {@code supervise.sh} creates and
+ * removes {@code presence} and {@code users}, and finally removes the whole folder.
  *
- * <p>The server keeps a log of its writes, which survives its own death, though not that of the
- * machine: a server that was killed comes back with all sessions and locks, and grants nothing that
- * is still held.
+ * <p>The append-only file survives a crash of the server, though not of the machine. A killed
+ * server therefore restarts with all sessions and locks, and grants nothing that is still held.
  */
 final class ServerFolder {
 
@@ -73,7 +72,7 @@ final class ServerFolder {
   }
 
   /**
-   * Writes all that a supervisor needs. The endpoint comes last: it says that the rest is there.
+   * Writes the supervisor's files. The endpoint is written last, and marks the folder as complete.
    */
   void write(Endpoint endpoint) throws IOException {
     Files.createDirectories(folder);
@@ -83,7 +82,7 @@ final class ServerFolder {
   }
 
   private void writeAtomically(String name, String text) throws IOException {
-    // The folder above lets only its owner in, so the files need no permissions of their own.
+    // Only the owner can access the parent folder, so the files need no restrictive permissions.
     Path part = folder.resolve(name + ".part");
     Files.writeString(part, text);
     Files.move(part, folder.resolve(name), StandardCopyOption.ATOMIC_MOVE);
@@ -115,7 +114,7 @@ final class ServerFolder {
         .formatted(Endpoint.HOST, endpoint.port(), endpoint.password());
   }
 
-  /** The last words of the server, for an error message. */
+  /** The last lines of the server's log, for an error message. */
   String logTail() {
     try {
       List<String> lines = Files.readAllLines(log());
@@ -153,7 +152,7 @@ final class ServerFolder {
     }
   }
 
-  /** Moves the folder of a server that has ended. Its supervisor may be quicker. */
+  /** Moves the folder of a stopped server. Its supervisor may have done so already. */
   void moveTo(ServerFolder target) throws IOException {
     try {
       Files.deleteIfExists(presence());
@@ -164,7 +163,10 @@ final class ServerFolder {
     }
   }
 
-  /** Removes what a supervisor that was killed has left. One that lives may be quicker. */
+  /**
+   * Removes the folder that a killed supervisor left behind. A live supervisor may have done so
+   * already.
+   */
   void remove() throws IOException {
     Path renamed = folder.resolveSibling(folder.getFileName() + ".ended." + UUID.randomUUID());
     try {

@@ -11,35 +11,39 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the users of a server, whatever state the last ones have left it in.
+ * Registers this process as a user of the shared server, and recovers from any state that earlier
+ * users left.
  *
  * <pre>
- *   folder   presence has a reader   users/   what is the matter          what we do
- *   none     -                       -        nobody uses a server        start one
- *   there    yes                     there    it is in use                join
- *   there    yes                     none     it is ending                wait until the folder goes
- *   there    no                      there    its supervisor was killed   start another on the folder
- *   there    no                      none     killed while ending, or     remove the folder,
- *                                             before it was complete      start afresh
+ *   folder   presence pipe   users/    state                       action
+ *   absent   -               -         no server                   start one
+ *   exists   has a reader    exists    in use                      join
+ *   exists   has a reader    absent    shutting down               wait until the folder is gone
+ *   exists   no reader       exists    the supervisor was killed   start another on the folder
+ *   exists   no reader       absent    killed during startup       remove the folder and
+ *                                      or shutdown                 start a new server
  * </pre>
  *
- * All this is done by one process at a time, under the {@link StartLock}. Only the supervisor acts
- * without it: it may seal (remove {@code users}) at any moment when nobody has joined, so the
- * creation of the own file in there is what decides.
+ * <p>One process at a time does this, under the {@link StartLock}. Only the supervisor acts without
+ * that lock: it removes {@code users} whenever that is empty. A join therefore succeeds only if
+ * this process can create its own file there.
  */
 final class ServerJoiner {
 
   private static final Duration START_LOCK_WAIT = Duration.ofSeconds(60);
 
-  /** Long, because a pause of the machine here must not make a living supervisor look dead. */
+  /** Long, so that a pause of the machine does not make a live supervisor appear dead. */
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
 
-  /** For one that was just started: a shell has to come up. */
+  /** The timeout for a new supervisor, whose shell has to start first. */
   private static final Duration SUPERVISOR_WAIT = Duration.ofSeconds(20);
 
   private static final Duration SHUTDOWN_WAIT = Duration.ofSeconds(10);
 
-  /** Also for one that others use: moving it would cost them their locks. */
+  /**
+   * Also applies to a server that is in use, because moving it to another port would cost its users
+   * their locks.
+   */
   private static final Duration START_WAIT = Duration.ofSeconds(10);
 
   private static final int START_ATTEMPTS = 3;
@@ -72,7 +76,7 @@ final class ServerJoiner {
     }
   }
 
-  /** Joins the users of a server if there are any, and starts one only for retained data. */
+  /** Joins a running server, and starts one only if there is retained data. */
   Optional<SharedRedis> joinIfUsed() throws IOException, InterruptedException {
     try (StartLock lock = StartLock.acquire(stateFolder.resolve("lock"), START_LOCK_WAIT)) {
       return joinOrResume();
@@ -96,7 +100,7 @@ final class ServerJoiner {
     return Optional.of(joined);
   }
 
-  /** Does what a supervisor does last. */
+  /** Retains or removes the folder, as a supervisor does when it exits. */
   private void retire() throws IOException {
     if (folder.isRetainedAt(Instant.now()) && !retained.exists()) {
       folder.moveTo(retained);
@@ -146,7 +150,7 @@ final class ServerJoiner {
       joined = true;
       return new SharedRedis(endpoint, startedHere, presence, user, folder);
     } catch (NoSuchFileException e) {
-      return null; // Sealed.
+      return null; // The supervisor has removed users/ and is shutting down.
     } finally {
       if (!joined) {
         Files.deleteIfExists(user);
@@ -156,9 +160,9 @@ final class ServerJoiner {
   }
 
   /**
-   * A server that died is started again by its supervisor. Only when that fails, as when another
-   * process has taken its port, it is moved to another port; its data keep what is held by users
-   * who don't find it there.
+   * Waits for the server, which the supervisor restarts if it dies. If that fails, for example
+   * because another process has bound the port, the server is moved to a new port. Its data still
+   * protects the locks of users that cannot reach it there.
    */
   private Endpoint awaitServer(PresencePipe presence) throws IOException, InterruptedException {
     Optional<Endpoint> known = folder.endpoint();

@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** Asks whether our server answers at an endpoint: one that knows the password. */
+/** Checks whether our server, identified by its password, responds at an endpoint. */
 final class ServerProbe {
 
   private static final int TIMEOUT_MILLIS = 1_000;
@@ -22,7 +22,7 @@ final class ServerProbe {
       BufferedReader replies = send(socket, endpoint, "PING");
       return "+OK".equals(replies.readLine()) && "+PONG".equals(replies.readLine());
     } catch (IOException e) {
-      return false; // Not there, not yet, or not a Redis: all the same to the caller, who decides.
+      return false; // Stopped, still starting or not a Redis; the caller treats these alike.
     }
   }
 
@@ -37,7 +37,7 @@ final class ServerProbe {
     return true;
   }
 
-  /** Ends a server that has lost its supervisor, if there is one. */
+  /** Shuts down a server that has lost its supervisor, if it is still running. */
   static void shutDown(Endpoint endpoint) {
     try (Socket socket = connect(endpoint)) {
       BufferedReader replies = send(socket, endpoint, "SHUTDOWN NOSAVE");
@@ -45,7 +45,7 @@ final class ServerProbe {
         // The server closes the connection when it ends.
       }
     } catch (IOException e) {
-      // It ended, or was not there.
+      // It has exited, or was not running.
     }
   }
 

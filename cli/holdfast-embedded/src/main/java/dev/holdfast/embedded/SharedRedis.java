@@ -8,15 +8,15 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A use of the Redis server that all processes of one user on one machine share.
+ * A handle on the Redis server that all processes of one user on one machine share.
  *
- * <p>The first {@link #join} starts it, on a free port of the loopback address and with a random
- * password; others that join while anyone uses it get the same one. It ends, and nothing of it
- * remains but an empty lock file, when the last user has closed its use or its process has ended,
- * in whichever way. A server that dies in between is started again within a second at the same
- * address, with its data.
+ * <p>The first {@link #join} starts the server on a free loopback port with a random password, and
+ * later calls share it while it is in use. It stops when the last user has closed its handle or
+ * exited, even by a crash, and leaves only an empty lock file. A server that dies while in use is
+ * restarted within a second, at the same address and with its data.
  *
- * <p>What it stores is kept only while it is used or {@linkplain #retainFor retained}. Thread-safe.
+ * <p>The data is kept only while the server is in use or {@linkplain #retainFor retained}.
+ * Thread-safe.
  */
 public final class SharedRedis implements AutoCloseable {
 
@@ -40,12 +40,12 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * Joins the users of this user's server, and starts it if there is none. Blocks for some tens of
-   * milliseconds as a rule, and for at most about a minute if the server refuses to come up.
+   * Joins this user's server, and starts it if necessary. Usually blocks for some tens of
+   * milliseconds, and for at most about a minute if the server fails to start.
    *
-   * @return the use, to be closed
-   * @throws EmbeddedRedisException if there is no Redis for this platform, if it does not come up,
-   *     or if the folder of its state can't be used
+   * @return a handle, which the caller must close
+   * @throws EmbeddedRedisException if there is no Redis for this platform, if it fails to start, or
+   *     if the state folder is unusable
    * @throws InterruptedException if the thread was interrupted while it waited
    */
   public static SharedRedis join() throws InterruptedException {
@@ -53,10 +53,10 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * Joins the users of the server whose state is in a folder, and starts it if there is none.
+   * Joins the server of the given state folder, and starts it if necessary.
    *
-   * @param stateFolder a folder of this user on a local disk; created if need be
-   * @return the use, to be closed
+   * @param stateFolder a folder of this user on a local disk; created if absent
+   * @return a handle, which the caller must close
    * @throws EmbeddedRedisException as for {@link #join()}
    * @throws InterruptedException if the thread was interrupted while it waited
    */
@@ -74,10 +74,10 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * Joins the users of this user's server if it is in use, and starts none otherwise: for those who
-   * only want to see what it keeps.
+   * Joins this user's server only if it is in use or has retained data. Meant for commands that
+   * only inspect it.
    *
-   * @return the use, to be closed; empty if nobody uses a server
+   * @return a handle, which the caller must close; empty if there is no server
    * @throws EmbeddedRedisException as for {@link #join()}
    * @throws InterruptedException if the thread was interrupted while it waited
    */
@@ -86,10 +86,10 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * As {@link #joinIfUsed()}, for the server whose state is in a folder.
+   * As {@link #joinIfUsed()}, for the server of the given state folder.
    *
    * @param stateFolder the folder; it is not created
-   * @return the use, to be closed; empty if nobody uses a server
+   * @return a handle, which the caller must close; empty if there is no server
    * @throws EmbeddedRedisException as for {@link #join()}
    * @throws InterruptedException if the thread was interrupted while it waited
    */
@@ -106,7 +106,7 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * How to connect, with the password: not to be shown.
+   * The address for connecting. It contains the password, so do not print or log it.
    *
    * @return a URI such as {@code redis://:secret@127.0.0.1:40123?connectTimeout=30s}
    */
@@ -115,7 +115,7 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * Where the server is, for people.
+   * The address for display.
    *
    * @return a URI without the password
    */
@@ -124,17 +124,17 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * Whether this use has started the server.
+   * Whether this join started the server.
    *
-   * @return false if it ran already
+   * @return false if it was already running
    */
   public boolean startedHere() {
     return startedHere;
   }
 
   /**
-   * A named pipe that keeps the server running while any process has it open for writing. Lets a
-   * child process extend this use beyond the death of the JVM.
+   * A named pipe that keeps the server running while any process has it open for writing. A child
+   * process can use it to keep the server alive after this JVM has died.
    *
    * @return the pipe; do not read from it or write to it
    */
@@ -157,10 +157,7 @@ public final class SharedRedis implements AutoCloseable {
     }
   }
 
-  /**
-   * Ends the use. Without any other user the server ends too, a moment later. Later calls do
-   * nothing.
-   */
+  /** Closes the handle. If it was the last one, the server stops shortly afterwards. Idempotent. */
   @Override
   public void close() {
     try {

@@ -10,12 +10,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Makes the decisions about starting a server one after the other, over all processes of the user.
+ * Serializes the decision to start a server across all processes of the user.
  *
- * <p>It is a lock of the operating system on a file, so it ends with its process however that ends.
- * Such a lock belongs to the process, and closing any channel of the file gives it up, so a lock
- * inside the JVM stands in front of it. The file itself stays: to remove it would let two processes
- * lock two different files.
+ * <p>It is an operating system file lock, so it is released however its process ends. A file lock
+ * belongs to the whole process, and closing any channel of the file releases it, so an in-JVM lock
+ * is acquired first. The file is never deleted, because two processes could then lock different
+ * files.
  */
 final class StartLock implements AutoCloseable {
 
@@ -28,7 +28,7 @@ final class StartLock implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Waits for the lock; it is held only while a server is looked for or started. */
+  /** Waits for the lock, which is held only while a server is being joined or started. */
   static StartLock acquire(Path file, Duration timeout) throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     if (!IN_THIS_JVM.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {

@@ -13,17 +13,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and prepares the folder in which the commands of one user on one machine meet.
+ * Locates and prepares the state folder that all commands of one user on one machine share.
  *
- * <p>All of them must come to the same folder, or two of them would not exclude each other. So it
- * depends on what does not differ between two terminals, a cron job and a service: the home folder
- * in the user database and the machine's name. It does not depend on {@code XDG_RUNTIME_DIR}, which
- * some of them lack and which vanishes at the last log-out, while a command may still run. The
- * machine's name is in it because a home folder may be mounted on several machines.
+ * <p>They must all resolve the same folder, or they would not exclude each other. It therefore
+ * depends only on what is the same in terminals, cron jobs and services: the home directory in the
+ * user database, and the host name. {@code XDG_RUNTIME_DIR} is not used, because it may be unset,
+ * and is deleted at the last logout even if a command is still running. The host name is included
+ * because a home directory may be mounted on several machines.
  */
 final class StateFolder {
 
-  /** Overrides the folder: for several separate worlds of one user, as in tests. */
+  /** Overrides the folder, so that one user can have several independent servers, as in tests. */
   static final String OVERRIDE = "HOLDFAST_STATE_DIR";
 
   private static final Set<PosixFilePermission> OWNER_ONLY =
@@ -48,9 +48,9 @@ final class StateFolder {
     return Path.of(base, ".cache", "holdfast", "shared-redis-" + machineName(environment));
   }
 
-  /** Empty if the user has none. */
+  /** The home directory; empty if the user has none. */
   static String home(Map<String, String> environment, String home) {
-    // "?" is what Java says for a user who is not in the user database.
+    // Java reports "?" for a user who is not in the user database.
     return home.isEmpty() || home.equals("?") ? environment.getOrDefault("HOME", "") : home;
   }
 
@@ -62,14 +62,14 @@ final class StateFolder {
     }
   }
 
-  /** Creates the folder if need be, and lets nobody but its owner in. */
+  /** Creates the folder if necessary, and restricts access to its owner. */
   static void prepare(Path folder) throws IOException {
     FileAttribute<?> ownerOnly = PosixFilePermissions.asFileAttribute(OWNER_ONLY);
     Files.createDirectories(folder, ownerOnly);
     PosixFileAttributeView view =
         Files.getFileAttributeView(folder, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
     if (!view.readAttributes().permissions().equals(OWNER_ONLY)) {
-      view.setPermissions(OWNER_ONLY); // Refused by the system if the folder is not ours.
+      view.setPermissions(OWNER_ONLY); // Fails if another user owns the folder.
     }
   }
 }

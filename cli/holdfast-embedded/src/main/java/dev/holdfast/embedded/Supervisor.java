@@ -20,14 +20,14 @@ final class Supervisor implements AutoCloseable {
   }
 
   /**
-   * Starts one and waits until its pipe can be opened. It then waits for {@link #close}, so that
-   * its starter can join before it looks whether anybody is there; if the starter dies before that,
-   * the system closes this pipe too, and it ends at once.
+   * Starts a supervisor and waits until its pipe can be opened. The supervisor does not check for
+   * users until {@link #close} closes its standard input, so that the starting process can join
+   * first. If that process dies earlier, the input is closed too and the supervisor exits at once.
    */
   static Supervisor start(ServerFolder folder, Path redisServer) throws IOException {
     List<String> command = new ArrayList<>();
     if (Files.isExecutable(Path.of("/usr/bin/setsid"))) {
-      command.add("/usr/bin/setsid"); // A Ctrl-C in the terminal is not meant for the server.
+      command.add("/usr/bin/setsid"); // Keeps the terminal's Ctrl-C from reaching the server.
     }
     command.addAll(List.of("/bin/sh", "./supervise.sh", redisServer.toString()));
     ProcessBuilder builder =
@@ -46,7 +46,7 @@ final class Supervisor implements AutoCloseable {
     return new Supervisor(process);
   }
 
-  /** Tells it that the starter has joined. */
+  /** Notifies the supervisor that the starting process has joined. */
   @Override
   public void close() throws IOException {
     process.getOutputStream().close();

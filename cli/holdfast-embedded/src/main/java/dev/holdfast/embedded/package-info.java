@@ -1,4 +1,4 @@
-/** A Redis server started from a binary that ships in an artifact. */
+/** Runs a Redis server from a bundled executable. */
 @NullMarked
 package dev.holdfast.embedded;
 

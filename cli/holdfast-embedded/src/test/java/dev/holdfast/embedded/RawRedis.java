@@ -13,7 +13,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** One command over a plain socket, and a thief of ports. */
+/** Sends single commands over a plain socket, and occupies a killed server's port. */
 final class RawRedis {
 
   private RawRedis() {}
@@ -38,7 +38,9 @@ final class RawRedis {
         new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
   }
 
-  /** Kills a server and takes its port, while whoever would start it again is stopped. */
+  /**
+   * Kills a server and binds its port, while the parent process that would restart it is paused.
+   */
   static OccupiedPort killAndOccupyPort(long pid, int port)
       throws IOException, InterruptedException {
     ProcessHandle server = ProcessHandle.of(pid).orElseThrow();
@@ -55,7 +57,7 @@ final class RawRedis {
   private static OccupiedPort occupyPort(int port) throws IOException {
     ServerSocket socket = new ServerSocket();
     socket.setReuseAddress(true);
-    await("the end of the server")
+    await("the server to release its port")
         .atMost(Duration.ofSeconds(20))
         .ignoreException(BindException.class)
         .until(
@@ -70,7 +72,7 @@ final class RawRedis {
     new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid).inheritIO().start().waitFor();
   }
 
-  /** Holds a port. */
+  /** Keeps a port bound until it is closed. */
   record OccupiedPort(ServerSocket socket) implements AutoCloseable {
     @Override
     public void close() throws IOException {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every test has a state folder, and so a server, of its own. */
+/** Each test has its own state folder, and therefore its own server. */
 @Tag("slow")
 class SharedRedisTest {
 
@@ -52,7 +52,7 @@ class SharedRedisTest {
     awaitNothingLeft();
   }
 
-  /** Neither a process that works in the folder nor a file in it but the lock. */
+  /** Waits until no process runs in the folder, and it contains no file except the lock. */
   private void awaitNothingLeft() {
     await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
     await()
@@ -67,7 +67,7 @@ class SharedRedisTest {
             });
   }
 
-  /** Processes of supervisor and server are started in the folder, which tells them apart. */
+  /** Identifies this test's supervisor and server by their working directory. */
   private static List<Long> processesIn(Path folder) {
     return ProcessHandle.allProcesses()
         .map(ProcessHandle::pid)
@@ -79,7 +79,7 @@ class SharedRedisTest {
     try {
       return Files.readSymbolicLink(Path.of("/proc", Long.toString(pid), "cwd")).toString();
     } catch (IOException e) {
-      return ""; // Ended meanwhile.
+      return ""; // The process has exited.
     }
   }
 
@@ -96,7 +96,7 @@ class SharedRedisTest {
     return responds(URI.create(uri));
   }
 
-  /** Takes its time: a server on a busy machine is slow to answer, and lives. */
+  /** Has no timeout, because a live server can be slow on a busy machine. */
   private static boolean responds(URI uri) {
     try {
       return "+PONG".equals(RawRedis.execute(endpoint(uri), "PING"));
@@ -289,7 +289,7 @@ class SharedRedisTest {
         assertThat(next.startedHere()).isTrue();
         assertThat(next.uriWithPassword()).isEqualTo(redis.uriWithPassword());
         assertThat(RawRedis.execute(endpoint, "STRLEN held")).isEqualTo(":3");
-        // The first user counts for the new supervisor too.
+        // The new supervisor must also count the first user.
         next.close();
         assertThat(responds(uri)).isTrue();
         try (SharedRedis third = SharedRedis.join(state())) {
@@ -308,7 +308,7 @@ class SharedRedisTest {
     kill(restarter.parent().orElseThrow().pid());
     await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
     user.kill();
-    // Nobody could clear up; the next user does.
+    // No process was left to clean up, so the next user does.
     SharedRedis.join(state()).close();
   }
 

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A JVM of its own that uses the shared server until its standard input ends. */
+/** A child JVM that uses the shared server until its standard input is closed. */
 final class UserProcess implements AutoCloseable {
 
   private final Process process;
@@ -34,7 +34,7 @@ final class UserProcess implements AutoCloseable {
             .start());
   }
 
-  /** What the process said when it had joined: the URI of its server. */
+  /** Reads the server's URI, which the process prints after joining. */
   String uri() {
     try {
       @Nullable String line = output.readLine();
@@ -53,7 +53,7 @@ final class UserProcess implements AutoCloseable {
     process.destroyForcibly().waitFor();
   }
 
-  /** Ends the process in the orderly way. */
+  /** Makes the process exit normally, and waits for it. */
   void shutDown() throws IOException, InterruptedException {
     process.getOutputStream().close();
     process.waitFor();
@@ -64,7 +64,7 @@ final class UserProcess implements AutoCloseable {
     process.destroyForcibly();
   }
 
-  /** The process. */
+  /** The entry point of the child JVM. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     try (SharedRedis redis = SharedRedis.join(Path.of(arguments[0]))) {
       System.out.println(redis.uriWithPassword());

@@ -22,17 +22,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One command that looks at the locks of a store: connects, does it, says why not, and gives the
- * exit code. What was asked for goes to standard output, all else to standard error.
+ * Runs an administrative subcommand: connects to the store, runs a {@link Task}, and maps failures
+ * to a message and an exit code. Results go to standard output, everything else to standard error.
  */
 public final class AdminCommand {
 
-  /** What a command does with a store. */
+  /** The part that is specific to one subcommand. */
   @FunctionalInterface
   public interface Task {
 
     /**
-     * Does it.
+     * Runs the subcommand with a connected client.
      *
      * @return the exit code
      */
@@ -54,9 +54,9 @@ public final class AdminCommand {
   private final PrintStream err;
 
   /**
-   * Sets up.
+   * Creates the command.
    *
-   * @param json whether for programs
+   * @param json whether to print results as JSON lines
    */
   public AdminCommand(boolean json, PrintStream out, PrintStream err) {
     this.json = json;
@@ -65,7 +65,7 @@ public final class AdminCommand {
   }
 
   /**
-   * Does it.
+   * Connects, runs the task and disconnects.
    *
    * @param url the store; empty for the embedded one
    * @param credentials overrides the password in the URL
@@ -96,17 +96,17 @@ public final class AdminCommand {
     return json;
   }
 
-  /** Prints a line of what was asked for. */
+  /** Prints one line of the result. */
   void print(String line) {
     out.print(line + "\n");
   }
 
-  /** Prints an object on a line. */
+  /** Prints a JSON object on one line. */
   void print(Map<String, ?> object) {
     print(JsonLine.of(object));
   }
 
-  /** Prints at once, without a line end. */
+  /** Prints and flushes, without a line terminator. */
   void write(String text) {
     out.print(text);
     out.flush();
@@ -134,7 +134,7 @@ public final class AdminCommand {
     NoticeLoggerFinder.sendTo(new TextNotices(discard, Verbosity.NORMAL), Verbosity.NORMAL);
   }
 
-  /** Says something beside what was asked for. */
+  /** Prints a message on standard error, after flushing standard output. */
   void printNotice(String message) {
     out.flush();
     err.print("holdfast: " + Printable.lines(message) + "\n");

@@ -10,7 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store that was named, or the shared embedded server if it runs: to look at locks starts none.
+ * A client of the configured store, or of the shared embedded server if that is in use.
+ * Administrative commands do not start a new embedded store.
  */
 final class AdminConnection implements AutoCloseable {
 
@@ -26,7 +27,7 @@ final class AdminConnection implements AutoCloseable {
     this.embedded = embedded;
   }
 
-  /** Connects; empty if no store was named and the embedded server does not run. */
+  /** Connects; empty if no store is configured and the embedded server is not running. */
   static Optional<AdminConnection> open(
       Optional<String> url, Optional<CredentialsSupplier> credentials, AdminCommand.Task task)
       throws InterruptedException {
@@ -53,7 +54,7 @@ final class AdminConnection implements AutoCloseable {
     }
   }
 
-  /** Goes on for a moment: what can't be reached in a fail-over may have a successor by then. */
+  /** Retries briefly, because a failover may be in progress. */
   private static LockClient connect(
       String uri, Optional<CredentialsSupplier> credentials, AdminCommand.Task task)
       throws InterruptedException {

@@ -12,8 +12,8 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * {@code ls}: a line for each lock that is held or waited for. For people sorted by name and in
- * columns; for programs as they come.
+ * {@code ls}: prints one line per lock that has holders or waiters. The table is sorted by name;
+ * JSON lines are streamed in the store's order.
  */
 public final class ListTask implements AdminCommand.Task {
 
@@ -24,10 +24,10 @@ public final class ListTask implements AdminCommand.Task {
   private final int limit;
 
   /**
-   * Sets up.
+   * Creates the task.
    *
-   * @param pattern which names
-   * @param limit how many lines at most
+   * @param pattern the glob pattern that names must match
+   * @param limit the maximum number of locks to print
    */
   public ListTask(String pattern, int limit) {
     this.pattern = pattern;

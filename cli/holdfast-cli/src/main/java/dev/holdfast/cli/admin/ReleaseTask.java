@@ -13,10 +13,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/** {@code release}: takes leases away from their holders. */
+/** {@code release}: revokes leases. */
 public final class ReleaseTask implements AdminCommand.Task {
 
-  /** What a store tells of a lock that was not taken by Holdfast. */
+  /** The token that a store reports for a lock that another program acquired. */
   private static final Long NO_TOKEN = 0L;
 
   private final String name;
@@ -25,11 +25,11 @@ public final class ReleaseTask implements AdminCommand.Task {
   private final Duration wait;
 
   /**
-   * Sets up.
+   * Creates the task.
    *
-   * @param token the lease; empty for that of every present holder
-   * @param force whether the holder's client is not waited for
-   * @param wait how long it is waited for otherwise
+   * @param token the fencing token of the lease to revoke; empty for all current holders
+   * @param force whether to free the lock without waiting for the holder to release it
+   * @param wait how long to wait for the holder otherwise
    */
   public ReleaseTask(String name, OptionalLong token, boolean force, Duration wait) {
     this.name = name;

@@ -11,12 +11,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
-/** {@code show}: all that the store knows of a name. */
+/** {@code show}: prints the holders and waiters of one name. */
 public final class ShowTask implements AdminCommand.Task {
 
   private final String name;
 
-  /** Sets up. */
+  /** Creates the task for the given lock name. */
   public ShowTask(String name) {
     this.name = name;
   }
@@ -77,7 +77,7 @@ public final class ShowTask implements AdminCommand.Task {
     command.print("  token     " + holder.fencingToken());
   }
 
-  /** What part of it somebody has or wants, where others may have another part. */
+  /** Describes a permit count or a shared hold; empty for an exclusive one. */
   private static String formatUnits(LockKind kind, int units) {
     if (kind == LockKind.SEMAPHORE) {
       return ", permits: " + units;

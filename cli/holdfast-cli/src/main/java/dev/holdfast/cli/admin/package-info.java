@@ -1,4 +1,7 @@
-/** The commands that look at locks and take leases away: what they do and print. */
+/**
+ * The administrative subcommands ({@code ls}, {@code show}, {@code release}, {@code doctor}) and
+ * their output.
+ */
 @NullMarked
 package dev.holdfast.cli.admin;
 

@@ -8,10 +8,10 @@ public enum DemoName {
   overrun,
   /** The primary dies before its replica has the lock. */
   failover,
-  /** A holder is stopped in the middle of its write. */
+  /** A holder is paused in the middle of its write. */
   pause,
-  /** Many wait for one lock. */
+  /** Many clients wait for one lock. */
   queue,
-  /** All of them, one after the other. */
+  /** All demos, in this order. */
   all
 }

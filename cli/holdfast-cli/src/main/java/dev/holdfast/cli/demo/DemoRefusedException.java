@@ -1,12 +1,12 @@
 package dev.holdfast.cli.demo;
 
-/** A demo can't do what is asked for; the message says why, and what to write instead. */
+/** A demo cannot run with the given options. The message gives the reason and a correction. */
 public final class DemoRefusedException extends RuntimeException {
 
   /**
-   * With a message.
+   * Creates the exception.
    *
-   * @param message for the user
+   * @param message shown to the user
    */
   public DemoRefusedException(String message) {
     super(message);

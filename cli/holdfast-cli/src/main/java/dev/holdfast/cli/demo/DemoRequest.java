@@ -4,12 +4,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What is to be shown.
+ * The parsed options of {@code holdfast demo}.
  *
- * @param name which demo
- * @param store the user's own store; empty: servers of the demo's own
- * @param folder where the pictures go; empty: a new folder for temporary files
- * @param guarded whether Holdfast's half shows its tokens to the guard of the database
+ * @param name the demo to run
+ * @param store the user's store; empty to start temporary servers
+ * @param folder the output folder for the pictures; empty for a new temporary folder
+ * @param guarded whether the database checks fencing tokens in the Holdfast variant
  */
 public record DemoRequest(
     DemoName name, Optional<String> store, Optional<Path> folder, boolean guarded) {

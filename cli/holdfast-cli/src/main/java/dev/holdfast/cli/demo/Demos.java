@@ -1,17 +1,17 @@
 package dev.holdfast.cli.demo;
 
 /**
- * Runs demos. Found by the service loader, so that the command does without their libraries; it is
- * used from one thread, the main one.
+ * Runs demos. The implementation is found by {@link java.util.ServiceLoader}, so that the CLI does
+ * not depend on the demos' libraries. Called on the main thread only.
  */
 public interface Demos {
 
   /**
-   * Runs what is asked for, telling it on standard output, and cleans up.
+   * Runs the requested demos, prints their progress on standard output, and cleans up.
    *
    * @return the exit code
    * @throws InterruptedException if the thread was interrupted
-   * @throws DemoRefusedException if a demo can't do what is asked for; the message says why
+   * @throws DemoRefusedException if a demo cannot run with the given options
    */
   int run(DemoRequest request) throws InterruptedException;
 }

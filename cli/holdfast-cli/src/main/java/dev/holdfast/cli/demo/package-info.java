@@ -1,4 +1,4 @@
-/** What the command knows of the demos, which are in a module of their own. */
+/** The CLI's interface to the demos, which are in a separate module. */
 @NullMarked
 package dev.holdfast.cli.demo;
 

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The process state that our caller gave us. The start script records it in {@code
+ * The process state that the CLI inherited from its caller. The start script records it in {@code
  * HOLDFAST_CALLER_} variables, because both the shell and the JVM change it.
  *
  * <p>A <em>raw</em> string has one character per byte, so it keeps bytes that are not valid text.
@@ -83,7 +83,10 @@ final class Caller {
         .toList();
   }
 
-  /** Raw words; those that also end our own command line keep their bytes. */
+  /**
+   * Converts arguments to raw strings. Those at the end of our own command line keep their original
+   * bytes.
+   */
   static List<String> rawArguments(List<String> args) throws IOException {
     List<String> line = read("cmdline");
     List<String> raw = new ArrayList<>();
@@ -100,7 +103,7 @@ final class Caller {
     return raw;
   }
 
-  /** Rejects a word in which Java has replaced bytes that it could not decode. */
+  /** Rejects an argument in which Java has replaced bytes that it could not decode. */
   static void requireText(String arg) throws IOException {
     if (arg.indexOf('\uFFFD') >= 0) {
       throw new IOException("an argument is not valid text and cannot be passed on unchanged");

@@ -28,7 +28,7 @@ public final class Posix implements AutoCloseable {
   private @Nullable Libc libc;
   private @Nullable QuitPipe quit;
 
-  /** The read end of a pipe that reaches its end when we die. */
+  /** The read end of a pipe that reports EOF when this process dies. */
   private int parentDeathPipe;
 
   /**
@@ -82,7 +82,7 @@ public final class Posix implements AutoCloseable {
   }
 
   /**
-   * Starts an idle shell that blocks all signals and ends when we do.
+   * Starts an idle shell that blocks all signals and exits with this process.
    *
    * @return its pid; empty if it cannot be started
    */
@@ -105,7 +105,7 @@ public final class Posix implements AutoCloseable {
       quit.close();
     }
     while (libc != null && libc.call("waitpid", -1, new int[1], WNOHANG) > 0) {
-      // In a container without an init process nobody else would reap the idle shells.
+      // In a container without an init process, nothing else would reap the idle shells.
     }
   }
 }

@@ -49,7 +49,7 @@ record Spawn(
 
       int[] pid = new int[1];
       int error = spawn(libc, pid, actions, attributes, command);
-      if (error == ENOEXEC) { // A script without #!, which execvp would hand to the shell.
+      if (error == ENOEXEC) { // A script without #!, which execvp would pass to the shell.
         List<String> shell = new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$0\" \"$@\""));
         shell.addAll(command);
         error = spawn(libc, pid, actions, attributes, shell);

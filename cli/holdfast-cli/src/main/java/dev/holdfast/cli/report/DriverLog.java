@@ -7,9 +7,8 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
 /**
- * Sets up java.util.logging, to which the driver of a store writes, when something first uses it.
- * What the driver has to say is for those who look for a fault: the library itself tells what
- * matters to its user.
+ * Configures java.util.logging, which the store drivers use, on its first use. Driver messages are
+ * shown only with {@code --verbose}, because the library already reports what users need to know.
  */
 public final class DriverLog {
 
@@ -25,7 +24,10 @@ public final class DriverLog {
     root.addHandler(new NoticeHandler());
   }
 
-  /** Has this class called in time. Must come before the first use of java.util.logging. */
+  /**
+   * Registers this class as the logging configuration. Must precede the first use of
+   * java.util.logging.
+   */
   public static void install() {
     System.setProperty(CONFIGURED_BY, DriverLog.class.getName());
   }

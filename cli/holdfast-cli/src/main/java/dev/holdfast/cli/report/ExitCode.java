@@ -1,30 +1,30 @@
 package dev.holdfast.cli.report;
 
 /**
- * The codes with which {@code holdfast} itself ends. {@code holdfast run} passes on the code of its
- * command otherwise, so these are codes that commands rarely use: 64 to 78 as in sysexits.h, 79 and
- * 80 as the first free ones behind them, 126 and 127 as shells use them.
+ * The CLI's own exit codes. {@code holdfast run} otherwise exits with its command's code, so these
+ * are codes that commands rarely use: 64 to 78 follow sysexits.h, 79 and 80 are the next free
+ * values, and 126 and 127 follow the shell's convention.
  */
 public enum ExitCode {
-  /** It is done. */
+  /** Success. */
   OK(0),
-  /** There is nothing that fits what was asked for. */
+  /** No lock matches the request. */
   NO_MATCH(1),
-  /** The command line is wrong. */
+  /** The command line is invalid. */
   USAGE(64),
-  /** The store can't be reached, or refuses. */
+  /** The store is unreachable or refused the request. */
   UNAVAILABLE(69),
-  /** A fault of this program. */
+  /** An internal error. */
   INTERNAL(70),
-  /** The lock was not granted, or not given up, within the wait. */
+  /** The lock was not acquired, or not released by its holder, before the timeout. */
   BUSY(75),
   /** {@code doctor} found that mutual exclusion is at risk. */
   UNSAFE(78),
   /** The lock was lost, or about to be, while the command ran. */
   LOST(79),
-  /** Holdfast's half of a demo lost an update. */
+  /** The Holdfast variant of a demo lost an update. */
   DEMO_FAILED(80),
-  /** The command is there but can't be executed. */
+  /** The command exists but cannot be executed. */
   NOT_EXECUTABLE(126),
   /** The command was not found. */
   NOT_FOUND(127);
@@ -37,12 +37,12 @@ public enum ExitCode {
     this.code = code;
   }
 
-  /** The number for the system. */
+  /** The numeric exit status. */
   public int code() {
     return code;
   }
 
-  /** The code of a process that a signal has ended, by convention of the shells. */
+  /** The exit code that shells report for a process terminated by a signal. */
   public static int ofSignal(int number) {
     return SIGNAL_BASE + number;
   }

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one JSON value on one line. Knows texts, numbers, booleans, null, lists and maps. */
+/** Formats a JSON object on one line. Supports strings, numbers, booleans, null, lists and maps. */
 public final class JsonLine {
 
   private static final char FIRST_PRINTABLE = 0x20;
@@ -18,7 +18,7 @@ public final class JsonLine {
 
   private JsonLine() {}
 
-  /** The line, without its end. */
+  /** Returns the JSON text, without a line terminator. */
   public static String of(Map<String, ?> value) {
     JsonLine line = new JsonLine();
     line.object(value);

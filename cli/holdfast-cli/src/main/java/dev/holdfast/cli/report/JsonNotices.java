@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Notices for programs: every event is one line of JSON, whatever the verbosity, but log lines.
- * Fencing tokens are texts, because JSON numbers lose digits above 2^53.
+ * Machine-readable notices: one JSON line per event. The verbosity filters only log messages.
+ * Fencing tokens are strings, because JSON numbers lose digits above 2^53.
  */
 public final class JsonNotices implements Notices {
 

@@ -20,7 +20,7 @@ final class NoticeLogger implements System.Logger {
 
   @Override
   public boolean isLoggable(Level level) {
-    // Java's own loggers speak of what is none of the user's business, unless it is bad.
+    // The JDK's own loggers are relevant to the user only for warnings and errors.
     Level threshold =
         name.startsWith("dev.holdfast") ? NoticeLoggerFinder.minimumLevel() : Level.WARNING;
     return level.compareTo(threshold) >= 0 && level != Level.OFF;

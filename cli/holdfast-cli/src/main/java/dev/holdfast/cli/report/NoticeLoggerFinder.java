@@ -1,16 +1,16 @@
 package dev.holdfast.cli.report;
 
 /**
- * Gives the library its loggers, by the service mechanism of {@link System.LoggerFinder}: so a log
- * line looks like every other line of the command, and no logging framework has to be loaded.
+ * Provides the library's loggers through the {@link System.LoggerFinder} service, so that log
+ * messages are formatted like other notices and no logging framework has to be loaded.
  */
 public final class NoticeLoggerFinder extends System.LoggerFinder {
 
-  // The JVM makes the only instance, so that the command can't hand anything to it but here.
+  // Static, because the JVM creates the only instance and the CLI cannot pass it arguments.
   private static volatile Notices notices = new TextNotices(System.err, Verbosity.NORMAL);
   private static volatile System.Logger.Level minimumLevel = System.Logger.Level.WARNING;
 
-  /** Says where log lines go from now on. */
+  /** Redirects all later log messages to the given notices. */
   public static void sendTo(Notices target, Verbosity verbosity) {
     notices = target;
     minimumLevel =

@@ -7,36 +7,39 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Tells on standard error what happens to a lock. Standard output belongs to the command that is
- * run. Implementations are called by several threads and write each notice as one whole line.
+ * Reports a lock's life cycle on standard error; standard output belongs to the child command.
+ * Implementations are called by several threads and write each notice as one whole line.
  */
 public interface Notices {
 
-  /** No store was named, so the embedded server is used. */
+  /** No store is configured, so the embedded server is used. */
   void embeddedServer(String address, boolean startedHere);
 
-  /** The lock is still held by others. The view is empty when the store did not tell. */
+  /**
+   * The lock is still held by another client. The view is empty if the store could not be
+   * inspected.
+   */
   void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt position);
 
-  /** The lock is ours. */
+  /** The lock was acquired. */
   void acquired(String lock, long fencingToken, String store, Duration waited);
 
   /**
-   * The lock is lost or, without a reason, about to be; the command was sent TERM and will be
-   * killed.
+   * The lock is lost or, if the reason is empty, about to expire. The command was sent TERM, and
+   * KILL follows.
    */
   void losing(String lock, Optional<LossReason> reason, Duration killIn);
 
   /** The command has ended. */
   void commandEnded(String lock, int exitCode);
 
-  /** The lock was given back. */
+  /** The lock was released. */
   void released(String lock);
 
-  /** The store has not confirmed that the lock was given back. */
+  /** The store has not confirmed the release. */
   void releaseUnknown(String lock, String message);
 
-  /** We end with a code of our own. */
+  /** The CLI exits with one of its own error codes. */
   void failed(String lock, int exitCode, String message);
 
   /** The lock was not granted in time, which is an outcome rather than an error. */

@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** How texts and times of others are shown on a terminal. */
+/** Formats untrusted text, times and durations for a terminal. */
 public final class Printable {
 
   private static final DateTimeFormatter TIME =
@@ -38,7 +38,10 @@ public final class Printable {
     return OPTION_PASSWORD.matcher(withoutLogin).replaceAll("$1***");
   }
 
-  /** A masked text on one line, whose control characters do nothing to the terminal. */
+  /**
+   * Masks passwords and escapes control characters, so that the text is one line without terminal
+   * escape sequences.
+   */
   public static String text(String text) {
     StringBuilder line = new StringBuilder();
     masked(text)
@@ -60,12 +63,12 @@ public final class Printable {
     return line.toString();
   }
 
-  /** The same for a message of several lines, which stay lines. */
+  /** Applies {@link #text} to each line of a message, keeping the line breaks. */
   public static String lines(String text) {
     return text.lines().map(Printable::text).collect(Collectors.joining("\n"));
   }
 
-  /** A time of today without the day. */
+  /** Formats a local time, with the date unless it is today. */
   public static String time(Instant time, Instant now) {
     if (time.equals(Instant.EPOCH)) {
       return "unknown";
@@ -76,7 +79,7 @@ public final class Printable {
     return (today ? TIME : DAY_AND_TIME).format(local);
   }
 
-  /** The two largest units that are not zero, rounded down. */
+  /** Formats a duration in at most two units, such as {@code 1h2m}, rounded down. */
   public static String duration(Duration duration) {
     long seconds = Math.max(0, duration.toSeconds());
     long days = seconds / 86_400;
@@ -93,7 +96,7 @@ public final class Printable {
         : seconds + "s";
   }
 
-  /** A masked word on one line, as the shell reads it back. */
+  /** Masks passwords and quotes the text as one shell argument on one line. */
   public static String shellQuoted(String original) {
     String text = masked(original);
     if (!text(text).equals(text)) {

@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Notices for people. */
+/** Human-readable notices. */
 public final class TextNotices implements Notices {
 
   private static final Duration LONG_WAIT = Duration.ofSeconds(2);
@@ -27,7 +27,7 @@ public final class TextNotices implements Notices {
 
   private void print(Verbosity required, String message) {
     if (verbosity.compareTo(required) >= 0) {
-      // One call, so that lines of two processes on one terminal do not mix.
+      // A single write, so that lines of two processes on one terminal do not interleave.
       out.print("holdfast: " + Printable.text(message) + "\n");
       out.flush();
     }

@@ -1,10 +1,10 @@
 package dev.holdfast.cli.report;
 
-/** How much is told beside errors. */
+/** How much is printed in addition to errors. */
 public enum Verbosity {
-  /** Nothing. */
+  /** Errors only. */
   QUIET,
-  /** What a person who waits wants to know. */
+  /** Warnings, and progress while waiting for the lock. */
   NORMAL,
   /** Every step, and the library's log. */
   VERBOSE

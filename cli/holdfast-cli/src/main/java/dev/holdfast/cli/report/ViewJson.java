@@ -9,14 +9,14 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * How holders and waiters look in JSON. Fencing tokens are texts, because JSON numbers lose digits
- * above 2^53; times are ISO 8601.
+ * Converts locks, holders and waiters to JSON objects. Fencing tokens are strings, because JSON
+ * numbers lose digits above 2^53; times are ISO 8601.
  */
 public final class ViewJson {
 
   private ViewJson() {}
 
-  /** A holder. */
+  /** The JSON object of one holder. */
   public static Map<String, Object> holder(LockView.Holder holder) {
     Map<String, Object> fields = party(holder.party());
     if (!holder.since().equals(Instant.EPOCH)) {
@@ -35,7 +35,7 @@ public final class ViewJson {
     return fields;
   }
 
-  /** Who has all is alone; the number says nothing then. */
+  /** The unit count is omitted for exclusive requests, where it has no meaning. */
   private static void putUnits(Map<String, Object> fields, int units) {
     if (units != LockView.ALL_UNITS) {
       fields.put("units", units);
@@ -60,7 +60,7 @@ public final class ViewJson {
     return fields;
   }
 
-  /** A line of a list. */
+  /** The JSON object of one {@code ls} entry. */
   public static Map<String, Object> summary(LockSummary lock) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("name", lock.name());
@@ -84,7 +84,7 @@ public final class ViewJson {
     return kind.name().toLowerCase(Locale.ROOT);
   }
 
-  /** All of one lock. */
+  /** The JSON object of a lock with all its holders and waiters. */
   public static Map<String, Object> view(LockView view) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("name", view.name());

@@ -1,4 +1,4 @@
-/** What a person or a script learns from the command: exit codes, notices, log lines. */
+/** The CLI's output: exit codes, notices and log messages. */
 @NullMarked
 package dev.holdfast.cli.report;
 

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The command as a running child process, with our standard streams and working folder. Its
- * arguments reach it as they were given; no shell is involved.
+ * The running child command and its process tree. It inherits our standard streams and working
+ * directory, and receives its arguments unchanged, without a shell.
  *
  * <p>Used by the main thread only.
  */
@@ -32,7 +32,7 @@ final class ChildCommand {
     return relay;
   }
 
-  /** Calls back from a thread of its own when the command has ended. */
+  /** Invokes the callback on a new thread when the command has exited. */
   void onEnd(Consumer<Integer> exitCode) {
     Thread thread =
         new Thread(
@@ -63,7 +63,7 @@ final class ChildCommand {
     return tree.hasEnded();
   }
 
-  /** Sends TERM to it and its descendants, except those that the sender has reached. */
+  /** Sends TERM to it and its descendants, except those that have already received the signal. */
   void terminate(SignalScope scope) {
     track();
     signal(Signal.TERM, scope);
@@ -83,7 +83,7 @@ final class ChildCommand {
     tree.killAndAwait();
   }
 
-  /** Forwards a signal to the command alone, unless the sender has reached it. */
+  /** Forwards a signal to the command alone, unless it has already received the signal. */
   void signal(Signal signal, SignalScope scope) {
     if (!scope.includes(process.pid())) {
       process.signal(signal);

@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds out whether a command can be started, before the lock is taken for it: nobody should wait
- * for hours to learn of a typing error.
+ * Checks that a command can be executed before the lock is requested, so that a typo is not
+ * discovered after a long wait.
  */
 final class CommandCheck {
 
@@ -28,10 +28,12 @@ final class CommandCheck {
   private static final Set<String> BUILTINS =
       Set.of("cd", "eval", "exec", "exit", "export", "set", "source", "ulimit", "umask");
 
-  /** What the system said, behind what Java tells of it, which names the program again. */
+  /**
+   * Extracts the operating system's error from Java's message, which also repeats the program name.
+   */
   private static final Pattern SYSTEM_ERROR = Pattern.compile("error=\\d+, (.+)");
 
-  /** Why a command can't be started. */
+  /** The reason why a command cannot be started. */
   record Problem(ExitCode code, String message) {}
 
   private final String searchPath;
@@ -40,7 +42,7 @@ final class CommandCheck {
     this.searchPath = environment.getOrDefault("PATH", DEFAULT_PATH);
   }
 
-  /** Empty if the command can be started, as far as can be told without doing it. */
+  /** Empty if the command appears to be executable; only starting it can prove that. */
   Optional<Problem> problem(String command) {
     if (command.indexOf('/') >= 0) {
       return problemOf(command, Path.of(command));
@@ -76,7 +78,7 @@ final class CommandCheck {
     return new Problem(ExitCode.NOT_FOUND, prefix + shown + hint);
   }
 
-  /** An empty entry of the search path is the working folder. */
+  /** An empty entry of the search path means the working directory. */
   private static Path inFolder(String folder, String command) {
     try {
       return Path.of(folder).resolve(command);
@@ -93,7 +95,7 @@ final class CommandCheck {
       return notExecutableProblem(command, "it is a directory");
     }
     if (!Files.isExecutable(file)) {
-      // A command without a slash is found in the search path, so it is said where.
+      // A name without a slash was resolved through PATH, so show the resolved file.
       String location = command.indexOf('/') >= 0 ? "" : " (" + file + ")";
       return notExecutableProblem(command, "permission denied" + location);
     }
@@ -114,14 +116,14 @@ final class CommandCheck {
         ExitCode.NOT_EXECUTABLE, "command can't be executed: " + command + ": " + reason);
   }
 
-  /** What was not foreseen: the system has refused to start it. */
+  /** Describes a spawn failure that the check did not predict. */
   static Problem spawnFailure(String command, IOException failure) {
     String text = String.valueOf(failure.getMessage());
     Matcher reason = SYSTEM_ERROR.matcher(text);
     return notExecutable(command, reason.find() ? reason.group(1) : text);
   }
 
-  /** The program behind {@code #!} on the first line of a script. */
+  /** The interpreter in a script's {@code #!} line. */
   private static Optional<String> interpreter(Path file) {
     try (InputStream in = Files.newInputStream(file)) {
       String head = new String(in.readNBytes(SHEBANG_MAX), StandardCharsets.ISO_8859_1);

@@ -8,15 +8,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What the command learns of its lock: variables that win over inherited ones, so that the
- * innermost of several nested runs speaks of itself.
+ * The environment variables that describe the lock to the command. They override inherited values,
+ * so in nested runs they describe the innermost lock.
  *
  * <pre>
  *   HOLDFAST_LOCK        name of the lock
- *   HOLDFAST_TOKEN       fencing token, to be handed to the guarded resource
- *   HOLDFAST_LEASE       lock and token together, which name this lease and no other of its store
+ *   HOLDFAST_TOKEN       fencing token, to be passed to the guarded resource
+ *   HOLDFAST_LEASE       name and token, which identify this lease within its store
  *   HOLDFAST_STORE       address of the store, without secrets
- *   HOLDFAST_EXPIRES_IN  milliseconds until the lease ends; not set when it is renewed
+ *   HOLDFAST_EXPIRES_IN  milliseconds until the lease expires; unset without a lease time
  *   HOLDFAST_LOCKS       all locks that enclose the command, outermost first: outer=12 inner=14
  * </pre>
  */
@@ -46,7 +46,7 @@ final class CommandEnvironment {
         .toList();
   }
 
-  /** So that a list of names can be split at blanks and equals signs. */
+  /** Percent-encodes a name, so that a list of leases can be split at spaces and equals signs. */
   private static String escape(String name) {
     StringBuilder text = new StringBuilder();
     name.codePoints()

@@ -7,11 +7,12 @@ import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.embedded.EmbeddedRedisException;
 
 /**
- * Turns what went wrong into an exit code and a message. The library leaves secrets out of its own.
+ * The exit code and message for an exception. The library's messages contain no secrets, so they
+ * are printed as they are.
  */
 public record Failure(ExitCode code, String message) {
 
-  /** Tells what went wrong. */
+  /** Maps an exception to its exit code and message. */
   public static Failure of(Throwable cause) {
     String message = String.valueOf(cause.getMessage());
     if (cause instanceof LockNotAcquiredException) {

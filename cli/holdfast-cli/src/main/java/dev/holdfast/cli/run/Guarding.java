@@ -15,22 +15,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The second half of a run: from the start of the command to the release of the lock, which comes
- * after the command has ended and never before.
+ * Supervises the running command while the lock is held, and releases the lock only after the
+ * command has ended. The start script searches class lists for this class's name.
  *
  * <pre>
- *   RUNNING --TERM to us, passed on--> TOLD --TERM to us again--> KILLED
- *   RUNNING, TOLD --lease nearly over or lost, TERM sent--> LOSING --time is up--> KILLED
+ *   RUNNING --TERM received and forwarded--> TERMINATING --second TERM--> KILLED
+ *   RUNNING, TERMINATING --lease expiring or lost, TERM sent--> LOSING --deadline--> KILLED
  *   any --command has ended--> lock released --> exit: 79 after LOSING, else the command's code
- *   any --other signals: forwarded, except CONT--> same
+ *   any --other signals: forwarded, except CONT--> same state
  * </pre>
  *
  * <p>TERM and KILL go to the command's whole process tree. Once either was sent, or a signal has
  * ended the command, the release waits for the whole tree. A normal exit leaves the tree alone.
  *
- * <p>All is decided by the main thread, which takes one event after the other. Whatever wakes it,
- * the lease is looked at first: after a pause (a signal CONT, a suspended machine) nothing else may
- * come before that.
+ * <p>Runs on the main thread, one event at a time. Each iteration checks the lease before it
+ * handles the event, because the lease may have expired during a pause (SIGSTOP or a system
+ * suspend).
  */
 final class Guarding {
 
@@ -79,7 +79,7 @@ final class Guarding {
     this.killAfter = killAfter;
   }
 
-  /** Runs to the end of the command and gives the lock back. */
+  /** Supervises the command until it ends, releases the lock, and returns the exit code. */
   int superviseAndRelease() throws InterruptedException {
     CountDownLatch commandEnd = new CountDownLatch(1);
     lease.onLost(() -> reportLossAndAwaitExit(commandEnd));
@@ -122,7 +122,7 @@ final class Guarding {
       if (ended != null && mayRelease(ended.exitCode())) {
         return ended.exitCode();
       }
-      // Waiting for unkillable processes protects nothing once the store has let the lock go.
+      // Waiting for unkillable processes protects nothing once the store has freed the lock.
       if (survivorsReported
           && lease.lossReason().filter(reason -> reason != LossReason.REVOKED).isPresent()) {
         return ExitCode.LOST.code();
@@ -143,7 +143,7 @@ final class Guarding {
     return command.pids().isEmpty() || (hasPassed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
   }
 
-  /** A lease that an operator has taken away passes on when this returns. */
+  /** The loss callback. It blocks because a revoked lease is released as soon as it returns. */
   private void reportLossAndAwaitExit(CountDownLatch commandEnd) {
     events.add(new RunEvent.LeaseLost());
     try {

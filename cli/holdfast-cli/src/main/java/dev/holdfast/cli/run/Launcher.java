@@ -42,7 +42,7 @@ final class Launcher implements AutoCloseable {
   /**
    * Starts the command. Must be called by the main thread, see {@link ParentDeathSignal}.
    *
-   * @throws IOException if the system can't execute it
+   * @throws IOException if the system cannot execute it
    */
   ChildCommand start(Consumer<Map<String, String>> editEnvironment) throws IOException {
     SignalRelay relay = new SignalRelay(groupWitness::drainSignals, outsideWitness::drainSignals);

@@ -6,47 +6,47 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides from the lease when the command must be told to end, and when it must be killed: never
- * later than the lease could be another's.
+ * Decides from the lease's validity when the command must receive TERM and when KILL, so that it
+ * ends before another client can acquire the lock.
  *
  * <pre>
- *   SAFE --lost, or no more than the grace is left--> ENDING --time is up--> OVER
- *   SAFE --the clocks say that the machine slept--> DOUBT --store confirms--> SAFE
- *                                                   DOUBT --lost, or no word for a second--> ENDING
+ *   SAFE --lost, or only the grace period remains--> ENDING --deadline--> KILL is due
+ *   SAFE --the clocks indicate a system suspend--> SUSPECT --store confirms--> SAFE
+ *   SUSPECT --lost, or no confirmation within a second--> ENDING
  * </pre>
  *
- * <p>The grace is what {@code --kill-after} says, and at most a third of what the lease lasts at
- * least, which is the session's TTL or a shorter lease time: a session never gets below two thirds
- * unless renewal fails, so a healthy lease never looks like one that ends.
+ * <p>The grace period is {@code --kill-after}, capped at a third of the session TTL or of a shorter
+ * lease time. A session's validity falls below two thirds only if renewal fails, so a healthy lease
+ * never enters the grace period.
  *
- * <p>A lease that an operator has taken away passes on when the action on its loss has returned,
- * which waits for the command's end. So the command has its grace then, within what the lease was
- * seen to last; one that was never seen held may have passed on, and leaves the last moment only,
- * as does one that is then taken by force, for which this looks again and again.
+ * <p>A revoked lease is released only when its loss callback returns, and that waits for the
+ * command to end. The command therefore gets its grace period, limited by the last observed expiry.
+ * It gets only {@link #MIN_GRACE} if the lease was never observed as held, since it may already be
+ * released, or if the lease is then revoked by force, which this class polls for.
  *
- * <p>Used by the main thread only; the time is handed in.
+ * <p>Used by the main thread only. The caller supplies the time.
  */
 final class LeaseMonitor {
 
-  /** What is to be done about the command. */
+  /** The action to apply to the command. */
   enum Verdict {
-    /** Nothing. */
+    /** No action. */
     SAFE,
-    /** Send TERM now; told once. */
+    /** Send TERM now. Returned only once. */
     TERMINATE,
-    /** It was told; wait. */
+    /** TERM was sent; wait. */
     ENDING,
     /** Send KILL now. */
     KILL
   }
 
   /**
-   * A lease that is gone already gives no time at all; this much still goes to a command that wants
-   * to tidy up, because a TERM with a KILL on its heels could as well not be sent.
+   * The time between TERM and KILL if the lease is already lost. Without any, the command could not
+   * clean up and TERM would be pointless.
    */
   static final Duration MIN_GRACE = Duration.ofMillis(100);
 
-  /** Kept from the end of the lease, for the time that a kill takes. */
+  /** KILL is sent this long before the lease expires, because it takes time to act. */
   private static final long KILL_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final long SUSPECT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -72,7 +72,7 @@ final class LeaseMonitor {
     this.graceNanos = Math.min(killAfter.toNanos(), leaseDuration.toNanos() / 3);
   }
 
-  /** Looks at the lease. */
+  /** Checks the lease and advances the state. */
   Verdict check(long nowNanos) {
     long remainingNanos = remainingNanos(nowNanos);
     if (state == State.ENDING) {
@@ -125,17 +125,17 @@ final class LeaseMonitor {
     return Math.max(MIN_GRACE.toNanos(), remainingNanos - KILL_MARGIN_NANOS);
   }
 
-  /** Whether the command was told to end because of the lease. */
+  /** Whether TERM was ordered because the lease is expiring or lost. */
   boolean isLosing() {
     return state == State.ENDING;
   }
 
-  /** How long until it may be killed. */
+  /** The time until KILL is due. */
   Duration untilKill(long nowNanos) {
     return Duration.ofNanos(Math.max(0, killNanos - nowNanos));
   }
 
-  /** When to look again at the latest. */
+  /** The longest time until {@link #check} must be called again. */
   long nanosUntilNextCheck(long nowNanos) {
     return switch (state) {
       case SAFE -> Math.max(1, remainingNanos(nowNanos) - graceNanos);

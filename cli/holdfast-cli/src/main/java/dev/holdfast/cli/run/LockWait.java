@@ -13,13 +13,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first half of a run: until the lock is granted, refused, or a signal ends the wait.
+ * The first phase of a run: waits until the lock is granted, the request fails, or a signal ends
+ * the wait.
  *
  * <pre>
  *   WAITING --granted--> the command is started
- *           --not granted, store away--> exit
- *           --INT, TERM, HUP, QUIT, ...--> request withdrawn --> exit 128 + n
- *           --USR1, USR2, WINCH, CONT--> WAITING: there is no command yet to pass them on to
+ *           --not granted, or store unavailable--> exit
+ *           --INT, TERM, HUP, QUIT, ...--> request cancelled --> exit 128 + n
+ *           --USR1, USR2, WINCH, CONT--> WAITING (no command to forward them to yet)
  * </pre>
  */
 final class LockWait {
@@ -27,7 +28,7 @@ final class LockWait {
   /** How a wait ended. */
   sealed interface Result {}
 
-  /** The lock is ours. */
+  /** The lock was acquired. */
   record Granted(Lease lease) implements Result {}
 
   /** A signal ended the wait. */
@@ -65,13 +66,13 @@ final class LockWait {
       } else if (event instanceof RunEvent.Inspected inspected) {
         progress.report(inspected.view(), nowNanos);
       } else if (event instanceof RunEvent.Signalled s && s.signal().endsWait()) {
-        request.cancel(false); // A grant that crosses this is given back by the library.
+        request.cancel(false); // The library releases a grant that races with this.
         return new Stopped(ExitCode.ofSignal(s.signal().number()));
       }
     }
   }
 
-  /** Runs on a thread of the library. */
+  /** Runs on a library thread. */
   private boolean postResult(@Nullable Lease lease, @Nullable Throwable failure) {
     if (lease != null) {
       return events.add(new RunEvent.Granted(lease));

@@ -15,8 +15,8 @@ final class NestedRun {
   private NestedRun() {}
 
   /**
-   * Why the lock must not be requested; empty if it may be. The environment alone does not tell:
-   * the enclosing run may use another store, or may have ended.
+   * The reason why the lock must not be requested; empty if it may be. The environment alone is not
+   * conclusive: the enclosing run may use another store, or may have ended.
    */
   static Optional<String> refusal(
       DistributedLock lock, boolean mayWait, Map<String, String> environment) {
@@ -41,7 +41,7 @@ final class NestedRun {
     return lock.tryInspectHead().map(QueueHead::view).orElseGet(lock::inspect).holders();
   }
 
-  /** A background job may outlive the enclosing run, and then gets the lock. */
+  /** A background job may outlive the enclosing run, and then acquires the lock. */
   private static boolean holderAwaitsThisProcess(
       LockView.Holder holder, Map<String, String> environment) {
     long holderPid = holder.party().pid();

@@ -7,19 +7,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lets the command die with us, even when we are killed with KILL: {@code setpriv --pdeathsig KILL}
- * of util-linux asks Linux to do that, then becomes the command.
+ * Makes the kernel kill the command when the CLI dies, even by KILL. The util-linux program {@code
+ * setpriv --pdeathsig KILL} sets the parent-death signal and then executes the command.
  *
- * <p>Linux takes the <em>thread</em> that started the child for its parent, so that must be the
- * main thread, which lives to the end. Not covered: what the command itself starts, programs that
- * run with the rights of another user (the system then forgets the request), and the moment before
- * setpriv has made the request.
+ * <p>Linux treats the <em>thread</em> that started the child as its parent, so that must be the
+ * main thread, which lives until exit. Not covered: the command's own children, set-user-ID
+ * programs (for which the kernel clears the signal), and the moment before setpriv has set it.
  */
 public final class ParentDeathSignal {
 
   private ParentDeathSignal() {}
 
-  /** Words to put before a command; none where the system can't do this. */
+  /** The arguments to prepend to a command; empty if setpriv is unavailable. */
   public static List<String> commandPrefix(Map<String, String> environment) {
     for (String folder : (environment.getOrDefault("PATH", "") + ":/usr/bin").split(":", -1)) {
       Path setpriv = Path.of(folder.isEmpty() ? "." : folder, "setpriv");
@@ -30,7 +29,7 @@ public final class ParentDeathSignal {
     return List.of();
   }
 
-  /** BusyBox has a setpriv too, which does not know this option. */
+  /** BusyBox's setpriv does not support this option. */
   private static boolean isBusyBox(Path program) {
     try {
       return program.toRealPath().getFileName().toString().contains("busybox");

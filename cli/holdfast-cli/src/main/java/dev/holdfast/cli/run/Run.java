@@ -18,12 +18,18 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** One {@code holdfast run} from its options to its exit code. Must be on the main thread. */
+/**
+ * Executes one {@code holdfast run}, from its options to its exit code. Must run on the main
+ * thread.
+ */
 public final class Run {
 
   private static final String CLIENT_NAME = "holdfast-run";
 
-  /** What the start of the driver on a busy machine may need, however short the wait. */
+  /**
+   * The minimum connect timeout, however short {@code --wait} is: a driver starts slowly on a busy
+   * machine.
+   */
   private static final Duration CONNECT_WAIT_MIN = Duration.ofSeconds(15);
 
   private final RunOptions options;
@@ -32,8 +38,8 @@ public final class Run {
   private final BlockingQueue<RunEvent> events = new LinkedBlockingQueue<>();
 
   /**
-   * Whether the main thread reads the events; until then there is nothing to withdraw. Guarded by
-   * this, so that no request follows an exit.
+   * Whether the lock was requested, after which signals go to the event queue instead of exiting at
+   * once. Guarded by this, so that no request is sent after an exit has begun.
    */
   private boolean requested;
 
@@ -43,7 +49,7 @@ public final class Run {
     this.environment = environment;
   }
 
-  /** Does it, and gives the exit code. */
+  /** Acquires the lock, runs the command, and returns the exit code. */
   public int execute() throws InterruptedException {
     Optional<CommandCheck.Problem> problem =
         new CommandCheck(environment).problem(options.command().get(0));
@@ -139,8 +145,8 @@ public final class Run {
   }
 
   /**
-   * A lease that outlasts the session's TTL shows the rest of the session, which will be renewed;
-   * its own rest is its whole time, less what clocks may run apart.
+   * If the lease time exceeds the session TTL, {@code remaining()} reflects only the session, which
+   * will be renewed. The lease time less 1% for clock drift is reported instead.
    */
   private Optional<Duration> expiresIn(Lease lease, LockClient client) {
     return options

@@ -6,8 +6,8 @@ import dev.holdfast.cli.posix.Signal;
 import java.util.Optional;
 
 /**
- * Something that the main thread has to react to. Every event goes through one queue to that one
- * thread, so nothing about a run is decided by two threads at once.
+ * An input to the main thread's event loop. All events pass through one queue to that thread, so
+ * the state of a run is never changed concurrently.
  */
 sealed interface RunEvent {
 
@@ -17,15 +17,15 @@ sealed interface RunEvent {
   /** The request for the lock has ended without a grant. */
   record NotGranted(Throwable cause) implements RunEvent {}
 
-  /** The store was asked who holds and who waits; empty when it did not tell. */
+  /** The result of inspecting the lock's holders and waiters; empty if the query failed. */
   record Inspected(Optional<LockView> view) implements RunEvent {}
 
-  /** The library says that the lease is lost. */
+  /** The lease's loss callback has run. */
   record LeaseLost() implements RunEvent {}
 
   /** The command has ended. */
   record CommandEnded(int exitCode) implements RunEvent {}
 
-  /** A signal was sent to us. */
+  /** The CLI received a signal. */
   record Signalled(Signal signal) implements RunEvent {}
 }

@@ -7,21 +7,21 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * What {@code holdfast run} was asked to do, checked.
+ * The validated options of {@code holdfast run}.
  *
- * @param name the lock
- * @param command the program and its arguments, at least one word
- * @param waitMax the longest wait; empty means without limit
- * @param leaseTime the bound of the lease; empty means that it is renewed
+ * @param name the lock's name
+ * @param command the program and its arguments; not empty
+ * @param waitMax the acquire timeout; empty for no limit
+ * @param leaseTime the maximum duration of the lease; empty to renew it until the command ends
  * @param atLeast the minimum hold time; zero for none
- * @param ttl the session's time to live; empty means the store's default
- * @param fair whether to keep the order of arrival strictly
- * @param note a text for others to see
- * @param url the store; empty means the embedded one
+ * @param ttl the session TTL; empty for the store's default
+ * @param fair whether to request strict FIFO order
+ * @param note a note shown to waiters and operators
+ * @param url the store; empty for the embedded one
  * @param credentials overrides the password in the URL
- * @param busyExitCode the exit code when the lock was not granted
- * @param killAfter how long a command that was told to end may take
- * @param killOnParentDeath whether the command is to die with us
+ * @param busyExitCode the exit code when the lock was not acquired
+ * @param killAfter the time between TERM and KILL
+ * @param killOnParentDeath whether the command is killed if the CLI dies
  */
 public record RunOptions(
     String name,
@@ -43,7 +43,7 @@ public record RunOptions(
     command = List.copyOf(command);
   }
 
-  /** Leaves the URL out, which may have a password. */
+  /** Omits the URL, which may contain a password. */
   @Override
   public String toString() {
     return "run " + name + " -- " + String.join(" ", command);

@@ -8,10 +8,12 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The store that was named, or the use of the shared embedded server when none was. */
+/**
+ * The store of a run: the configured address, or else a reference to the shared embedded server.
+ */
 final class RunStore implements AutoCloseable {
 
-  /** The scheme of the store inside of a process. */
+  /** The scheme of the in-process store. */
   private static final String MEMORY_SCHEME = "memory";
 
   private static final String MEMORY_STORE_WARNING =

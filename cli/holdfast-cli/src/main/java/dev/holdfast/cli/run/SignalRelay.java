@@ -12,11 +12,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
- * Works out who else has received each of our signals, so that the command gets it exactly once.
+ * Determines which other processes have received each of our signals, so that the command receives
+ * it exactly once.
  *
  * <p>Senders such as {@code timeout} and systemd signal our pid first and the other processes next.
- * Each signal is therefore held for a short window, and then compared with what two witnesses have
- * received: one in our process group, and one outside.
+ * Each signal is therefore delayed for a short window, and then compared with what two witness
+ * processes have received: one in our process group, and one outside.
  *
  * <p>Used by the main thread only.
  */
@@ -30,7 +31,7 @@ final class SignalRelay {
   private final Supplier<OptionalLong> outsideWitness;
   private final Queue<Arrival> pending = new ArrayDeque<>();
 
-  // For each signal, the last time that it happened.
+  // The most recent time of each signal.
   private final Map<Signal, Long> seenInside = new EnumMap<>(Signal.class);
   private final Map<Signal, Long> seenOutside = new EnumMap<>(Signal.class);
   private final Map<Signal, Long> delivered = new EnumMap<>(Signal.class);
@@ -40,7 +41,7 @@ final class SignalRelay {
   SignalRelay(Supplier<OptionalLong> groupWitness, Supplier<OptionalLong> outsideWitness) {
     this.groupWitness = groupWitness;
     this.outsideWitness = outsideWitness;
-    reset(); // Makes the call after the command's start quick.
+    reset(); // Warms up reset(), which must be fast just after the command starts.
   }
 
   /** Discards what the witnesses received before the command started. */
@@ -61,7 +62,9 @@ final class SignalRelay {
     return pending.isEmpty() ? Long.MAX_VALUE : pending.element().nanos() + WINDOW_NANOS - nowNanos;
   }
 
-  /** Polls the witnesses, and hands over the signals whose window has passed, in order. */
+  /**
+   * Polls the witnesses, and passes the signals whose window has elapsed to the receiver, in order.
+   */
   void deliver(long nowNanos, BiConsumer<Signal, SignalScope> receiver) {
     OptionalLong inside = groupWitness.get();
     hasWitness = inside.isPresent();
@@ -78,7 +81,7 @@ final class SignalRelay {
     }
   }
 
-  /** Who has received this signal since one window before the given time. */
+  /** Which processes have received this signal since one window before the given time. */
   SignalScope scopeOf(Signal signal, long nanos) {
     if (isRecent(seenInside, signal, nanos)) {
       return isRecent(seenOutside, signal, nanos) ? SignalScope.ALL : SignalScope.GROUP;

@@ -10,14 +10,14 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Routes signals to a receiver, on threads of the JVM, for the rest of the process.
+ * Routes signals to a receiver, on JVM threads, until the process exits.
  *
- * <p>Java has no supported way to this, but every JVM has {@code sun.misc.Signal} in its module
- * jdk.unsupported. It is used here only, and by reflection, because the compiler's warning about it
- * can't be switched off for one class.
+ * <p>Java has no supported signal API, but every JVM has {@code sun.misc.Signal} in the module
+ * jdk.unsupported. Only this class uses it, by reflection, because the compiler's warning about it
+ * cannot be suppressed for one class.
  *
- * <p>A signal that was ignored when we were started, as HUP under nohup, stays ignored, and the
- * command inherits that.
+ * <p>A signal that was ignored at startup, such as HUP under nohup, stays ignored, and the command
+ * inherits that.
  */
 final class Signals {
 
@@ -70,7 +70,7 @@ final class Signals {
       try {
         api.set(signal, api.handlerFor(() -> receiver.accept(signal)));
       } catch (InvocationTargetException e) {
-        // Not on this system, or kept by the JVM for itself: then the default applies.
+        // Unknown on this system, or reserved by the JVM; the default action applies.
         System.getLogger(Signals.class.getName())
             .log(
                 System.Logger.Level.DEBUG,

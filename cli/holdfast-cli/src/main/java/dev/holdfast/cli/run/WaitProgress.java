@@ -11,8 +11,8 @@ import java.util.Queue;
 import java.util.function.Supplier;
 
 /**
- * Tells a person who waits why: first after two seconds, then at growing intervals. The store is
- * asked by a thread of its own, so that a store that is slow to answer does not delay a Ctrl-C.
+ * Reports the holder and our queue position while waiting: first after two seconds, then at growing
+ * intervals. The store is queried on a separate thread, so that a slow store does not delay Ctrl-C.
  *
  * <p>Used by the main thread only.
  */
@@ -47,7 +47,7 @@ final class WaitProgress {
     return Math.max(0, nextNanos - nowNanos);
   }
 
-  /** To be called whenever the main thread wakes. */
+  /** Starts a query if one is due. Call it whenever the main thread wakes. */
   void tick(long nowNanos) {
     if (nextNanos - nowNanos > 0) {
       return;
@@ -64,7 +64,7 @@ final class WaitProgress {
     try {
       return Optional.of(inspector.get());
     } catch (HoldfastException e) {
-      return Optional.empty(); // The wait itself ends when the store stays away.
+      return Optional.empty(); // If the store stays unavailable, the acquisition itself fails.
     }
   }
 
@@ -80,7 +80,7 @@ final class WaitProgress {
     return Duration.ofNanos(nowNanos - startNanos);
   }
 
-  /** Our own request is the one of this process; another process waits only once for a name. */
+  /** Finds our request by pid, since a process has only one request per name. */
   private static OptionalInt queuePosition(List<LockView.Waiter> queue) {
     long pid = ProcessHandle.current().pid();
     for (int i = 0; i < queue.size(); i++) {

@@ -1,4 +1,4 @@
-/** {@code holdfast run}: wait for a lock, guard a child process by it. */
+/** {@code holdfast run}: acquires a lock and supervises a child process while holding it. */
 @NullMarked
 package dev.holdfast.cli.run;
 

@@ -5,7 +5,7 @@ import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The relation of this process to those that started it. */
+/** Inspects the ancestors of this process. */
 public final class Ancestors {
 
   private static final Pattern IGNORED =

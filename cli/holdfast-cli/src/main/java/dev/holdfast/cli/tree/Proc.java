@@ -41,7 +41,7 @@ record Proc(long pid, long started, long parent, long group) {
     return pids;
   }
 
-  /** Empty for a zombie too: in a container without an init process nobody reaps orphans. */
+  /** Empty for a zombie too: in a container without an init process, orphans are never reaped. */
   static Optional<Proc> of(long pid) {
     String stat = AVAILABLE ? readFile("/proc/" + pid + "/stat") : "";
     if (stat.isEmpty()) {
@@ -74,7 +74,7 @@ record Proc(long pid, long started, long parent, long group) {
     return new File("/proc/" + pid, file).exists();
   }
 
-  /** Empty if the process has ended or the file is not ours to read. */
+  /** Empty if the process has ended or we may not read the file. */
   String read(String file) {
     return readFile("/proc/" + pid + "/" + file);
   }

@@ -46,7 +46,9 @@ public record ProcessMarker(long id, long since) {
         .anyMatch(it -> it.getKey().startsWith(PREFIX) && it.getValue().equals(Long.toString(pid)));
   }
 
-  /** Words to put before a command to set the limit; none if this system does not allow it. */
+  /**
+   * The arguments to prepend to a command to set the limit; empty if this system does not allow it.
+   */
   public List<String> commandPrefix() throws InterruptedException {
     List<String> prefix = List.of(UtilLinux.path("prlimit"), "--locks=" + id + ":", "--");
     ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", ":");

@@ -40,7 +40,9 @@ public final class ProcessTree {
 
   private final ProcessMarker marker;
 
-  /** By pid, parents first: a shell must be signalled before it sees its child end and goes on. */
+  /**
+   * By pid, parents first: a shell must be signalled before it sees its child exit and continues.
+   */
   private Map<Long, Member> members = new LinkedHashMap<>();
 
   /** The previous listing; a scan skips those of its pids that are not members. */

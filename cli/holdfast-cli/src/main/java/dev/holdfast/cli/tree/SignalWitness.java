@@ -7,9 +7,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An idle process that shows whether a signal was sent to others besides us, which the kernel does
- * not tell a receiver. It blocks all signals, so they appear as pending in {@code /proc} even if it
- * is never scheduled.
+ * An idle process that shows whether a signal was also sent to other processes, which the kernel
+ * does not reveal to a receiver. It blocks all signals, so they appear as pending in {@code /proc}
+ * even if it is never scheduled.
  *
  * <p>Used by the main thread only.
  */
@@ -21,7 +21,7 @@ public final class SignalWitness implements AutoCloseable {
   private final boolean ownGroup;
   private Optional<Proc> process;
 
-  /** Starts one, in our process group or in its own. */
+  /** Starts a witness, in our process group or in its own. */
   public SignalWitness(Posix posix, boolean ownGroup) {
     this.posix = posix;
     this.ownGroup = ownGroup;
@@ -33,11 +33,14 @@ public final class SignalWitness implements AutoCloseable {
     return pid.isPresent() ? Proc.of(pid.getAsLong()) : Optional.empty();
   }
 
-  /** The set of signals received since the last call; empty if there can be no witness here. */
+  /**
+   * The set of signals received since the last call; empty if no witness can run on this system.
+   */
   public OptionalLong drainSignals() {
     OptionalLong signals = pending();
     if (process.isPresent() && (signals.orElse(0) != 0 || !process.get().isAlive())) {
-      // Only a new process has no pending signals. The two overlap, so that none is missed.
+      // Pending signals cannot be cleared, so replace the process. The two overlap, so that none is
+      // missed.
       Optional<Proc> next = start();
       signals = pending();
       close();

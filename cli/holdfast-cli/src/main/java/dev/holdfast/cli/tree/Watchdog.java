@@ -20,10 +20,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Watchdog implements AutoCloseable {
 
-  /** Names neither Holdfast nor Java, so that killing the CLI by name spares it. */
+  /**
+   * Contains neither "holdfast" nor "java", so that killing the CLI by name spares the watchdog.
+   */
   static final List<String> COMMAND = List.of("/bin/sh", "-c", "eval \"$SCRIPT\"", "lock-watchdog");
 
-  /** Not the marker of an enclosing run, whose watchdog would kill this one. */
+  /**
+   * The inherited variables. They exclude the marker of an enclosing run, whose watchdog would kill
+   * this one.
+   */
   private static final Set<String> INHERITED =
       Set.of("PATH", "LD_LIBRARY_PATH", "LANG", "LC_ALL", "LC_CTYPE");
 
@@ -33,7 +38,7 @@ public final class Watchdog implements AutoCloseable {
   private @Nullable String sent;
 
   /**
-   * A watchdog that does nothing until it is started.
+   * Creates a watchdog that does nothing until it is started.
    *
    * @param presence the pipe that keeps the embedded Redis running, if that is the store
    */

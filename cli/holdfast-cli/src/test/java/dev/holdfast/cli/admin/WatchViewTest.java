@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The layout, order and pace of {@code ls --watch}. */
+/** The layout, order and refresh rate of {@code ls --watch}. */
 class WatchViewTest {
 
   private static LockSummary lock(String name, int waiting) {

@@ -18,16 +18,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One run of the command in a JVM of its own and, so that a Ctrl-C can be sent to all of it, in a
- * process group of its own. Like a command of a terminal it starts with the signals at their
- * defaults: a shell starts its background jobs, these tests among them, with SIGINT ignored, which
- * every child inherits and a JVM then leaves as it is.
+ * One CLI invocation in its own JVM and its own process group, so that a test can send Ctrl-C to
+ * the whole group. Signals are reset to their defaults, as for a command in a terminal: a shell
+ * starts background jobs, possibly including these tests, with SIGINT ignored, and child JVMs would
+ * inherit that.
  */
 final class CliProcess {
 
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** For addresses: the JVMs of several tests may start at once. */
+  /** An address suffix, needed because the JVMs of several tests may start at once. */
   static final String LONG_CONNECT_TIMEOUT = "?connectTimeout=30s";
 
   private final ChildProcess process;
@@ -40,7 +40,7 @@ final class CliProcess {
     this.err = err;
   }
 
-  /** Collects what differs between runs. */
+  /** Configures one invocation. */
   static final class Builder {
 
     private final Path folder;
@@ -123,13 +123,13 @@ final class CliProcess {
           ChildProcess.start("holdfast", builder), run.resolve("out"), run.resolve("err"));
     }
 
-    /** Starts it and waits for its end. */
+    /** Starts it and waits for it to exit. */
     Result run() throws IOException {
       return start().awaitExit();
     }
   }
 
-  /** The words that start the command. */
+  /** The command line that starts the CLI. */
   static List<String> program(List<String> jvmOptions) {
     List<String> argv = new ArrayList<>(List.of(java()));
     argv.addAll(ChildJvm.SHORT_LIVED);
@@ -143,7 +143,7 @@ final class CliProcess {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
-  /** What is left of a run that has ended. */
+  /** The exit code and output of a finished invocation. */
   record Result(int exitCode, String out, String err) {
 
     Result expect(int code) {
@@ -162,15 +162,15 @@ final class CliProcess {
   }
 
   /**
-   * Ends whatever still runs of what was started in the folder, and waits for the embedded server,
-   * which ends then: it would write into the folder while that is being removed.
+   * Kills all processes that were started in the folder, and waits for the embedded server to stop.
+   * It would otherwise write to the folder while that is being deleted.
    */
   static void killAllIn(Path folder) {
     String mark = "HOLDFAST_STATE_DIR=" + folder.resolve("state") + "\0";
     Polling.until(
         TIMEOUT,
         () -> {
-          // Looked for anew each time: one of them may have just started another.
+          // List them on every attempt, because one may have just started another.
           List<ProcessHandle> remaining =
               ProcessHandle.allProcesses()
                   .filter(process -> environment(process).contains(mark))
@@ -178,7 +178,7 @@ final class CliProcess {
           remaining.forEach(ProcessHandle::destroyForcibly);
           return remaining.isEmpty() && !hasServer(folder);
         },
-        () -> "what was started in " + folder + " to end");
+        () -> "the processes in " + folder + " to end");
   }
 
   /** Whether the embedded server runs, or is just removing its files. */
@@ -221,7 +221,7 @@ final class CliProcess {
     process.resume();
   }
 
-  /** What the terminal does at a Ctrl-C: the whole process group gets the signal. */
+  /** Sends SIGINT to the whole process group, as a terminal does on Ctrl-C. */
   void pressCtrlC() throws IOException, InterruptedException {
     Process kill = new ProcessBuilder("sh", "-c", "kill -s INT -- -" + pid()).start();
     assertThat(kill.waitFor()).isZero();

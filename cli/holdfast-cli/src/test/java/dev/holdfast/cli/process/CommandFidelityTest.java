@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The command gets exactly what it was given: arguments, streams, environment. */
+/** The command receives its arguments, streams and environment unchanged. */
 @Tag("slow")
 class CommandFidelityTest {
 
@@ -132,7 +132,8 @@ class CommandFidelityTest {
 
   @Test
   void undecodableArgument_isRejected() throws IOException {
-    // Without UTF-8 Java reads other letters as the same replacement: two names would be one.
+    // Without UTF-8, Java decodes all non-ASCII letters to U+FFFD, so different names would
+    // collide.
     CliProcess.Result ended =
         CliProcess.command(folder, "run", "größe", "--url", "memory:", "--", "true")
             .environment("LC_ALL", "C")

@@ -19,13 +19,13 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Two commands in two terminals. */
+/** Several {@code holdfast run} processes contend for one lock. */
 @ParameterizedClass
 @EnumSource
 @Tag("slow")
 class ContentionTest {
 
-  /** Where the lock is. */
+  /** The store that the processes use. */
   enum Store {
     EMBEDDED,
     EXTERNAL
@@ -112,7 +112,7 @@ class ContentionTest {
     CliProcess holder = start("echo pid $$ ready; exec sleep 600", "--ttl", "12s");
     holder.awaitOut("ready");
     long commandPid = Long.parseLong(holder.out().strip().replaceAll("[^0-9]", ""));
-    // Its own poll is too rare to help: it must wake when the holder expires.
+    // The waiter polls too rarely for this test, so it must wake when the holder's session expires.
     CliProcess waiter = start("echo in", "--ttl", "1h");
     waiter.awaitErr("waiting for 'demo'");
     holder.kill();
@@ -152,7 +152,7 @@ class ContentionTest {
 
   @Test
   void concurrentRuns_areMutuallyExclusive() throws IOException {
-    // mkdir fails when another one is inside; the folder is what the lock guards.
+    // mkdir fails if another process is in the critical section.
     String guarded = "mkdir inside || exit 99; sleep 0.05; rmdir inside";
     List<CliProcess> runs = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
@@ -177,7 +177,7 @@ class ContentionTest {
       if ("acquired".equals(event.get("event"))) {
         assertThat((String) event.get("token")).matches("[0-9]{16,}");
       } else if (event.containsKey("place")) {
-        // Not of those told before it was in the queue.
+        // Skips the notices printed before the waiter was queued.
         assertThat(event.get("holders").toString())
             .contains("pid=" + holder.pid(), "note=a \"note\"", "token=");
         assertThat(event)

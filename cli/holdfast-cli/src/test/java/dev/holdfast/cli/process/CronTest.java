@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a job under cron relies on, with the embedded Redis. */
+/** The behaviour that cron jobs rely on, with the embedded Redis. */
 @Tag("slow")
 class CronTest {
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The command with a lock in etcd. */
+/** The CLI as real processes on a real etcd. */
 class EtcdTest {
 
   @TempDir Path folder;
@@ -72,6 +72,6 @@ class EtcdTest {
     holder.awaitExit().expect(79);
     CliProcess.Result free = run("echo in").run().expect(0);
     assertThat(free.out()).contains("in");
-    assertThat(free.err()).as("nothing from the driver").doesNotContain("grpc");
+    assertThat(free.err()).as("no driver log").doesNotContain("grpc");
   }
 }

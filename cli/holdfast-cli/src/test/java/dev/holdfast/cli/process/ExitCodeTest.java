@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Every exit code but those that need a second process. */
+/** All exit codes except those that need a second process. */
 class ExitCodeTest {
 
   @TempDir Path folder;

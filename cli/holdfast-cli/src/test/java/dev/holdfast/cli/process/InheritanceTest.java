@@ -11,7 +11,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Through the start script, a command inherits the same as without Holdfast. */
+/**
+ * When started through the start script, a command inherits the same process state as without
+ * Holdfast.
+ */
 @Tag("slow")
 class InheritanceTest {
 

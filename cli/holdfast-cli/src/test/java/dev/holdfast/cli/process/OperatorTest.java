@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator looks at what others hold, and takes it away. */
+/**
+ * The administrative commands {@code ls}, {@code show} and {@code release}, on locks held by other
+ * processes.
+ */
 @Tag("slow")
 class OperatorTest {
 

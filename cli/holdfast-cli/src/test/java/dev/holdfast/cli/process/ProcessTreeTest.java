@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The command's descendants end before the lock passes on. They all inherit one file lock, so the
- * kernel reports whether any of them is left.
+ * The command's descendants end before the next holder acquires the lock. They all inherit one file
+ * lock, so the kernel reports whether any of them is left.
  */
 @Tag("slow")
 class ProcessTreeTest {

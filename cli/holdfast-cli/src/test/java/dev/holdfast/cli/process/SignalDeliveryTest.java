@@ -59,7 +59,9 @@ class SignalDeliveryTest {
       String kill = "kill -s " + signal + " -- " + (pids.isEmpty() ? everyProcess(run) : pids);
       new ProcessBuilder("sh", "-c", kill).start().waitFor();
       run.awaitOut(signal);
-      if (pids.isEmpty()) { // Our list of processes must not be stale when we use it.
+      if (pids
+          .isEmpty()) { // The witnesses are replaced; wait, so that the next process list is
+                        // current.
         Polling.until(
             CliProcess.TIMEOUT,
             () -> witnesses.stream().noneMatch(ProcessHandle::isAlive),

@@ -14,7 +14,7 @@ class SignalTest {
 
   @TempDir Path folder;
 
-  /** A command that tells of every signal and goes on until it is told to end by USR2. */
+  /** Prints each signal that it receives, and exits on USR2. */
   private static final String PRINT_SIGNALS_SCRIPT =
       "for s in TERM HUP INT USR1 WINCH; do trap \"echo got-$s\" $s; done;"
           + " trap 'exit 9' USR2; echo ready; while :; do sleep 0.01; done 2>/dev/null";
@@ -82,7 +82,7 @@ class SignalTest {
     run.pause();
     dev.holdfast.testing.process.Polling.until(
         CliProcess.TIMEOUT, new Elapsed(4_200), () -> "the lease to end");
-    run.signal("USR1"); // Waits for us behind the CONT.
+    run.signal("USR1"); // Stays pending until CONT.
     run.resume();
     assertThat(run.awaitExit().expect(79).out()).doesNotContain("got-USR1");
   }
@@ -95,7 +95,7 @@ class SignalTest {
     dev.holdfast.testing.process.Polling.until(
         CliProcess.TIMEOUT,
         () -> ProcessHandle.of(command).isEmpty(),
-        () -> "the command to die with us");
+        () -> "the command to die with the CLI");
   }
 
   @Test
@@ -108,7 +108,7 @@ class SignalTest {
     handle.destroyForcibly();
   }
 
-  /** True when so many milliseconds have passed since the first question. */
+  /** True once the given time has elapsed since construction. */
   private static final class Elapsed implements java.util.function.BooleanSupplier {
     private final long deadlineNanos;
 

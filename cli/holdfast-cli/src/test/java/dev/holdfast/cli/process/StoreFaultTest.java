@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a command sees when its store fails. */
+/** The behaviour of the CLI when its store fails. */
 @Tag("slow")
 class StoreFaultTest {
 
@@ -108,7 +108,7 @@ class StoreFaultTest {
         TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
       FaultTrap broken = proxy.dropReply(MessageMatcher.next(), AfterDrop.CUT);
       String url = "redis://127.0.0.1:" + proxy.port();
-      // There is nothing to list, which is told by the exit code.
+      // Exit code 1 means that the listing succeeded and was empty.
       assertThat(CliProcess.command(folder, "ls", "--url", url).run().expect(1).err()).isEmpty();
       assertThat(broken.isTriggered()).isTrue();
     }
@@ -141,7 +141,7 @@ class StoreFaultTest {
       String pid = run.out().strip().substring("ready ".length());
       network.blackHole();
       run.awaitOut("got-TERM");
-      // Whoever comes in next finds the command of the first one dead.
+      // The next holder must find the first command dead.
       CliProcess next =
           command(
                   server.uri() + CliProcess.LONG_CONNECT_TIMEOUT,

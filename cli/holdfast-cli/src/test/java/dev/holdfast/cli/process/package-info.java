@@ -1,2 +1,2 @@
-/** The command as its users see it: real processes, real signals, real servers. */
+/** End-to-end tests of the CLI, with real processes, signals and servers. */
 package dev.holdfast.cli.process;

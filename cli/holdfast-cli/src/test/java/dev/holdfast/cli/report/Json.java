@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads JSON strictly, as a program at the other end of the pipe would. */
+/** A strict JSON parser for checking the CLI's output. */
 public final class Json {
 
   private final String text;

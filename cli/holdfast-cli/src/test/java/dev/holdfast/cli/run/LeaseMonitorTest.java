@@ -16,13 +16,13 @@ class LeaseMonitorTest {
   private static final Duration TTL = Duration.ofSeconds(30);
 
   private final SettableLease lease = new SettableLease();
-  private long nowNanos = -5_000_000_000L; // The monotonic clock may well be negative.
+  private long nowNanos = -5_000_000_000L; // System.nanoTime() may be negative.
 
   private LeaseMonitor newMonitor(Duration killAfter) {
     return new LeaseMonitor(lease, killAfter, TTL);
   }
 
-  /** Time goes on and nothing renews the lease. */
+  /** Advances the time without renewing the lease. */
   private void advance(Duration time) {
     nowNanos += time.toNanos();
     Duration left = lease.remaining.minus(time);
@@ -111,7 +111,7 @@ class LeaseMonitorTest {
   void revoked_nearTheObservedExpiry_killsBeforeIt() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     assertThat(monitor.nanosUntilNextCheck(nowNanos)).isEqualTo(Duration.ofSeconds(25).toNanos());
-    nowNanos += Duration.ofSeconds(28).toNanos(); // A look that came late.
+    nowNanos += Duration.ofSeconds(28).toNanos(); // The check is late.
     revoke();
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
     assertThat(monitor.untilKill(nowNanos)).isBetween(Duration.ofSeconds(1), Duration.ofSeconds(2));
@@ -161,7 +161,7 @@ class LeaseMonitorTest {
   @Test
   void systemSuspend_awaitsConfirmationForAtMostASecond() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
-    lease.remaining = Duration.ZERO; // And no loss reason: in doubt.
+    lease.remaining = Duration.ZERO; // With no loss reason, this means that the session is suspect.
     assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
     nowNanos += Duration.ofMillis(999).toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);

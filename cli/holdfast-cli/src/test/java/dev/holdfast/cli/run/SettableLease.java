@@ -5,7 +5,10 @@ import dev.holdfast.LossReason;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A lease whose validity the test sets, because a real one cannot be stopped at a nanosecond. */
+/**
+ * A lease whose validity the test sets, because a real lease's clock cannot be controlled
+ * precisely.
+ */
 final class SettableLease implements Lease {
 
   Duration remaining = Duration.ofSeconds(30);

@@ -15,12 +15,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * The processes that a demo has started, none of which outlives it: an orderly end and a Ctrl-C
- * kill them by a shutdown hook, and where Linux can, the death of this JVM does. For that they must
- * be started by a thread that lives to the end, which is the main one. Their folder goes with them.
+ * The child processes of a demo, and their temporary folder. They are killed and the folder is
+ * deleted on close or by a shutdown hook. On Linux they are also killed if this JVM dies, which
+ * requires that they are started by the main thread.
  *
- * <p>A Ctrl-C reaches this JVM only, where the system can do that: they have a session of their
- * own. Otherwise some would be gone before we know why.
+ * <p>Where possible they run in their own session, so that Ctrl-C reaches only this JVM. Otherwise
+ * their exit could be mistaken for a failure.
  */
 public final class ChildProcesses implements AutoCloseable {
 
@@ -40,12 +40,12 @@ public final class ChildProcesses implements AutoCloseable {
   private boolean closed;
 
   /**
-   * None yet, with a new folder for what they write.
+   * Creates the temporary folder and registers the shutdown hook.
    *
-   * @throws IllegalStateException if this JVM is being ended
+   * @throws IllegalStateException if this JVM is shutting down
    */
   public ChildProcesses() throws IOException {
-    // The hook waits for the folder, which is never made without one.
+    // The hook is registered first and blocks on this monitor, so the folder cannot leak.
     synchronized (this) {
       Runtime.getRuntime().addShutdownHook(hook);
       folder = Files.createTempDirectory("holdfast-demo-");
@@ -55,18 +55,18 @@ public final class ChildProcesses implements AutoCloseable {
   private static List<String> commandPrefix() {
     List<String> prefix = new ArrayList<>(ParentDeathSignal.commandPrefix(System.getenv()));
     if (!prefix.isEmpty()) {
-      // Of util-linux too.
+      // Like setpriv, this is part of util-linux.
       prefix.add("setsid");
     }
     return prefix;
   }
 
-  /** Where they may write. */
+  /** The temporary folder for their files. */
   Path folder() {
     return folder;
   }
 
-  /** Starts a program; the process is that of the program itself. */
+  /** Starts a program. The wrappers exec it, so the returned pid is the program's own. */
   synchronized Process start(ProcessBuilder builder) throws IOException {
     if (closed) {
       throw new DemoFailedException("the demo is shutting down", true);
@@ -78,7 +78,7 @@ public final class ChildProcesses implements AutoCloseable {
     return process;
   }
 
-  /** Starts a main class in a JVM with our class path, whose errors go into a file. */
+  /** Starts a JVM with our class path, and redirects its standard error to a file. */
   Process startJvm(
       Class<?> main, List<String> arguments, Map<String, String> environment, Path errors)
       throws IOException {
@@ -93,14 +93,14 @@ public final class ChildProcesses implements AutoCloseable {
     return start(builder);
   }
 
-  /** The archive of loaded classes that we run with, if there is one: it starts JVMs quicker. */
+  /** Our class data sharing archive, if any, which speeds up JVM startup. */
   private static List<String> archiveOptions() {
     return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter(option -> option.startsWith("-XX:SharedArchiveFile="))
         .toList();
   }
 
-  /** Called by the hook and by the end of the demo, perhaps at the same time. */
+  /** May be called concurrently by the shutdown hook and by {@link #close}. */
   private synchronized void killAll() {
     closed = true;
     if (Files.notExists(folder)) {
@@ -122,14 +122,14 @@ public final class ChildProcesses implements AutoCloseable {
     }
   }
 
-  /** Kills those that still run, waits for their ends, and removes the folder. */
+  /** Kills the remaining processes, waits for them to exit, and deletes the folder. */
   @Override
   public void close() {
     killAll();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // This JVM is being ended, and the hook has run.
+      // The JVM is shutting down, and runs the hook itself.
     }
   }
 }

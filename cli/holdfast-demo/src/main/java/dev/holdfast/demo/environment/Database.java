@@ -11,8 +11,8 @@ import java.util.List;
 import org.h2.tools.Server;
 
 /**
- * The database with the counter: in the memory of this JVM, and served to the workers on the
- * loopback address. Without its password nobody gets in, and no other database can be made there.
+ * An in-memory H2 database with the counter, served to the workers on the loopback address. It
+ * requires a password, and clients cannot create other databases.
  */
 public final class Database implements AutoCloseable {
 
@@ -59,12 +59,12 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /** Where workers connect, with the password. */
+  /** The JDBC URL for workers, including the password. */
   String uri() {
     return uri;
   }
 
-  /** All writes in order. */
+  /** Returns all writes in commit order, and the final counter value. */
   public WriteHistory history() throws SQLException {
     try (Statement statement = connection.createStatement()) {
       List<WriteHistory.Write> writes = new ArrayList<>();

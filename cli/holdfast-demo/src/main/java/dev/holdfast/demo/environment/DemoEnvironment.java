@@ -19,9 +19,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stage on which one half of a demo is played: a store, a database and workers, all in
- * processes of their own but the database, and all gone when it is closed. Used by one thread, the
- * main one.
+ * The store, database and workers for one variant of a demo. All but the database are child
+ * processes, and all are stopped on close. Used by the main thread only.
  */
 public final class DemoEnvironment implements AutoCloseable {
 
@@ -48,7 +47,7 @@ public final class DemoEnvironment implements AutoCloseable {
     closeables.push(database);
   }
 
-  /** Sets up the stage. */
+  /** Starts the database. Servers and workers are started on demand. */
   public static DemoEnvironment open(EnvironmentOptions options, EventLog log)
       throws IOException, SQLException, InterruptedException {
     ChildProcesses children = new ChildProcesses();
@@ -70,7 +69,7 @@ public final class DemoEnvironment implements AutoCloseable {
     return HexFormat.of().formatHex(bytes);
   }
 
-  /** Which half is played. */
+  /** The variant that is running. */
   public Variant variant() {
     return options.variant();
   }
@@ -80,13 +79,13 @@ public final class DemoEnvironment implements AutoCloseable {
     return lockName;
   }
 
-  /** The address of the store: the user's own, or that of the demo's first server. */
+  /** The address of the user's store, or else of the temporary primary. */
   public String store() throws IOException, InterruptedException {
     Optional<String> external = options.store();
     return external.isPresent() ? external.get() : primary().uri();
   }
 
-  /** The demo's first server. */
+  /** The temporary primary, which is started on the first call. */
   public RedisNode primary() throws IOException, InterruptedException {
     if (redis == null) {
       redis = node(0);
@@ -94,7 +93,7 @@ public final class DemoEnvironment implements AutoCloseable {
     return redis;
   }
 
-  /** Another server, which follows the one that is reached by a port. */
+  /** Starts a replica of the primary on the given port. */
   public RedisNode replica(int primaryPort) throws IOException, InterruptedException {
     return node(primaryPort);
   }
@@ -105,14 +104,14 @@ public final class DemoEnvironment implements AutoCloseable {
     return RedisNode.start(children, folder, password, primaryPort);
   }
 
-  /** An address that leads to a server, and that can lead to another later. */
+  /** Starts a proxy in front of a server. */
   public SwitchableProxy proxy(RedisNode node) throws IOException {
     SwitchableProxy proxy = SwitchableProxy.to(node.port());
     closeables.push(proxy);
     return proxy;
   }
 
-  /** Watches who holds the lock, as a lane of the picture. */
+  /** Starts recording the lock's holder in a store, as a lane of the timeline. */
   public void pollHolder(String lane, String uri) throws IOException {
     closeables.push(
         variant().isNaive()
@@ -125,12 +124,12 @@ public final class DemoEnvironment implements AutoCloseable {
     return worker(name, store());
   }
 
-  /** Starts a worker that finds the store at an address of its own. */
+  /** Starts a worker that connects to the given store address. */
   public WorkerProcess worker(String name, String store) throws IOException {
     return start(WorkerMain.class, List.of(), name, store);
   }
 
-  /** Starts a process in which some threads wait for the lock. */
+  /** Starts a process with the given number of threads that wait for the lock. */
   public WorkerProcess waiters(String name, int threads) throws IOException, InterruptedException {
     return start(WaiterMain.class, List.of(Integer.toString(threads)), name, store());
   }
@@ -158,42 +157,42 @@ public final class DemoEnvironment implements AutoCloseable {
     return worker;
   }
 
-  /** Tells something in words. */
+  /** Records an event with a free-form description. */
   public void note(String lane, String text) {
     log.add(Event.now(lane, EventType.NOTE, text));
   }
 
-  /** Tells that a worker is started. */
+  /** Records that a worker was restarted. */
   public void recordStart(String lane) {
     log.add(Event.now(lane, EventType.STARTED, ""));
   }
 
-  /** Tells that a server was killed. */
+  /** Records that a server was killed. */
   public void recordKill(String lane) {
     log.add(Event.now(lane, EventType.KILLED, ""));
   }
 
-  /** Tells that a replica takes the place of its primary. */
+  /** Records that a replica was promoted. */
   public void recordPromotion(String lane) {
     log.add(Event.now(lane, EventType.PROMOTED, ""));
   }
 
-  /** Lets time pass: how much is what the demo is about. */
+  /** Sleeps for a delay that is part of the scenario. */
   public void sleep(Duration time) throws InterruptedException {
     Thread.sleep(time.toMillis());
   }
 
-  /** Lets the watches see what has happened last. */
+  /** Gives the pollers time to observe the last change. */
   public void settle() throws InterruptedException {
     sleep(Duration.ofMillis(100));
   }
 
-  /** What the database has seen. */
+  /** The writes that the database has committed. */
   public WriteHistory history() throws SQLException {
     return database.history();
   }
 
-  /** Ends everything. */
+  /** Stops all processes, proxies and pollers, and the database. */
   @Override
   public void close() throws Exception {
     try {

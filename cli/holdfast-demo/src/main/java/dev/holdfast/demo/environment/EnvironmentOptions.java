@@ -4,19 +4,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a stage is set up for.
+ * The configuration of a {@link DemoEnvironment}.
  *
- * @param variant which half is played
- * @param store the user's own store; empty: servers of the demo's own
- * @param guarded whether tokens are shown to the guard
- * @param ttl how long a lock lasts without a renewal
+ * @param variant the variant to run
+ * @param store the user's store; empty to start temporary servers
+ * @param guarded whether the database checks fencing tokens
+ * @param ttl how long a lock lasts without renewal
  */
 public record EnvironmentOptions(
     Variant variant, Optional<String> store, boolean guarded, Duration ttl) {
 
-  /** Without the address, which may have a password. */
+  /** Omits the address, which may contain a password. */
   @Override
   public String toString() {
-    return "scene " + variant;
+    return "variant " + variant;
   }
 }

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a store again and again who holds the lock, and reports each change. */
+/** Polls a store for the lock's holder on its own thread, and records each change. */
 final class HolderPoller implements AutoCloseable {
 
   private static final long POLL_MILLIS = 15;
@@ -23,7 +23,7 @@ final class HolderPoller implements AutoCloseable {
   private final Thread thread;
   private volatile boolean closed;
 
-  /** One way to look. */
+  /** Reads the holder, in the format of one lock implementation. */
   private interface HolderQuery extends AutoCloseable {
 
     /** The holder's name; empty if there is none. */
@@ -98,7 +98,7 @@ final class HolderPoller implements AutoCloseable {
         Thread.sleep(POLL_MILLIS);
       }
     } catch (IOException | HoldfastException e) {
-      // A server that was killed holds nothing for anybody.
+      // The server was killed, so it no longer records a holder.
       if (!previous.isEmpty()) {
         log.add(Event.now(lane, EventType.HOLDER, ""));
       }
@@ -107,7 +107,7 @@ final class HolderPoller implements AutoCloseable {
     }
   }
 
-  /** Looks no more. */
+  /** Stops polling and disconnects. */
   @Override
   public void close() throws IOException, InterruptedException {
     closed = true;

@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 
-/** Free ports of the loopback address. */
+/** Finds free loopback ports. */
 final class Ports {
 
   private Ports() {}
 
-  /** One that is free now. */
+  /** Returns a port that is free at this moment. */
   static int free() throws IOException {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return socket.getLocalPort();

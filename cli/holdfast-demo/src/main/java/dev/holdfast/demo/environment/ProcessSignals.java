@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Stops processes and lets them go on. */
+/** Pauses and resumes processes with SIGSTOP and SIGCONT. */
 final class ProcessSignals {
 
   private static final long POLL_MILLIS = 2;
@@ -16,7 +16,7 @@ final class ProcessSignals {
 
   private ProcessSignals() {}
 
-  /** Returns when no thread of the process runs any more: the signal itself only asks for that. */
+  /** Returns when all threads of the process have stopped, since the signal is asynchronous. */
   static void pause(Process process) throws InterruptedException {
     send(process, "STOP");
     Path threads = Path.of("/proc/" + process.pid() + "/task");
@@ -32,7 +32,7 @@ final class ProcessSignals {
     send(process, "CONT");
   }
 
-  /** By the shell's own command, which is everywhere. */
+  /** Uses the shell's builtin, because a kill program may not be installed. */
   private static void send(Process process, String name) throws InterruptedException {
     try {
       Process kill =
@@ -60,7 +60,7 @@ final class ProcessSignals {
     }
   }
 
-  /** The letter stands behind the name, which is in brackets. */
+  /** The state letter follows the program name, which is in parentheses. */
   private static char state(Path stat) throws IOException {
     try {
       String line = Files.readString(stat, StandardCharsets.ISO_8859_1);

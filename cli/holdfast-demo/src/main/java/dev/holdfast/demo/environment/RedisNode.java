@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A redis-server of the demo's own, on a free port of the loopback address. */
+/** A temporary redis-server on a free loopback port. */
 public final class RedisNode {
 
   private static final String HOST = "127.0.0.1";
@@ -35,9 +35,9 @@ public final class RedisNode {
   }
 
   /**
-   * Starts one.
+   * Starts a server and waits until it responds.
    *
-   * @param primaryPort where the primary is to be found; 0: it is a primary itself
+   * @param primaryPort the port of the primary to replicate; 0 to start a primary
    */
   static RedisNode start(ChildProcesses children, Path folder, String password, int primaryPort)
       throws IOException, InterruptedException {
@@ -84,17 +84,17 @@ public final class RedisNode {
     return uriAt(port);
   }
 
-  /** Its address, when it is reached by another port. */
+  /** Its address through a proxy on another port. */
   public String uriAt(int otherPort) {
     return "redis://:%s@%s:%d".formatted(password, HOST, otherPort);
   }
 
-  /** Kills it (SIGKILL): it keeps nothing. */
+  /** Kills it with SIGKILL. It persists no data. */
   public void kill() throws InterruptedException {
     process.destroyForcibly().waitFor();
   }
 
-  /** Starts it again, as a replica of another, and waits until it has that one's data. */
+  /** Restarts it as a replica, and waits until it has synchronized. */
   public void restartAsReplicaOf(RedisNode primary) throws IOException, InterruptedException {
     process = launch(children, folder, password, port, primary.port);
     awaitSync();
@@ -105,12 +105,12 @@ public final class RedisNode {
     execute("REPLICAOF", "NO", "ONE");
   }
 
-  /** Waits until it has the data of its primary. */
+  /** Waits until it has synchronized with its primary. */
   public void awaitSync() throws InterruptedException {
     await("follow its primary", () -> info("replication").contains("master_link_status:up"));
   }
 
-  /** Waits until so many replicas are listed there. */
+  /** Waits until it reports this number of connected replicas. */
   public void awaitReplicas(int count) throws InterruptedException {
     await("have " + count + " replicas", () -> info("replication").contains("slaves:" + count));
   }

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * An address that can be led to another server, as a fail-over does with a virtual address, and
- * that can be cut off. Thread-safe.
+ * A TCP proxy that can be disconnected or switched to another server, like a virtual IP address in
+ * a failover. Thread-safe.
  */
 public final class SwitchableProxy implements Closeable {
 
@@ -35,18 +35,18 @@ public final class SwitchableProxy implements Closeable {
     return proxy;
   }
 
-  /** Where to knock. */
+  /** The port on which the proxy listens. */
   public int port() {
     return listener.getLocalPort();
   }
 
-  /** Breaks all connections, and refuses new ones. */
+  /** Closes all connections, and refuses new ones. */
   public void disconnect() {
     target = NO_TARGET;
     sockets.forEach(SwitchableProxy::closeQuietly);
   }
 
-  /** Breaks all connections; new ones go to another server. */
+  /** Closes all connections, and forwards new ones to another server. */
   public void switchTo(RedisNode node) {
     disconnect();
     target = node.port();
@@ -63,7 +63,7 @@ public final class SwitchableProxy implements Closeable {
       try {
         forward(listener.accept());
       } catch (IOException e) {
-        // Closed, or the server behind is not there: whoever knocks tries again.
+        // The listener is closed or the target is unreachable; in that case the client retries.
       }
     }
   }
@@ -80,7 +80,7 @@ public final class SwitchableProxy implements Closeable {
       startDaemon("demo-proxy-in", () -> copy(client, server));
       startDaemon("demo-proxy-out", () -> copy(server, client));
       if (port != target) {
-        throw new IOException("led elsewhere meanwhile");
+        throw new IOException("the target changed while connecting");
       }
     } catch (IOException e) {
       sockets.forEach(socket -> closeIfSame(socket, client));
@@ -105,7 +105,7 @@ public final class SwitchableProxy implements Closeable {
         out.write(buffer, 0, n);
       }
     } catch (IOException e) {
-      // The other direction ends with this one.
+      // Both sockets are closed below, which also ends the opposite direction.
     }
     closeQuietly(from);
     closeQuietly(to);
@@ -117,7 +117,7 @@ public final class SwitchableProxy implements Closeable {
     try {
       socket.close();
     } catch (IOException e) {
-      // It is gone in any case.
+      // The socket is unusable either way.
     }
   }
 

@@ -1,12 +1,12 @@
 package dev.holdfast.demo.environment;
 
-/** The ways in which a demo is played. */
+/** The lock implementations that a demo compares. */
 public enum Variant {
-  /** What one finds everywhere. */
+  /** The common SET NX recipe. */
   NAIVE("the naive way", "SET NX PX, DEL, no renewal, no token", ""),
-  /** With Holdfast. */
+  /** Holdfast with its defaults. */
   HOLDFAST("with Holdfast", "renewal, loss notification, fencing tokens", ""),
-  /** With Holdfast, where a grant counts only when a replica has it. */
+  /** Holdfast, with each grant confirmed by a replica. */
   REPLICAS(
       "with Holdfast and minReplicas",
       "a grant counts only when a replica has it",
@@ -22,12 +22,12 @@ public enum Variant {
     this.options = options;
   }
 
-  /** For a heading. */
+  /** The name in headings. */
   public String title() {
     return title;
   }
 
-  /** What it consists of. */
+  /** A summary of its features. */
   public String description() {
     return description;
   }
@@ -37,7 +37,7 @@ public enum Variant {
     return this == NAIVE;
   }
 
-  /** What is added to the address of the store. */
+  /** The options appended to the store's address. */
   String options() {
     return options;
   }

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A worker's process, seen from the demo. What it reports goes into the log. */
+/** Controls a worker process. A reader thread adds the events that it reports to the log. */
 public final class WorkerProcess {
 
   private static final Duration EVENT_TIMEOUT = Duration.ofSeconds(60);
@@ -71,7 +71,7 @@ public final class WorkerProcess {
     }
   }
 
-  /** Tells it what to do. */
+  /** Sends a command to its standard input. */
   public void send(String command) {
     try {
       process.getOutputStream().write((command + "\n").getBytes(StandardCharsets.UTF_8));
@@ -81,7 +81,7 @@ public final class WorkerProcess {
     }
   }
 
-  /** Waits until one of some things has happened to it. */
+  /** Waits until it reports an event of one of the given types. */
   public Event await(EventType first, EventType... others) throws InterruptedException {
     return log.await(name, EVENT_TIMEOUT, first, others);
   }
@@ -93,25 +93,28 @@ public final class WorkerProcess {
     log.add(Event.now(name, EventType.KILLED, ""));
   }
 
-  /** Stops it where it is (SIGSTOP). */
+  /** Pauses it (SIGSTOP). */
   public void pause() throws InterruptedException {
     ProcessSignals.pause(process);
     log.add(Event.now(name, EventType.PAUSED, ""));
   }
 
-  /** Lets it go on (SIGCONT). */
+  /** Resumes it (SIGCONT). */
   public void resume() throws InterruptedException {
     log.add(Event.now(name, EventType.RESUMED, ""));
     ProcessSignals.resume(process);
   }
 
-  /** Lets it end: its input is over. Whoever takes too long over that is killed in the end. */
+  /**
+   * Closes its standard input and waits briefly for it to exit. {@link ChildProcesses} kills it
+   * otherwise.
+   */
   void shutDown() throws InterruptedException {
     exitExpected = true;
     try {
       process.getOutputStream().close();
     } catch (IOException e) {
-      // It has ended already.
+      // It has already exited.
     }
     process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }

@@ -3,26 +3,26 @@ package dev.holdfast.demo.environment;
 import java.util.List;
 
 /**
- * What the database has seen: every write adds one to what its writer had read, so that what is
- * missing in the end was lost.
+ * The writes that the database has committed. Each increments the value that its writer read, so
+ * any difference between their number and the final value is lost updates.
  *
- * @param writes in the order of their commits
- * @param finalValue of the counter in the end
+ * @param writes in commit order
+ * @param finalValue the counter after the last write
  */
 public record WriteHistory(List<Write> writes, long finalValue) {
 
   /**
-   * A write.
+   * One committed write.
    *
-   * @param number in the order of all
-   * @param worker who wrote
-   * @param token under which; 0 for none
-   * @param readValue the amount that the worker had read
-   * @param writtenValue the amount that it wrote
+   * @param number its sequence number
+   * @param worker the writer's name
+   * @param token the writer's fencing token; 0 for none
+   * @param readValue the value that the worker had read
+   * @param writtenValue the value that it wrote
    */
   public record Write(long number, String worker, long token, long readValue, long writtenValue) {}
 
-  /** Copies. */
+  /** Copies the list. */
   public WriteHistory {
     writes = List.copyOf(writes);
   }
@@ -32,7 +32,7 @@ public record WriteHistory(List<Write> writes, long finalValue) {
     return writes.size() - finalValue;
   }
 
-  /** Whether a write went over one that its writer did not know of. */
+  /** Whether a write overwrote an update that its writer had not read. */
   public boolean isStaleWrite(long number) {
     long previous = 0;
     for (Write write : writes) {
@@ -44,7 +44,7 @@ public record WriteHistory(List<Write> writes, long finalValue) {
     return false;
   }
 
-  /** Whether tokens never fell from one write to the next. */
+  /** Whether tokens never decreased from one write to the next. */
   public boolean tokensAreMonotonic() {
     long highest = 0;
     for (Write write : writes) {

@@ -1,22 +1,25 @@
 package dev.holdfast.demo.event;
 
-/** A demo could not come to its end: nothing is known about the promise. */
+/** A demo could not finish, so it has no result. */
 public final class DemoFailedException extends RuntimeException {
 
   private final boolean interrupted;
 
-  /** With a message for the user. */
+  /** Creates the exception with a message for the user. */
   public DemoFailedException(String message) {
     this(message, false);
   }
 
-  /** With a message, and whether the user wants no more of it, who needs no message then. */
+  /**
+   * Creates the exception. If {@code interrupted}, the user aborted the demo and the message is not
+   * shown.
+   */
   public DemoFailedException(String message, boolean interrupted) {
     super(message);
     this.interrupted = interrupted;
   }
 
-  /** Whether it was ended by a Ctrl-C, or by a reader that has gone, such as {@code head}. */
+  /** Whether the demo was aborted by Ctrl-C or by a closed output pipe, as with {@code head}. */
   public boolean interrupted() {
     return interrupted;
   }

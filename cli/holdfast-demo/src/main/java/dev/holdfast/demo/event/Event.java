@@ -4,34 +4,36 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * Something that has happened, by the clock of this machine, which its processes share.
+ * An event in a demo, timed by the wall clock that all its processes share.
  *
- * @param micros since 1970
- * @param lane the process or server
- * @param type it was
- * @param detail what belongs to it, or nothing
+ * @param micros microseconds since the epoch
+ * @param lane the process or server, which has its own row in the timeline
+ * @param type the kind of event
+ * @param detail the data that {@link EventType} specifies for this type; may be empty
  */
 public record Event(long micros, String lane, EventType type, String detail) {
 
-  /** What happens now. */
+  /** Creates an event with the current time. */
   public static Event now(String lane, EventType type, String detail) {
     return new Event(nowMicros(), lane, type, detail);
   }
 
-  /** The time now. */
+  /** The current time in microseconds since the epoch. */
   public static long nowMicros() {
     return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
   }
 
-  /** The line by which a worker reports it; the lane is the worker. */
+  /**
+   * Formats the event as a worker reports it. The lane is omitted, since it is the sending worker.
+   */
   public String line() {
     return micros + " " + type + " " + detail;
   }
 
   /**
-   * Reads such a line.
+   * Parses the output of {@link #line}.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if the line is not an event
    */
   public static Event parse(String lane, String line) {
     String[] fields = line.split(" ", 3);
@@ -41,7 +43,7 @@ public record Event(long micros, String lane, EventType type, String detail) {
     return new Event(Long.parseLong(fields[0]), lane, EventType.valueOf(fields[1]), fields[2]);
   }
 
-  /** One of the numbers in the detail. */
+  /** Parses one of the space-separated numbers in the detail. */
   public long number(int index) {
     return Long.parseLong(detail.split(" ", -1)[index]);
   }

@@ -9,19 +9,19 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what happens, tells it on, and lets a demo wait for it. Thread-safe. */
+/** Records events, passes them to a listener, and lets a demo wait for them. Thread-safe. */
 public final class EventLog {
 
   private final Consumer<Event> listener;
   private final List<Event> events = new ArrayList<>();
   private @Nullable RuntimeException failure;
 
-  /** With somebody who is told of each event, one after the other. */
+  /** Creates an empty log. The listener is called for one event at a time. */
   public EventLog(Consumer<Event> listener) {
     this.listener = listener;
   }
 
-  /** Adds an event. If its listener fails, so does the demo. */
+  /** Adds an event. If the listener fails, so does the demo. */
   public synchronized void add(Event event) {
     events.add(event);
     try {
@@ -32,7 +32,7 @@ public final class EventLog {
     notifyAll();
   }
 
-  /** Ends all waiting: something is wrong with the stage. The first failure counts. */
+  /** Makes all current and future waits throw. Only the first failure is kept. */
   public synchronized void fail(RuntimeException reason) {
     if (failure == null) {
       failure = reason;
@@ -40,15 +40,15 @@ public final class EventLog {
     }
   }
 
-  /** All events until now, in the order of their times. */
+  /** All events so far, sorted by time. */
   public synchronized List<Event> events() {
     return events.stream().sorted(Comparator.comparingLong(Event::micros)).toList();
   }
 
   /**
-   * Waits until one of some things has happened in a lane.
+   * Waits for an event of one of the given types in a lane.
    *
-   * @throws DemoFailedException if it does not in time
+   * @throws DemoFailedException on timeout
    */
   public synchronized Event await(
       String lane, Duration timeout, EventType first, EventType... others)
@@ -73,12 +73,12 @@ public final class EventLog {
     }
   }
 
-  /** How often something has happened. */
+  /** The number of events of a type. */
   public synchronized int count(EventType type) {
     return (int) events.stream().filter(event -> event.type() == type).count();
   }
 
-  /** Waits until something has happened so many times, in whichever lanes. */
+  /** Waits until there are {@code count} events of a type, in any lanes. */
   public synchronized void awaitCount(EventType type, int count, Duration timeout)
       throws InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();

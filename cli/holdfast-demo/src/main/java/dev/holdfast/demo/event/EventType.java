@@ -1,43 +1,43 @@
 package dev.holdfast.demo.event;
 
-/** What can happen. The detail that belongs to it stands in brackets. */
+/** The types of events. The content of an event's detail is given in parentheses. */
 public enum EventType {
-  /** A worker begins to ask for the lock. */
+  /** A worker requests the lock. */
   REQUESTED,
-  /** The store refuses to grant it (why). */
+  /** The store refuses the request (reason). */
   NOT_GRANTED,
-  /** A worker has it, as it believes from now on (token). */
+  /** A worker has acquired the lock, and from now on believes that it holds it (token). */
   ACQUIRED,
-  /** It has read the counter (value). */
+  /** A worker has read the counter (value). */
   READ,
-  /** It has looked whether it still holds the lock, and is about to write. */
+  /** A worker has checked that it still holds the lock, and is about to write. */
   CHECKED,
-  /** It has written (number of the write, old value, new value). */
+  /** A worker has written the counter (sequence number of the write, old value, new value). */
   WROTE,
-  /** The database has refused its write (accepted token). */
+  /** The database has rejected a worker's write (highest accepted token). */
   WRITE_REJECTED,
-  /** It was told that its lease is lost. */
+  /** A worker was notified that its lease is lost. */
   LOST,
-  /** It gives the lock back. */
+  /** A worker is about to release the lock. */
   RELEASING,
-  /** It has removed what it believes to be its own old lock. */
+  /** A restarted worker has deleted a lock that it assumes to be its own. */
   CLEARED,
-  /** It has done what it was asked for. */
+  /** A worker has completed its command. */
   DONE,
-  /** It is ready to be told what to do. */
+  /** A worker is ready for commands. */
   READY,
   /** A process was started. */
   STARTED,
-  /** It was stopped by SIGSTOP. */
+  /** A process was paused by SIGSTOP. */
   PAUSED,
-  /** It goes on. */
+  /** A process was resumed by SIGCONT. */
   RESUMED,
-  /** It was killed. */
+  /** A process was killed. */
   KILLED,
-  /** A replica takes the place of its primary. */
+  /** A replica was promoted to primary. */
   PROMOTED,
-  /** The store names its holder (name; empty for none). */
+  /** The holder recorded in the store has changed (name; empty for none). */
   HOLDER,
-  /** Something else, told in words. */
+  /** Any other event (description). */
   NOTE
 }

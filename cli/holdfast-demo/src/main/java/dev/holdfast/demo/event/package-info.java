@@ -1,4 +1,4 @@
-/** What happens in a demo, as the processes report it. */
+/** The events that a demo's processes report. */
 @NullMarked
 package dev.holdfast.demo.event;
 

@@ -1,23 +1,23 @@
 package dev.holdfast.demo.picture;
 
 /**
- * A state that lasts.
+ * A state that lasts for an interval of the timeline.
  *
- * @param kind which
- * @param from when it began, in seconds
- * @param to when it ended
- * @param label what is written into it
+ * @param kind the state
+ * @param from the start, in seconds
+ * @param to the end, in seconds
+ * @param label the text inside the bar
  */
 record Bar(Kind kind, double from, double to, String label) {
 
   enum Kind {
     /** A worker waits for the lock. */
     WAITING,
-    /** It believes that it has the lock. */
+    /** A worker believes that it holds the lock. */
     BELIEVES_HELD,
-    /** Its process is stopped. */
+    /** A worker's process is paused. */
     PAUSED,
-    /** The store says who has the lock. */
+    /** The store records the labelled worker as the holder. */
     HOLDER
   }
 

@@ -1,17 +1,17 @@
 package dev.holdfast.demo.picture;
 
 /**
- * Something that happens at once.
+ * An instantaneous event on the timeline.
  *
- * @param kind what
- * @param at when, in seconds
- * @param label what is written beside it
+ * @param kind the event
+ * @param at the time, in seconds
+ * @param label the text beside the mark
  */
 record Mark(Kind kind, double at, String label) {
 
   enum Kind {
     WRITE('W'),
-    /** A write over another that the writer did not know of. */
+    /** A write that overwrites an update that the writer has not read. */
     STALE_WRITE('D'),
     WRITE_REJECTED('R'),
     LOST('L'),
@@ -26,7 +26,7 @@ record Mark(Kind kind, double at, String label) {
       this.letter = letter;
     }
 
-    /** For the terminal. */
+    /** The symbol in the terminal picture. */
     char letter() {
       return letter;
     }

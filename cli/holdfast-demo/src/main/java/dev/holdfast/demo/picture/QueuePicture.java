@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws what many waiters cost: bars for the commands, and a dot for each handing over.
+ * Draws the result of the queue demo: a bar for each command rate, and a dot for each handoff.
  *
- * @param title of the whole
- * @param allSeries the naive one first
+ * @param title the picture's title
+ * @param allSeries one per variant, the naive one first
  */
 public record QueuePicture(String title, List<Series> allSeries) {
 
@@ -18,20 +18,20 @@ public record QueuePicture(String title, List<Series> allSeries) {
   private static final double ROW = 34;
   private static final int COLUMNS = 40;
 
-  /** The dots stand on a scale of powers of ten, from a tenth of a millisecond. */
+  /** The start of the logarithmic latency axis. */
   private static final double AXIS_MIN_MILLIS = 0.1;
 
   private static final int DECADES = 4;
 
   /**
-   * What was measured in one half.
+   * The measurements of one variant.
    *
-   * @param title of the half
-   * @param naive whether it is the naive one
-   * @param commandsPerSecond while all waited
-   * @param handoffMillis from each release to the next entry
-   * @param median of these
-   * @param longest of these
+   * @param title the variant's title
+   * @param naive whether it uses the naive lock
+   * @param commandsPerSecond the server's command rate while all clients waited
+   * @param handoffMillis the time from each release to the next acquisition
+   * @param median the median handoff latency
+   * @param longest the maximum handoff latency
    */
   public record Series(
       String title,
@@ -41,13 +41,13 @@ public record QueuePicture(String title, List<Series> allSeries) {
       double median,
       double longest) {
 
-    /** Copies. */
+    /** Copies the list. */
     public Series {
       handoffMillis = List.copyOf(handoffMillis);
     }
   }
 
-  /** Copies. */
+  /** Copies the list. */
   public QueuePicture {
     allSeries = List.copyOf(allSeries);
   }
@@ -56,7 +56,7 @@ public record QueuePicture(String title, List<Series> allSeries) {
     return Math.max(1, allSeries.stream().mapToDouble(Series::commandsPerSecond).max().orElse(1));
   }
 
-  /** For the terminal. */
+  /** Renders the picture as terminal lines. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add("Commands per second while all wait:");
@@ -83,7 +83,7 @@ public record QueuePicture(String title, List<Series> allSeries) {
     return lines;
   }
 
-  /** As a file. */
+  /** Renders the picture as an SVG document. */
   public String svg() {
     Svg svg = new Svg();
     double height = 130 + 2 * ROW * allSeries.size() + 40;

@@ -1,6 +1,9 @@
 package dev.holdfast.demo.picture;
 
-/** The colours of all pictures. They bring their own white ground, for dark pages too. */
+/**
+ * The style sheet of all pictures. It includes a white background, so that they are legible on dark
+ * pages.
+ */
 final class Style {
 
   static final String CSS =
@@ -35,7 +38,6 @@ final class Style {
       .ours { fill: #2f6fc4; }
       """;
 
-  /** How many colours there are for holders. */
   static final int HOLDER_COLOURS = 3;
 
   private Style() {}

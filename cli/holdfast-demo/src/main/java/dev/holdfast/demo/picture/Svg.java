@@ -36,7 +36,7 @@ final class Svg {
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
   }
 
-  /** The whole file. */
+  /** Wraps the elements written so far in a complete SVG document. */
   String document(double width, double height, String title, String style) {
     return format(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%.0f\" height=\"%.0f\" ",

@@ -4,7 +4,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** Draws timelines, one under the other and all on one scale, as SVG. */
+/** Draws timelines as SVG, stacked vertically on one time scale. */
 public final class SvgPicture {
 
   private static final double WIDTH = 900;
@@ -29,7 +29,7 @@ public final class SvgPicture {
     this.scale = (WIDTH - LEFT - RIGHT) / longest;
   }
 
-  /** The text of a file with all halves. */
+  /** Returns an SVG document with all timelines. */
   public static String draw(String title, List<Timeline> timelines) {
     return new SvgPicture(timelines).draw(title);
   }
@@ -96,7 +96,8 @@ public final class SvgPicture {
       String label = mark.label();
       double width = label.length() * CHAR_WIDTH;
       double labelX = x(mark.at()) - width / 2;
-      // The end of a lease has one text, over the time before: behind it another may begin.
+      // Adjacent loss marks share one label on their left, because a new lease may start on their
+      // right.
       if (i + 1 < lane.marks().size() && shareLabel(mark, lane.marks().get(i + 1))) {
         i++;
         Mark last = lane.marks().get(i);
@@ -128,7 +129,7 @@ public final class SvgPicture {
     svg.rect(left, middle - BAR_HEIGHT / 2, Math.max(width, 1), BAR_HEIGHT, style(bar));
     double text = bar.label().length() * CHAR_WIDTH;
     if (text < width) {
-      // At the beginning, which nothing else covers.
+      // Placed at the start of the bar, which no other bar covers.
       svg.text(left + Math.min(width, text + 14) / 2, middle + 4, "in", bar.label());
     }
   }
@@ -143,7 +144,7 @@ public final class SvgPicture {
     svg.circle(x, middle, DOT_RADIUS, style(mark.kind()));
   }
 
-  /** One holder after the other: each has a colour of its own. */
+  /** Holders have different colours, so that consecutive bars can be distinguished. */
   private static String style(Bar bar) {
     return switch (bar.kind()) {
       case HOLDER -> "holder" + bar.label().charAt(0) % Style.HOLDER_COLOURS;

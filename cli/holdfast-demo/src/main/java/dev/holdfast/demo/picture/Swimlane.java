@@ -4,16 +4,16 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A process or server in the picture.
+ * The timeline row of one process or server.
  *
- * @param name whose
- * @param bars in any order
- * @param marks in order
+ * @param name the process or server
+ * @param bars its states, in any order
+ * @param marks its events, sorted by time
  */
 record Swimlane(String name, List<Bar> bars, List<Mark> marks) {
 
   Swimlane {
-    // What covers others comes last.
+    // Sorted into drawing order: later bars cover earlier ones.
     bars = bars.stream().sorted(Comparator.comparing(Bar::kind)).toList();
     marks = List.copyOf(marks);
   }

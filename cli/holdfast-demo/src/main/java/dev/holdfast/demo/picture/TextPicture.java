@@ -12,7 +12,7 @@ public final class TextPicture {
 
   private TextPicture() {}
 
-  /** The lines of one half. */
+  /** Renders the timeline of one variant. */
   public static List<String> draw(Timeline timeline) {
     List<String> lines = new ArrayList<>();
     lines.add(timeline.title() + ": " + timeline.verdict());
@@ -30,7 +30,7 @@ public final class TextPicture {
     return lines;
   }
 
-  /** What the letters mean. */
+  /** Explains the symbols. */
   public static List<String> legend() {
     return List.of(
         "  . waits   = believes that it has the lock   z stopped   (server) A: A has the lock",
@@ -63,7 +63,7 @@ public final class TextPicture {
     }
     int nextFreeColumn = 0;
     for (Mark mark : lane.marks()) {
-      // Two at once stand beside each other.
+      // Simultaneous marks are placed side by side.
       int column = Math.min(COLUMNS - 1, Math.max(nextFreeColumn, column(timeline, mark.at())));
       cells[column] = mark.kind().letter();
       nextFreeColumn = column + 1;

@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * One half of a demo, as it is drawn.
+ * The drawable model of one variant of a demo.
  *
- * @param title of this half
- * @param verdict what came of it
- * @param passed whether that is as it should be
- * @param seconds how long it took
- * @param lanes from top to bottom
- * @param tokens all tokens, in rising order: in the picture they are numbered from 1
+ * @param title the variant's title
+ * @param verdict a summary of the outcome
+ * @param passed whether the outcome is correct
+ * @param seconds the duration
+ * @param lanes the rows, from top to bottom
+ * @param tokens all fencing tokens in ascending order; the picture numbers them from 1
  */
 public record Timeline(
     String title,
@@ -22,13 +22,13 @@ public record Timeline(
     List<Swimlane> lanes,
     List<Long> tokens) {
 
-  /** Copies. */
+  /** Copies the lists. */
   public Timeline {
     lanes = List.copyOf(lanes);
     tokens = List.copyOf(tokens);
   }
 
-  /** The tokens in full; empty if there is none. */
+  /** Maps the token numbers in the picture to the full tokens; empty if there are none. */
   String tokenLegend() {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < tokens.size(); i++) {
@@ -37,7 +37,7 @@ public record Timeline(
     return text.toString();
   }
 
-  /** When at least two workers believed that they had the lock. */
+  /** The intervals in which at least two workers believed that they held the lock. */
   List<Bar> overlaps() {
     TreeSet<Double> times = new TreeSet<>();
     for (Swimlane lane : lanes) {

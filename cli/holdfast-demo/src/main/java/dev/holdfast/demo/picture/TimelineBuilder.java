@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Makes lanes out of events. */
+/** Builds a {@link Timeline} from events. */
 public final class TimelineBuilder {
 
-  /** Blank time behind the last event, as a part of all. */
+  /** Blank space after the last event, as a fraction of the duration. */
   private static final double MARGIN = 0.03;
 
   private final List<Event> events;
@@ -20,12 +20,12 @@ public final class TimelineBuilder {
   private final List<Long> tokens;
 
   /**
-   * With what has happened.
+   * Creates a builder.
    *
-   * @param events in the order of their times
-   * @param startMicros when time begins
-   * @param isStaleWrite whether a write, by its number, went over one that its writer did not know
-   *     of
+   * @param events sorted by time
+   * @param startMicros the origin of the time axis
+   * @param isStaleWrite whether the write with a given number overwrote an update that its writer
+   *     had not read
    */
   public TimelineBuilder(List<Event> events, long startMicros, LongPredicate isStaleWrite) {
     this.events = List.copyOf(events);
@@ -46,7 +46,7 @@ public final class TimelineBuilder {
     return Math.max(0, (event.micros() - startMicros) / 1e6);
   }
 
-  /** The whole, with these lanes. */
+  /** Builds the timeline with the named lanes. */
   public Timeline build(String title, String verdict, boolean passed, List<String> names) {
     List<Swimlane> lanes = names.stream().map(this::lane).toList();
     return new Timeline(title, verdict, passed, seconds, lanes, tokens);
@@ -91,7 +91,7 @@ public final class TimelineBuilder {
         }
         case WROTE, NOT_GRANTED, CLEARED, PROMOTED -> marks.add(mark(event, now));
         default -> {
-          // Told in words only.
+          // Printed in the event log, but not drawn.
         }
       }
     }

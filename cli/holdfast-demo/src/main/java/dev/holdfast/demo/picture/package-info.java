@@ -1,4 +1,4 @@
-/** Draws what has happened. */
+/** Draws the results of demos, as text and as SVG. */
 @NullMarked
 package dev.holdfast.demo.picture;
 

@@ -5,22 +5,22 @@ import dev.holdfast.spi.StoreAddress;
 import java.util.List;
 
 /**
- * Where one Redis is. Its {@code toString} leaves the password out.
+ * The address of a single Redis server.
  *
- * @param host name or number
- * @param port its port
- * @param user empty: the default user
- * @param password empty: none
- * @param database its number
+ * @param host the host name or IP address
+ * @param port the port
+ * @param user empty for the default user
+ * @param password empty for none
+ * @param database the database index
  */
 public record RedisAddress(String host, int port, String user, String password, int database) {
 
   private static final int DEFAULT_PORT = 6379;
 
   /**
-   * Reads {@code redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]}.
+   * Parses {@code redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]}.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if the text has another form
    */
   public static RedisAddress parse(String text) {
     StoreAddress address = StoreAddress.parse(text);
@@ -40,7 +40,7 @@ public record RedisAddress(String host, int port, String user, String password, 
         database.isEmpty() ? 0 : Integer.parseInt(database));
   }
 
-  /** Without the password. */
+  /** Omits the password. */
   @Override
   public String toString() {
     return "redis://" + new Endpoint(host, port);

@@ -1,4 +1,4 @@
-/** The few lines of a Redis client that the naive half, and the stage, get by with. */
+/** Direct access to Redis, for the naive lock and for controlling the demos' servers. */
 @NullMarked
 package dev.holdfast.demo.redis;
 

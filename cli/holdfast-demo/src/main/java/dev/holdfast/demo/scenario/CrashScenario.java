@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A worker is killed while it holds the lock, and started again. The naive one removes the lock
- * that its crash has left behind, which is another's by then.
+ * A worker is killed while it holds the lock, and restarted. The naive worker then deletes the lock
+ * that it assumes was left by its crash, but which another worker holds by now.
  *
- * <p>The process that is "started again" has been waiting, so that the picture does not depend on
- * how long this machine takes to start a JVM.
+ * <p>The "restarted" process is started in advance, so that the picture does not depend on JVM
+ * startup time.
  */
 final class CrashScenario implements FailureScenario {
 
@@ -64,7 +64,8 @@ final class CrashScenario implements FailureScenario {
     env.recordStart(RESTARTED_A);
     restarted.send("clear");
     restarted.send("round 300");
-    // However slow this machine is, B writes when the other has read as well, or waits for B.
+    // Even on a slow machine, B writes only after the restarted A has read (naive) or requested the
+    // lock.
     restarted.await(env.variant().isNaive() ? READ : REQUESTED);
     b.send("go");
     b.await(DONE);

@@ -3,28 +3,28 @@ package dev.holdfast.demo.scenario;
 import java.io.PrintStream;
 import java.util.Optional;
 
-/** A demo as a whole. */
+/** A demo that compares a naive lock with Holdfast. */
 public interface Demo {
 
   /** Its name on the command line. */
   String name();
 
-  /** What happens in it, for a heading. */
+  /** A one-line description, used as a heading. */
   String title();
 
-  /** Whether it can use a store of the user's. */
+  /** Whether it can run on the user's store. */
   boolean acceptsExternalStore();
 
   /**
-   * Plays all halves.
+   * Runs all variants.
    *
-   * @param store the user's own; empty: servers of the demo's own
-   * @param guarded whether Holdfast's half shows its tokens
-   * @param out told there
+   * @param store the user's store; empty to start temporary servers
+   * @param guarded whether the database checks fencing tokens in the Holdfast variants
+   * @param out receives the progress
    */
   DemoResult run(Optional<String> store, boolean guarded, PrintStream out) throws Exception;
 
-  /** The failures and the queue, in the order of the page about them. */
+  /** Returns the demo with the given name. */
   static Demo of(String name) {
     return switch (name) {
       case "crash" -> new FailureDemo(new CrashScenario());

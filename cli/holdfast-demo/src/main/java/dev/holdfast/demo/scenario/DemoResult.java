@@ -3,15 +3,15 @@ package dev.holdfast.demo.scenario;
 import java.util.List;
 
 /**
- * What came of a demo.
+ * The result of a demo.
  *
- * @param passed whether Holdfast's half kept its promise
- * @param lines the picture and the verdict for the terminal
- * @param svg the picture as a file
+ * @param passed whether the Holdfast variants behaved correctly
+ * @param lines the picture and verdict for the terminal
+ * @param svg the picture as an SVG document
  */
 public record DemoResult(boolean passed, List<String> lines, String svg) {
 
-  /** Copies. */
+  /** Copies the list. */
   public DemoResult {
     lines = List.copyOf(lines);
   }

@@ -5,7 +5,7 @@ import dev.holdfast.demo.event.Event;
 import java.io.PrintStream;
 import java.util.Locale;
 
-/** Tells on standard output what happens, as it happens, a line for each event. */
+/** Prints one line for each event as it happens. Thread-safe. */
 final class EventPrinter {
 
   private final PrintStream out;
@@ -19,7 +19,7 @@ final class EventPrinter {
     this.naive = naive;
   }
 
-  /** Begins: what was before is not told. */
+  /** Starts printing, with times relative to {@code now}. Earlier events are not printed. */
   synchronized void start(long now) {
     startMicros = now;
     started = true;
@@ -29,14 +29,14 @@ final class EventPrinter {
     String description = describe(event);
     if (started && !description.isEmpty()) {
       double seconds = (event.micros() - startMicros) / 1e6;
-      // One call, so that lines of two threads do not mix.
+      // A single write, so that lines of two threads do not interleave.
       out.print(
           String.format(Locale.ROOT, "%7.2f s  %-8s %s%n", seconds, event.lane(), description));
       flush(out);
     }
   }
 
-  /** Nobody needs a demo whose output nobody reads any more. */
+  /** Flushes, and aborts the demo if the output has been closed. */
   static void flush(PrintStream out) {
     if (out.checkError()) {
       throw new DemoFailedException("the output is closed", true);

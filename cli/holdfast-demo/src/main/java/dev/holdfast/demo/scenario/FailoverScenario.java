@@ -18,8 +18,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The primary dies before its replica has heard of the lock, and the replica takes its place. A,
- * who holds the lock, comes to the new primary only later: there are always some who do.
+ * The primary dies before the lock is replicated, and the replica is promoted. The holder A
+ * reconnects to the new primary later than B, as some clients always do.
  */
 final class FailoverScenario implements FailureScenario {
 
@@ -36,7 +36,7 @@ final class FailoverScenario implements FailureScenario {
     return "the primary dies before the lock is replicated";
   }
 
-  /** Long enough for the whole fail-over to happen within one lease. */
+  /** Long enough for the whole failover to happen within one lease. */
   @Override
   public Duration ttl() {
     return Duration.ofSeconds(4);
@@ -47,7 +47,7 @@ final class FailoverScenario implements FailureScenario {
     return List.of(Variant.NAIVE, Variant.HOLDFAST, Variant.REPLICAS);
   }
 
-  /** It kills servers. */
+  /** False, because this scenario kills its servers. */
   @Override
   public boolean acceptsExternalStore() {
     return false;
@@ -94,7 +94,7 @@ final class FailoverScenario implements FailureScenario {
     }
     proxyOfB.switchTo(replica);
     if (granted) {
-      // However slow this machine is, A writes when B has read as well.
+      // Even on a slow machine, A writes only after B has read.
       b.await(READ);
     }
     a.send("go");

@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Plays the halves of a failure, and draws their timelines. */
+/** Runs each variant of a failure scenario, and draws their timelines. */
 final class FailureDemo implements Demo {
 
   private final FailureScenario scenario;

@@ -6,35 +6,35 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** One of the failures: what is done to the workers. Each half is the same but for the lock. */
+/** The script of a failure demo. All variants run the same script with different locks. */
 interface FailureScenario {
 
   /** Its name on the command line. */
   String name();
 
-  /** What happens, for a heading. */
+  /** A one-line description, used as a heading. */
   String title();
 
-  /** How long a lock lasts without a renewal. */
+  /** How long a lock lasts without renewal. */
   Duration ttl();
 
-  /** The halves in their order, the naive one first. */
+  /** The variants in running order, the naive one first. */
   default List<Variant> variants() {
     return List.of(Variant.NAIVE, Variant.HOLDFAST);
   }
 
-  /** Whether it can use a store of the user's. */
+  /** Whether it can run on the user's store. */
   default boolean acceptsExternalStore() {
     return true;
   }
 
-  /** The lanes of the picture, in order. */
+  /** The rows of the timeline, from top to bottom. */
   List<String> lanes();
 
   /**
-   * Plays it.
+   * Runs one variant.
    *
-   * @param onStart called once, when everybody is ready: time begins there
+   * @param onStart called once, when all workers are ready; marks the origin of the timeline
    */
   void run(DemoEnvironment env, Runnable onStart) throws IOException, InterruptedException;
 }

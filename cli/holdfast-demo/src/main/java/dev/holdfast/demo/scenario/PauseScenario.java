@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The holder is stopped between its last look at the lock and its write, past the end of its lease,
- * and goes on as if nothing had been.
+ * The holder is paused between checking the lock and writing. It resumes after its lease has
+ * expired, and writes without noticing the pause.
  */
 final class PauseScenario implements FailureScenario {
 

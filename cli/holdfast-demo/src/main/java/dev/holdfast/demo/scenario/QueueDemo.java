@@ -29,11 +29,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many wait for one lock: what that costs the store, and how long a released lock lies about.
+ * Many clients wait for one lock. Measures the load on the store and the handoff latency.
  *
- * <p>The lock is held first by the demo itself. When all are waiting, the commands that the server
- * carries out are counted for a while, those inside of scripts and of renewals too. Then the lock
- * is released, and the waiters get in one after the other, each for a moment.
+ * <p>The demo holds the lock first. Once all clients are waiting, it counts the server's commands
+ * for a fixed period, including renewals and commands inside scripts. It then releases the lock,
+ * and each waiter holds it briefly.
  */
 final class QueueDemo implements Demo {
 
@@ -43,10 +43,10 @@ final class QueueDemo implements Demo {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration COUNT_PERIOD = Duration.ofSeconds(3);
 
-  /** Each session is renewed once while commands are counted: every third of its TTL. */
+  /** Sessions are renewed every third of the TTL, so once while commands are counted. */
   private static final Duration TTL = COUNT_PERIOD.multipliedBy(3);
 
-  /** The first lock of the naive half is not to run out. */
+  /** Long enough that the demo's own naive lock does not expire. */
   private static final Duration INITIAL_LOCK_TTL = Duration.ofMinutes(1);
 
   private static final Pattern CALLS = Pattern.compile("cmdstat_(\\S+):calls=(\\d+)");
@@ -165,7 +165,7 @@ final class QueueDemo implements Demo {
     return new QueueMeasurement(variant, commands, seconds, handoffs, acquisitions, exclusive);
   }
 
-  /** All commands so far, but for those that ask for this. */
+  /** The number of commands executed so far, excluding those of this query. */
   private static long commandCount(String store) throws IOException {
     try (PlainRedis redis = PlainRedis.connect(RedisAddress.parse(store))) {
       @Nullable String info = redis.command("INFO", "commandstats");
@@ -179,7 +179,7 @@ final class QueueDemo implements Demo {
     }
   }
 
-  /** Has the lock first. */
+  /** Holds the lock while the waiters queue. */
   private interface InitialHolder extends AutoCloseable {
 
     void release() throws IOException;

@@ -4,14 +4,14 @@ import dev.holdfast.demo.environment.Variant;
 import java.util.List;
 
 /**
- * What was measured in one half of the queue.
+ * The measurements of one variant of the queue demo.
  *
- * @param variant which
- * @param commands that the server has carried out while all were waiting
- * @param seconds how long that was
- * @param handoffMillis from each release to the next entry, in order
- * @param acquisitions how many got in
- * @param exclusive whether each was alone inside
+ * @param variant the measured variant
+ * @param commands the number of commands that the server executed while all clients waited
+ * @param seconds the length of that period
+ * @param handoffMillis the time from each release to the next acquisition, in order
+ * @param acquisitions how many waiters acquired the lock
+ * @param exclusive whether no two holds overlapped
  */
 record QueueMeasurement(
     Variant variant,

@@ -1,4 +1,4 @@
-/** The demos themselves. */
+/** The scenarios of the demos, and the code that runs them. */
 @NullMarked
 package dev.holdfast.demo.scenario;
 

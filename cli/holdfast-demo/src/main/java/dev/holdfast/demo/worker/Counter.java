@@ -9,11 +9,11 @@ import java.sql.SQLException;
 import java.sql.Statement;
 
 /**
- * What the lock is there for: a number in a database that everyone reads, and later writes one
- * higher. For one thread.
+ * The protected resource: a counter in a database, which workers read and later write back
+ * incremented. Not thread-safe.
  *
- * <p>With the guard, each transaction shows the token of its lease first. The first one, which
- * reads, already makes earlier tokens stale.
+ * <p>With the guard, each transaction first checks the lease's fencing token. The read transaction
+ * therefore already makes earlier tokens stale.
  */
 final class Counter implements AutoCloseable {
 
@@ -43,7 +43,7 @@ final class Counter implements AutoCloseable {
         });
   }
 
-  /** Gives the number of the write in the order of all writes. */
+  /** Writes the incremented value, and returns the write's sequence number. */
   long write(long token, long readValue) throws SQLException {
     return transaction(
         token,
@@ -69,7 +69,6 @@ final class Counter implements AutoCloseable {
         });
   }
 
-  /** What is done in a transaction. */
   private interface TransactionBody {
     long execute() throws SQLException;
   }

@@ -2,22 +2,22 @@ package dev.holdfast.demo.worker;
 
 import java.io.IOException;
 
-/** One way to have a lock. For one thread. */
+/** A worker's lock: either the naive one or Holdfast's. Not thread-safe. */
 interface DemoLock extends AutoCloseable {
 
-  /** Waits until it is ours. */
+  /** Blocks until the lock is acquired. */
   void acquire() throws InterruptedException;
 
-  /** The fencing token; 0 where there is none. */
+  /** The fencing token; 0 if this lock has none. */
   long token();
 
-  /** Whether we still hold it, as far as we can know. */
+  /** Whether this worker believes that it still holds the lock. */
   boolean isHeld();
 
-  /** Gives it back, as far as that is possible. */
+  /** Releases the lock, ignoring failures. */
   void release();
 
-  /** What the web teaches to do after a crash. */
+  /** Cleans up after a restart, as tutorials for this kind of lock recommend. */
   void clear() throws IOException;
 
   @Override

@@ -11,7 +11,7 @@ import dev.holdfast.demo.event.EventType;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The same with Holdfast. */
+/** A lock that uses Holdfast. */
 final class HoldfastDemoLock implements DemoLock {
 
   private static final Duration WAIT = Duration.ofSeconds(30);
@@ -39,7 +39,7 @@ final class HoldfastDemoLock implements DemoLock {
     this.locks = locks;
   }
 
-  /** Another claim of the same client, for another thread. */
+  /** Creates a lock for another thread that shares this client. */
   HoldfastDemoLock sibling() {
     return new HoldfastDemoLock(options, reporter, locks);
   }
@@ -55,7 +55,7 @@ final class HoldfastDemoLock implements DemoLock {
       } catch (StoreRefusedException refused) {
         reportOnce(refused);
       } catch (StoreUnavailableException | LockNotAcquiredException retryable) {
-        // The fail-over takes its time.
+        // Retry until the failover has completed.
       }
       Thread.sleep(RETRY_MILLIS);
     }
@@ -65,7 +65,7 @@ final class HoldfastDemoLock implements DemoLock {
     if (!refusalReported) {
       refusalReported = true;
       String message = String.valueOf(refused.getMessage()).lines().findFirst().orElse("");
-      // The name of the lock and the address come first, and are known here.
+      // Skip the lock's name and the address at the start of the message.
       int reasonStart = Math.max(0, message.indexOf("minReplicas"));
       reporter.report(EventType.NOT_GRANTED, message.substring(reasonStart));
     }
@@ -96,11 +96,11 @@ final class HoldfastDemoLock implements DemoLock {
     try {
       lease().close();
     } catch (HoldfastException | LockLostException e) {
-      // Lost, which the listener has told; or unconfirmed, and then the client goes on trying.
+      // The listener has reported a loss, and the client retries an unconfirmed release.
     }
   }
 
-  /** Nothing: what a crash leaves ends with its session. */
+  /** Does nothing: a crashed holder's lock expires with its session. */
   @Override
   public void clear() {}
 

@@ -7,9 +7,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock of a hundred tutorials: {@code SET name value NX PX ttl} until it works, with a sleep in
- * between; {@code DEL name} in the end. Nobody renews it, nobody looks whose it is, and there is no
- * token.
+ * The common tutorial lock: it retries {@code SET name value NX PX ttl} with a sleep, and releases
+ * with {@code DEL name}. It has no renewal, no ownership check and no fencing token.
  */
 final class NaiveDemoLock implements DemoLock {
 
@@ -36,7 +35,7 @@ final class NaiveDemoLock implements DemoLock {
           return;
         }
       } catch (IOException e) {
-        // Tried again, as after a refusal.
+        // Reconnect and retry.
         disconnect();
       }
       Thread.sleep(RETRY_MILLIS);
@@ -56,7 +55,7 @@ final class NaiveDemoLock implements DemoLock {
         redis.close();
       }
     } catch (IOException e) {
-      // It is given up in any case.
+      // The connection is discarded either way.
     }
     redis = null;
   }
@@ -66,7 +65,7 @@ final class NaiveDemoLock implements DemoLock {
     return 0;
   }
 
-  /** It was told once that it has the lock, and never asks again. */
+  /** Always true: this lock never checks again after acquiring. */
   @Override
   public boolean isHeld() {
     return true;
@@ -78,7 +77,7 @@ final class NaiveDemoLock implements DemoLock {
     try {
       call("DEL", options.lock());
     } catch (IOException e) {
-      // The TTL will do it.
+      // The lock will expire.
       disconnect();
     }
   }

@@ -20,7 +20,7 @@ final class Reporter {
   }
 
   void report(EventType type, Object detail) {
-    // One call, so that lines of two threads do not mix.
+    // A single write, so that lines of two threads do not interleave.
     out.print(Event.now(lane, type, detail.toString()).line() + "\n");
     out.flush();
   }

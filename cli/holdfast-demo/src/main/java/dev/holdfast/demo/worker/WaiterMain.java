@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Some threads that each wait for the lock once, hold it for a moment, and give it back. The first
- * argument says how many. Nothing but the times of this is of interest, so there is no counter.
+ * A worker process of the queue demo. Each of its threads acquires the lock once, holds it briefly
+ * and releases it. Only the timing matters, so there is no counter.
  */
 public final class WaiterMain {
 
@@ -20,7 +20,7 @@ public final class WaiterMain {
 
   private WaiterMain() {}
 
-  /** The program. */
+  /** Runs the process. The first argument is the number of threads. */
   public static void main(String[] arguments) throws Exception {
     DriverLog.install();
     WorkerOptions options = WorkerOptions.fromEnvironment(System.getenv());
@@ -33,7 +33,7 @@ public final class WaiterMain {
       }
       warmUp(options);
       reporter.report(EventType.READY);
-      System.in.read(); // Until all processes are ready.
+      System.in.read(); // Blocks until all processes are ready.
       threads.forEach(Thread::start);
       for (Thread thread : threads) {
         thread.join();
@@ -42,7 +42,7 @@ public final class WaiterMain {
     }
   }
 
-  /** A JVM loads its classes at their first use, which is not what is to be measured. */
+  /** Keeps class loading out of the measured latencies. */
   private static void warmUp(WorkerOptions options) throws IOException, InterruptedException {
     Reporter silent =
         new Reporter(
@@ -84,7 +84,10 @@ public final class WaiterMain {
     }
   }
 
-  /** The claims of the threads: all on one client with Holdfast, each on a connection otherwise. */
+  /**
+   * Creates a lock per thread. Holdfast locks share one client; each naive lock has its own
+   * connection.
+   */
   private static final class LockFactory implements AutoCloseable {
 
     private final WorkerOptions options;

@@ -10,15 +10,14 @@ import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 
 /**
- * A worker: increments the counter under the lock when it is told so on standard input.
+ * A worker process that increments the counter under the lock. It reads commands from standard
+ * input, and exits at the end of the input.
  *
  * <pre>
- *   clear               removes the lock that is there, if the way of locking knows no better
- *   round MILLIS        acquire, read, work so long, write, release; again, until it is written
- *   round MILLIS wait   the same, but waits for "go" between its last look and the write
+ *   clear               deletes the existing lock (naive lock only)
+ *   round MILLIS        acquires, reads, works for MILLIS, writes, releases; retries until written
+ *   round MILLIS wait   the same, but waits for "go" between checking the lock and writing
  * </pre>
- *
- * The end of the input ends it.
  */
 public final class WorkerMain {
 
@@ -27,7 +26,7 @@ public final class WorkerMain {
   private final Reporter reporter;
   private final BufferedReader commands;
 
-  /** Whether the next look at the lock is followed by a wait for "go"; used by one thread only. */
+  /** Whether to wait for "go" after the next check of the lock. Main thread only. */
   private boolean waitForGo;
 
   private WorkerMain(DemoLock lock, Counter counter, Reporter reporter, BufferedReader commands) {
@@ -37,7 +36,7 @@ public final class WorkerMain {
     this.commands = commands;
   }
 
-  /** The program. */
+  /** Runs the process. */
   public static void main(String[] arguments) throws Exception {
     DriverLog.install();
     WorkerOptions options = WorkerOptions.fromEnvironment(System.getenv());
@@ -68,7 +67,7 @@ public final class WorkerMain {
 
   private void round(long workMillis) throws IOException, InterruptedException, SQLException {
     while (!tryIncrement(workMillis)) {
-      // Until it has written, with the lock taken anew.
+      // The lock was lost or the write was rejected, so acquire it again.
     }
     reporter.report(EventType.DONE);
   }

@@ -3,16 +3,16 @@ package dev.holdfast.demo.worker;
 import java.util.Map;
 
 /**
- * What a worker process is told at its start. It goes through the environment, because an address
- * may have a password.
+ * The configuration of a worker process. It is passed in environment variables, because the
+ * addresses may contain passwords.
  *
- * @param name of the worker
- * @param naive whether it locks the naive way
- * @param guarded whether it shows its token to the guard
- * @param store where the locks are
- * @param database where the counter is
+ * @param name the worker's name
+ * @param naive whether it uses the naive lock
+ * @param guarded whether the database checks its fencing token
+ * @param store the address of the lock store
+ * @param database the JDBC URL of the counter's database
  * @param lock the lock's name
- * @param ttlMillis how long a lock lasts without a renewal
+ * @param ttlMillis how long a lock lasts without renewal
  */
 public record WorkerOptions(
     String name,
@@ -25,12 +25,11 @@ public record WorkerOptions(
 
   private static final String PREFIX = "HOLDFAST_DEMO_";
 
-  /** The same for another lock. */
   WorkerOptions withLock(String other) {
     return new WorkerOptions(name, naive, guarded, store, database, other, ttlMillis);
   }
 
-  /** As variables of an environment. */
+  /** Encodes the options as environment variables. */
   public Map<String, String> toEnvironment() {
     return Map.of(
         PREFIX + "NAME", name,
@@ -61,7 +60,7 @@ public record WorkerOptions(
     return value;
   }
 
-  /** Without addresses, which may have passwords. */
+  /** Omits the addresses, which may contain passwords. */
   @Override
   public String toString() {
     return "worker " + name;

@@ -1,4 +1,4 @@
-/** What runs in the processes that the demos start. */
+/** The worker processes that the demos start. */
 @NullMarked
 package dev.holdfast.demo.worker;
 

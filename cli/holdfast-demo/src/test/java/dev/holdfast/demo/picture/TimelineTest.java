@@ -24,7 +24,7 @@ class TimelineTest {
         .build("Variant", "2 updates written", false, List.of("A", "B", "store"));
   }
 
-  /** A is stopped past the end of its lock, B gets in, A writes late. */
+  /** A is paused until its lock expires, B acquires it, and A then writes. */
   private Timeline pausedHolder() {
     at(0, "A", EventType.REQUESTED, "")
         .at(0, "A", EventType.ACQUIRED, "1001")
@@ -89,7 +89,7 @@ class TimelineTest {
         .containsExactly(Mark.Kind.WRITE_REJECTED, Mark.Kind.LOST);
   }
 
-  /** The refusal is what the picture is about, so the loss at the same time does not cover it. */
+  /** The rejected write is the point of the picture, so a simultaneous loss must not hide it. */
   @Test
   void simultaneousMarks_areDrawnSideBySide() {
     at(0, "A", EventType.ACQUIRED, "5")
@@ -100,7 +100,7 @@ class TimelineTest {
     assertThat(TextPicture.draw(timeline()).get(2)).matches("  A +=+RL +W");
   }
 
-  /** The lease that begins at the same moment is not the refused one. */
+  /** The label must not appear to describe the lease that starts at the same moment. */
   @Test
   void simultaneousLossMarks_shareALabelLeftOfTheNextLease() {
     at(0, "A", EventType.ACQUIRED, "5")
@@ -112,7 +112,7 @@ class TimelineTest {
         Pattern.compile("<text x=\"([0-9.]+)\"[^>]*>lease lost, refused<")
             .matcher(SvgPicture.draw("pause", List.of(timeline())));
     assertThat(text.find()).isTrue();
-    // Two thirds of the way from 90 to 860.
+    // The marks are about two thirds along the axis, which runs from x = 90 to 860.
     assertThat(Double.parseDouble(text.group(1))).isLessThan(90 + 500 - 100);
   }
 

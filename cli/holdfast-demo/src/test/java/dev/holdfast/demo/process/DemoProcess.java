@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A run of {@code holdfast demo} as a process, with a folder of its own for temporary files, and in
- * a process group of its own, so that it can be sent a Ctrl-C.
+ * A {@code holdfast demo} process with its own temporary folder. It has its own process group, so
+ * that a test can send it Ctrl-C.
  */
 final class DemoProcess implements AutoCloseable {
 
@@ -56,26 +56,26 @@ final class DemoProcess implements AutoCloseable {
     return String.join("\n", process.errorLines());
   }
 
-  /** Waits for the end; a demo has less than a minute. */
+  /** Waits for it to exit, and returns the exit code. */
   int awaitExit() {
     return process.awaitExit(EXIT_TIMEOUT);
   }
 
-  /** What the terminal does at a Ctrl-C: the whole process group gets the signal. */
+  /** Sends SIGINT to the whole process group, as a terminal does on Ctrl-C. */
   void pressCtrlC() throws IOException, InterruptedException {
     String group = Long.toString(process.child().pid());
     assertThat(new ProcessBuilder("sh", "-c", "kill -s INT -- -" + group).start().waitFor())
         .isZero();
   }
 
-  /** All processes that it has started and that live. */
+  /** Its live descendants. */
   List<ProcessHandle> children() {
     return ProcessHandle.of(process.child().pid()).stream()
         .flatMap(ProcessHandle::descendants)
         .toList();
   }
 
-  /** What is left of its temporary files. */
+  /** The temporary files that it has not deleted. */
   List<String> leftovers() throws IOException {
     try (Stream<Path> files = Files.list(temporary)) {
       return files

@@ -9,7 +9,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each failure does damage to the naive half and none to the other, and is drawn. */
+/**
+ * Each failure demo loses updates with the naive lock but not with Holdfast, and writes a picture.
+ */
 @Tag("slow")
 class FailuresTest {
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What can't be shown is refused before anything is started. */
+/** Unusable options are rejected before any process is started. */
 @Tag("slow")
 class InvalidOptionsTest {
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The pause, with and without the guard; the queue; a Ctrl-C. */
+/** The pause demo with and without the guard, the queue demo, and Ctrl-C. */
 @Tag("slow")
 class PauseAndQueueTest {
 
@@ -20,8 +20,8 @@ class PauseAndQueueTest {
   @TempDir Path folder;
 
   /**
-   * With and without the guard, beside each other: so the exit code can tell. The second one is on
-   * a server of the user's, of which it shows no password.
+   * The unguarded run proves that the exit code detects a lost update. It uses an external server,
+   * whose password must not be printed.
    */
   @Test
   void pause_guardRejectsTheStaleWrite_andWithoutItTheDemoFails() throws Exception {

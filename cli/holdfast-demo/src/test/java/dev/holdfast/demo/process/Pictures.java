@@ -7,14 +7,14 @@ import java.nio.file.Path;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.w3c.dom.Element;
 
-/** Looks at pictures. */
+/** Assertions on the demos' SVG files. */
 final class Pictures {
 
   private static final int BYTES_MAX = 60_000;
 
   private Pictures() {}
 
-  /** A picture is well-formed, small, and says of what it is. */
+  /** Checks that a picture is well-formed, small, and titled with the demo's name. */
   static void check(Path file, String name) throws Exception {
     Element root =
         DocumentBuilderFactory.newInstance()

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 
 /** Prints four free loopback ports for the test's servers. */
 public class FreePorts {
-  // Above the ports of the other tests, and below those that Linux gives to outgoing connections.
+  // Above the ports of the other tests, and below Linux's ephemeral port range.
   private static final int LOWEST = 30_000;
   private static final int LIMIT = 32_768;
 
